@@ -21,10 +21,10 @@ import io.raftoral.simulation.cli.SimulateCommand;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
+import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Help.Ansi;
 import picocli.CommandLine.ParseResult;
-import picocli.CommandLine;
 
 /** The whole command line, from arguments to exit code. */
 public final class RaftoralCli {
@@ -82,7 +82,10 @@ public final class RaftoralCli {
         .setExecutionExceptionHandler(failures::onExecution);
   }
 
-  /** Simulated and killed nodes are in trouble all the time, and log it; the command itself tells what matters. */
+  /**
+   * Simulated and killed nodes are in trouble all the time, and log it; the command itself tells
+   * what matters.
+   */
   private static int execute(ParseResult parsed) {
     if (parsed.hasSubcommand() && isLoud(parsed.subcommand().commandSpec().userObject())) {
       Logging.quiet();
@@ -108,7 +111,10 @@ public final class RaftoralCli {
       })
   private static final class Root extends ClientCommands.Group {}
 
-  /** Where the version comes from: the jar's manifest, or the build's own number for classes in a directory. */
+  /**
+   * Where the version comes from: the jar's manifest, or the build's own number for classes in a
+   * directory.
+   */
   static final class Version implements CommandLine.IVersionProvider {
     private static final String UNPACKAGED = "0.4.0-SNAPSHOT";
 

@@ -16,7 +16,8 @@ import org.junit.jupiter.api.Test;
 /** Every package of a published module is either in the published Javadoc or marked as internal. */
 class ApiBoundaryTest {
   private static final Path ROOT = Path.of(System.getProperty("raftoral.root"));
-  private static final Pattern JAVADOC_INCLUDE = Pattern.compile("<include>(io/raftoral/.*)</include>");
+  private static final Pattern JAVADOC_INCLUDE =
+      Pattern.compile("<include>(io/raftoral/.*)</include>");
 
   @Test
   void packagesAreMarkedInternalUnlessTheirJavadocIsPublished() throws IOException {
@@ -24,7 +25,10 @@ class ApiBoundaryTest {
         JAVADOC_INCLUDE
             .matcher(Files.readString(ROOT.resolve("pom.xml")))
             .results()
-            .map(include -> FileSystems.getDefault().getPathMatcher("glob:" + include.group(1).replace("**/*", "**")))
+            .map(
+                include ->
+                    FileSystems.getDefault()
+                        .getPathMatcher("glob:" + include.group(1).replace("**/*", "**")))
             .toList();
     List<Path> checked = new ArrayList<>();
 
@@ -47,7 +51,9 @@ class ApiBoundaryTest {
   private static List<Path> publishedSourceRoots() throws IOException {
     try (Stream<Path> workflow = Files.list(ROOT.resolve("workflow"));
         Stream<Path> integrations = Files.list(ROOT.resolve("integrations"))) {
-      Stream<Path> others = Stream.of("raft", "proto", "transport", "storage", "server", "simulation").map(ROOT::resolve);
+      Stream<Path> others =
+          Stream.of("raft", "proto", "transport", "storage", "server", "simulation")
+              .map(ROOT::resolve);
       return Stream.concat(others, Stream.concat(workflow, integrations))
           .map(module -> module.resolve("src/main/java"))
           .filter(Files::isDirectory)

@@ -14,7 +14,9 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** One-way doors between the packages of the workflow modules: docs/architecture.md has the order. */
+/**
+ * One-way doors between the packages of the workflow modules: docs/architecture.md has the order.
+ */
 class RoomsTest {
 
   /** Lowest first. */
@@ -57,7 +59,8 @@ class RoomsTest {
         .matching("io.raftoral.(**)")
         .should()
         .beFreeOfCycles()
-        // Both names are older than this rule: the policy's parser reports a wrong setting as the API does.
+        // Both names are older than this rule: the policy's parser reports a wrong setting as the
+        // API does.
         .ignoreDependency(LintPolicy.class, ConfigurationException.class)
         .check(workflow);
   }
@@ -66,8 +69,11 @@ class RoomsTest {
   void enginePackagesUseOnlyLowerLayers() {
     for (int layer = 0; layer < ENGINE_LAYERS.size() - 1; layer++) {
       noClasses()
-          .that().resideInAPackage(ENGINE_LAYERS.get(layer))
-          .should().dependOnClassesThat().resideInAnyPackage(
+          .that()
+          .resideInAPackage(ENGINE_LAYERS.get(layer))
+          .should()
+          .dependOnClassesThat()
+          .resideInAnyPackage(
               ENGINE_LAYERS.subList(layer + 1, ENGINE_LAYERS.size()).toArray(String[]::new))
           .check(workflow);
     }
@@ -76,19 +82,29 @@ class RoomsTest {
   @Test
   void everyEnginePackageIsALayer() {
     classes()
-        .that().resideInAPackage("io.raftoral.workflow.engine..")
-        .should().resideInAnyPackage(ENGINE_LAYERS.toArray(String[]::new))
+        .that()
+        .resideInAPackage("io.raftoral.workflow.engine..")
+        .should()
+        .resideInAnyPackage(ENGINE_LAYERS.toArray(String[]::new))
         .check(workflow);
   }
 
   @Test
   void clientsNeedNeitherEngineNorStore() {
     noClasses()
-        .that().resideInAPackage("io.raftoral.workflow..")
-        .and().resideOutsideOfPackages(
-            "io.raftoral.workflow.engine..", "io.raftoral.workflow.node..", "io.raftoral.workflow.metrics..")
-        .should().dependOnClassesThat().resideInAnyPackage(
-            "io.raftoral.workflow.engine..", "io.raftoral.workflow.node..", "io.raftoral.workflow.metrics..",
+        .that()
+        .resideInAPackage("io.raftoral.workflow..")
+        .and()
+        .resideOutsideOfPackages(
+            "io.raftoral.workflow.engine..",
+            "io.raftoral.workflow.node..",
+            "io.raftoral.workflow.metrics..")
+        .should()
+        .dependOnClassesThat()
+        .resideInAnyPackage(
+            "io.raftoral.workflow.engine..",
+            "io.raftoral.workflow.node..",
+            "io.raftoral.workflow.metrics..",
             "io.raftoral.storage..")
         .check(workflow);
   }
@@ -96,9 +112,14 @@ class RoomsTest {
   @Test
   void theEngineKnowsNothingOfNodes() {
     noClasses()
-        .that().resideInAPackage("io.raftoral.workflow.engine..")
-        .should().dependOnClassesThat().resideInAnyPackage(
-            "io.raftoral.workflow.node..", "io.raftoral.workflow.client..", "io.raftoral.workflow.annotated..",
+        .that()
+        .resideInAPackage("io.raftoral.workflow.engine..")
+        .should()
+        .dependOnClassesThat()
+        .resideInAnyPackage(
+            "io.raftoral.workflow.node..",
+            "io.raftoral.workflow.client..",
+            "io.raftoral.workflow.annotated..",
             "io.raftoral.transport..")
         .check(workflow);
   }

@@ -1,11 +1,13 @@
 /**
  * The codec between the records of the Raft core and their protobuf form on the wire and on disk.
  *
- * <p>The schema is in {@code src/main/protobuf}; {@code io.raftoral.proto.v1} holds the classes generated from it. The
- * hot messages are written and read by hand, field by field, because generated classes would make further objects for
- * every entry ({@code CodecBenchmark} measures both); tests hold both against each other.
+ * <p>The schema is in {@code src/main/protobuf}; {@code io.raftoral.proto.v1} holds the classes
+ * generated from it. The hot messages are written and read by hand, field by field, because
+ * generated classes would make further objects for every entry ({@code CodecBenchmark} measures
+ * both); tests hold both against each other.
  *
- * <p>{@link io.raftoral.proto.Directories} is here since both the stores and clients that save backups need it.
+ * <p>{@link io.raftoral.proto.Directories} is here since both the stores and clients that save
+ * backups need it.
  *
  * <p>May depend on the records of {@code io.raftoral.raft} and on protobuf.
  */

@@ -17,11 +17,15 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The requests of one client. Counts what is outstanding and refuses what is too much; answers leave in the order in
- * which they become known, one flush for many. A client that does not read is not read from, and in the end cut off.
+ * The requests of one client. Counts what is outstanding and refuses what is too much; answers
+ * leave in the order in which they become known, one flush for many. A client that does not read is
+ * not read from, and in the end cut off.
  */
 final class ClientSession {
-  /** A request keeps its place for so long after its time has passed, in case the answer is on its way. */
+  /**
+   * A request keeps its place for so long after its time has passed, in case the answer is on its
+   * way.
+   */
   private static final long GRACE_NS = TimeUnit.SECONDS.toNanos(1);
 
   /** A timeout beyond this is cut: an hour is forever for a connection. */
@@ -36,7 +40,10 @@ final class ClientSession {
   private final CoalescingTask flushTask;
   private boolean closed;
 
-  /** Whether this is a member's control connection: it has its own memory budget, and no part in the limit on all requests. */
+  /**
+   * Whether this is a member's control connection: it has its own memory budget, and no part in the
+   * limit on all requests.
+   */
   private final boolean control;
 
   ClientSession(NodeContext node, InboundConnection connection, boolean control) {
@@ -98,21 +105,32 @@ final class ClientSession {
       refuse(
           request.id(),
           RequestRefused.Code.CODE_TOO_LARGE,
-          "a request of " + request.body().length + " bytes; the limit is " + limits.maxBodyBytes());
+          "a request of "
+              + request.body().length
+              + " bytes; the limit is "
+              + limits.maxBodyBytes());
     } else if (outstanding.size() >= limits.maxPerConnection()) {
       refuse(
           request.id(),
           RequestRefused.Code.CODE_OVERLOADED,
-          "this connection has " + outstanding.size() + " requests outstanding, which is the limit");
+          "this connection has "
+              + outstanding.size()
+              + " requests outstanding, which is the limit");
     } else if (!memory().tryAcquire(request.body().length)) {
-      refuse(request.id(), RequestRefused.Code.CODE_OVERLOADED, "no memory for another request at present");
+      refuse(
+          request.id(),
+          RequestRefused.Code.CODE_OVERLOADED,
+          "no memory for another request at present");
     } else if (!control && node.stats.requestsOutstanding.incrementAndGet() > limits.maxTotal()) {
       node.stats.requestsOutstanding.decrementAndGet();
       memory().release(request.body().length);
       refuse(
           request.id(),
           RequestRefused.Code.CODE_OVERLOADED,
-          node.config.node() + " has " + limits.maxTotal() + " requests outstanding, which is the limit");
+          node.config.node()
+              + " has "
+              + limits.maxTotal()
+              + " requests outstanding, which is the limit");
     } else {
       serve(request);
     }
@@ -128,7 +146,10 @@ final class ClientSession {
       if (entry.sent.compareAndSet(false, true)) {
         outstanding.remove(request.id());
         release(entry);
-        refuse(request.id(), RequestRefused.Code.CODE_FAILED, "the node failed to handle the request: " + e);
+        refuse(
+            request.id(),
+            RequestRefused.Code.CODE_FAILED,
+            "the node failed to handle the request: " + e);
       }
     }
   }
@@ -136,7 +157,8 @@ final class ClientSession {
   private void refuse(long id, RequestRefused.Code code, String reason) {
     node.stats.requestsRefused.add(code, 1);
     write(Frames.refused(channel.alloc(), id, code, reason));
-    // Refusals are rare or come in floods; either way the flush belongs to the batch of reads that caused them.
+    // Refusals are rare or come in floods; either way the flush belongs to the batch of reads that
+    // caused them.
     flushTask.schedule();
   }
 
@@ -169,7 +191,10 @@ final class ClientSession {
               channel.alloc(),
               entry.id,
               RequestRefused.Code.CODE_FAILED,
-              "the answer has " + entry.answer.length + " bytes; the limit is " + limits.maxBodyBytes()));
+              "the answer has "
+                  + entry.answer.length
+                  + " bytes; the limit is "
+                  + limits.maxBodyBytes()));
       return;
     }
     node.stats.requestsServed.increment();
@@ -187,7 +212,10 @@ final class ClientSession {
     }
   }
 
-  /** Gives up requests whose time has passed, so that a handler which forgets one does not hold its place for ever. */
+  /**
+   * Gives up requests whose time has passed, so that a handler which forgets one does not hold its
+   * place for ever.
+   */
   void tick() {
     long nowNs = System.nanoTime();
     for (Iterator<Outstanding> each = outstanding.values().iterator(); each.hasNext(); ) {

@@ -5,8 +5,9 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Runs a task on an event loop once for any number of requests. After each call of {@link #schedule} the task starts at
- * least once more, so it sees everything that the caller has queued. Lock-free.
+ * Runs a task on an event loop once for any number of requests. After each call of {@link
+ * #schedule} the task starts at least once more, so it sees everything that the caller has queued.
+ * Lock-free.
  */
 final class CoalescingTask {
   private final AtomicBoolean scheduled = new AtomicBoolean();
@@ -26,8 +27,8 @@ final class CoalescingTask {
   /**
    * Schedules the task unless it is scheduled already.
    *
-   * @throws RejectedExecutionException if the loop has ended. The caller then has to handle everything that is queued,
-   *     because a concurrent caller may have returned normally
+   * @throws RejectedExecutionException if the loop has ended. The caller then has to handle
+   *     everything that is queued, because a concurrent caller may have returned normally
    */
   void schedule() {
     if (scheduled.compareAndSet(false, true)) {

@@ -32,18 +32,22 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A {@link RequestChannel} over TCP: one connection to one node, made when it is needed, and the requests on their way. Replies
- * may come in any order; many threads may ask at once. Futures complete on an I/O thread: what depends on them must not block
- * there.
+ * A {@link RequestChannel} over TCP: one connection to one node, made when it is needed, and the
+ * requests on their way. Replies may come in any order; many threads may ask at once. Futures
+ * complete on an I/O thread: what depends on them must not block there.
  *
- * <p>A request counts as sent from the moment it was handed to an established connection: whatever fails after that
- * may have been executed, and {@link RequestFailedException#maybeExecuted()} says so.
+ * <p>A request counts as sent from the moment it was handed to an established connection: whatever
+ * fails after that may have been executed, and {@link RequestFailedException#maybeExecuted()} says
+ * so.
  */
 public final class NettyRequestChannel extends DialedLink implements RequestChannel {
   /** How exactly timeouts are kept. */
   private static final int SWEEP_MS = 20;
 
-  /** How long closing waits for the connection to end, which is cut before that if nothing else helps. */
+  /**
+   * How long closing waits for the connection to end, which is cut before that if nothing else
+   * helps.
+   */
   private static final int CLOSE_MS = 2_000;
 
   /** Nobody asks for the counts of clients. */
@@ -70,7 +74,8 @@ public final class NettyRequestChannel extends DialedLink implements RequestChan
   private int maxBodyBytes = Integer.MAX_VALUE;
 
   /** A request that waits for its answer. */
-  private record Pending(byte[] body, long deadlineNs, Duration timeout, CompletableFuture<byte[]> answer) {}
+  private record Pending(
+      byte[] body, long deadlineNs, Duration timeout, CompletableFuture<byte[]> answer) {}
 
   /**
    * Prepares a channel that lives on an event loop of others.
@@ -89,7 +94,14 @@ public final class NettyRequestChannel extends DialedLink implements RequestChan
       String name,
       Security security,
       TransportLimits limits) {
-    this(loop, channels, releaseLoop, server, Handshake.clientHello(cluster, name), security, limits);
+    this(
+        loop,
+        channels,
+        releaseLoop,
+        server,
+        Handshake.clientHello(cluster, name),
+        security,
+        limits);
   }
 
   /** The same for a channel that introduces itself with {@code hello}. */
@@ -115,13 +127,14 @@ public final class NettyRequestChannel extends DialedLink implements RequestChan
   }
 
   /**
-   * A channel to one node. Connects when first used, and again when it is used after a failure. All channels made by
-   * this method share one I/O thread.
+   * A channel to one node. Connects when first used, and again when it is used after a failure. All
+   * channels made by this method share one I/O thread.
    *
    * @param cluster the one that must answer; empty for any
    * @throws TransportException if the port is none, or plaintext would leave the machine unasked
    */
-  public static NettyRequestChannel connect(String host, int port, String cluster, Security security) {
+  public static NettyRequestChannel connect(
+      String host, int port, String cluster, Security security) {
     return connect(host, port, cluster, security, TransportLimits.defaults());
   }
 
@@ -132,11 +145,16 @@ public final class NettyRequestChannel extends DialedLink implements RequestChan
         && !PeerAddressResolver.isLoopback(host)) {
       throw new TransportException(
           TransportException.Kind.INSECURE,
-          "without TLS, " + host + ":" + port + " would be asked in plaintext beyond this machine; say so by name"
+          "without TLS, "
+              + host
+              + ":"
+              + port
+              + " would be asked in plaintext beyond this machine; say so by name"
               + " (insecure)");
     }
     if (port < 1 || port > 65535) {
-      throw new TransportException(TransportException.Kind.BAD_ADDRESS, "no usable port: " + host + ":" + port);
+      throw new TransportException(
+          TransportException.Kind.BAD_ADDRESS, "no usable port: " + host + ":" + port);
     }
     return new NettyRequestChannel(
         EventLoops.acquireShared(),
@@ -162,12 +180,15 @@ public final class NettyRequestChannel extends DialedLink implements RequestChan
       return CompletableFuture.failedFuture(
           new RequestFailedException(
               Reason.OVERLOADED,
-              bounds.maxPerConnection() + " requests to " + resolver
+              bounds.maxPerConnection()
+                  + " requests to "
+                  + resolver
                   + " are outstanding, which is the limit; try again",
               false));
     }
     Pending pending =
-        new Pending(body, System.nanoTime() + timeout.toNanos(), timeout, new CompletableFuture<>());
+        new Pending(
+            body, System.nanoTime() + timeout.toNanos(), timeout, new CompletableFuture<>());
     submitted.add(pending);
     writable();
     return pending.answer();
@@ -178,7 +199,8 @@ public final class NettyRequestChannel extends DialedLink implements RequestChan
     try {
       drainTask.schedule();
     } catch (RejectedExecutionException e) {
-      // The loop has ended, with the transport or with the last channel: no other thread will touch these any more.
+      // The loop has ended, with the transport or with the last channel: no other thread will touch
+      // these any more.
       failSubmitted();
     }
   }
@@ -216,7 +238,9 @@ public final class NettyRequestChannel extends DialedLink implements RequestChan
       }
       lastId++;
       sent.put(lastId, next);
-      var ignored = channel.write(Frames.request(channel.alloc(), lastId, leftMs, next.body()), channel.voidPromise());
+      var ignored =
+          channel.write(
+              Frames.request(channel.alloc(), lastId, leftMs, next.body()), channel.voidPromise());
       wrote = true;
     }
     if (wrote) {
@@ -224,7 +248,8 @@ public final class NettyRequestChannel extends DialedLink implements RequestChan
     }
   }
 
-  // --------------------------------------------------------------------------------------------- connecting
+  // ---------------------------------------------------------------------------------------------
+  // connecting
 
   @Override
   boolean isOver() {
@@ -234,14 +259,19 @@ public final class NettyRequestChannel extends DialedLink implements RequestChan
   @Override
   void unreachable(String why, boolean refused) {
     failAll(
-        waiting, new RequestFailedException(Reason.UNREACHABLE, "cannot reach " + resolver + ": " + why, false));
+        waiting,
+        new RequestFailedException(
+            Reason.UNREACHABLE, "cannot reach " + resolver + ": " + why, false));
   }
 
   @Override
   void checkCertificate(CertificateIdentity identity) throws ProtocolException {
-    CertificateIdentity own = security instanceof Security.Tls tls ? tls.context().identity() : null;
+    CertificateIdentity own =
+        security instanceof Security.Tls tls ? tls.context().identity() : null;
     Handshake.checkServerCertificate(
-        identity, hello.getCluster().isEmpty() && own != null ? own.cluster() : hello.getCluster(), "");
+        identity,
+        hello.getCluster().isEmpty() && own != null ? own.cluster() : hello.getCluster(),
+        "");
   }
 
   @Override
@@ -261,7 +291,10 @@ public final class NettyRequestChannel extends DialedLink implements RequestChan
     write();
   }
 
-  /** If it was an earlier run of the server that answered so far, that one is gone. On the event loop. */
+  /**
+   * If it was an earlier run of the server that answered so far, that one is gone. On the event
+   * loop.
+   */
   void serverStarted(long newIncarnation) {
     if (ready && connection != null && newIncarnation > incarnation) {
       connection.abandon("it has started anew");
@@ -280,7 +313,8 @@ public final class NettyRequestChannel extends DialedLink implements RequestChan
           pending.answer().complete(reply.body());
         }
       }
-      case FRAME_TYPE_REQUEST_REFUSED -> refused(Frames.parse(RequestRefused.parser(), "a refusal", body));
+      case FRAME_TYPE_REQUEST_REFUSED ->
+          refused(Frames.parse(RequestRefused.parser(), "a refusal", body));
       default -> throw ProtocolException.malformed("a frame " + type + " from a server");
     }
   }
@@ -309,15 +343,20 @@ public final class NettyRequestChannel extends DialedLink implements RequestChan
     }
     String why = resolver + ": " + end.reason();
     failAll(
-        sent.values(), new RequestFailedException(Reason.CONNECTION_LOST, "lost the connection to " + why, true));
-    Reason reason = wasReady ? Reason.CONNECTION_LOST : end.code() == null ? Reason.UNREACHABLE : Reason.REFUSED;
+        sent.values(),
+        new RequestFailedException(Reason.CONNECTION_LOST, "lost the connection to " + why, true));
+    Reason reason =
+        wasReady
+            ? Reason.CONNECTION_LOST
+            : end.code() == null ? Reason.UNREACHABLE : Reason.REFUSED;
     failAll(
         waiting,
         new RequestFailedException(
             reason, (reason == Reason.REFUSED ? "refused by " : "no connection to ") + why, false));
   }
 
-  // ----------------------------------------------------------------------------------------------- failures
+  // -----------------------------------------------------------------------------------------------
+  // failures
 
   private void sweepLater() {
     if (!sweeping && !(waiting.isEmpty() && sent.isEmpty())) {
@@ -344,7 +383,10 @@ public final class NettyRequestChannel extends DialedLink implements RequestChan
     }
   }
 
-  /** What depends on the answer runs at once. It can submit requests, which wait for the next drain, but change nothing else. */
+  /**
+   * What depends on the answer runs at once. It can submit requests, which wait for the next drain,
+   * but change nothing else.
+   */
   private void fail(Pending pending, RequestFailedException failure) {
     outstanding.decrementAndGet();
     pending.answer().completeExceptionally(failure);
@@ -370,13 +412,20 @@ public final class NettyRequestChannel extends DialedLink implements RequestChan
   private RequestFailedException timedOut(Pending pending, boolean maybeExecuted) {
     return new RequestFailedException(
         Reason.TIMED_OUT,
-        "no answer from " + resolver + " within " + pending.timeout().toMillis() + " ms"
-            + (maybeExecuted ? "; the request may have been executed" : "; the request was never sent"),
+        "no answer from "
+            + resolver
+            + " within "
+            + pending.timeout().toMillis()
+            + " ms"
+            + (maybeExecuted
+                ? "; the request may have been executed"
+                : "; the request was never sent"),
         maybeExecuted);
   }
 
   private RequestFailedException closedFailure(boolean maybeExecuted) {
-    return new RequestFailedException(Reason.CLOSED, "the channel to " + resolver + " is closed", maybeExecuted);
+    return new RequestFailedException(
+        Reason.CLOSED, "the channel to " + resolver + " is closed", maybeExecuted);
   }
 
   private static RequestFailedException tooLarge(int bytes, int limit) {
@@ -386,7 +435,9 @@ public final class NettyRequestChannel extends DialedLink implements RequestChan
 
   // ------------------------------------------------------------------------------------------------ closing
 
-  /** Returns when the connection is closed, and with it the sockets and threads that are not shared. */
+  /**
+   * Returns when the connection is closed, and with it the sockets and threads that are not shared.
+   */
   @Override
   public void close() {
     if (end(true)) {
@@ -415,7 +466,8 @@ public final class NettyRequestChannel extends DialedLink implements RequestChan
             if (last != null && saysGoodBye) {
               last.end(CloseCode.CLOSE_CODE_SHUTTING_DOWN, "the client is closing");
             }
-            // Not left to the end of the connection: that may take a while, and the loop may be gone by then.
+            // Not left to the end of the connection: that may take a while, and the loop may be
+            // gone by then.
             failEverything();
             if (last == null) {
               gone.setSuccess(null);

@@ -16,19 +16,26 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The way to one peer: its queues, and the connection over which they leave, made anew for ever until the link is
- * closed. Messages for a peer that is not connected are dropped at once: Raft sends again what still matters then.
+ * The way to one peer: its queues, and the connection over which they leave, made anew for ever
+ * until the link is closed. Messages for a peer that is not connected are dropped at once: Raft
+ * sends again what still matters then.
  *
  * <p>{@link #send} may be called on any thread; all else happens on the link's event loop.
  */
 final class PeerLink extends DialedLink {
-  /** For an attempt to reach a peer where it probably is no more: little beside an election time-out. */
+  /**
+   * For an attempt to reach a peer where it probably is no more: little beside an election
+   * time-out.
+   */
   private static final int DOUBTFUL_MS = 300;
 
   /** For how long after a connection has ended its peer is asked whether it lives. */
   private static final int INQUEST_MS = 300;
 
-  /** Between two such questions: a process that ends closes its connections and its port one after the other. */
+  /**
+   * Between two such questions: a process that ends closes its connections and its port one after
+   * the other.
+   */
   private static final int INQUEST_PAUSE_MS = 5;
 
   /** The longest pause while the other node refuses this one as no member. */
@@ -82,7 +89,9 @@ final class PeerLink extends DialedLink {
 
   private long lastAttemptNs;
 
-  /** When the connection ended, as long as it is asked whether the peer has died with it; else null. */
+  /**
+   * When the connection ended, as long as it is asked whether the peer has died with it; else null.
+   */
   private @Nullable Long inquestNs;
 
   /** Which run of the peer is connected, or was last. */
@@ -106,19 +115,26 @@ final class PeerLink extends DialedLink {
     this.queues = new SendQueues(limits.link(), node.stats, this::congested);
     this.backoff =
         new Backoff(
-            limits.admission().reconnectMinMs(), limits.admission().reconnectMaxMs(), ThreadLocalRandom.current());
+            limits.admission().reconnectMinMs(),
+            limits.admission().reconnectMaxMs(),
+            ThreadLocalRandom.current());
   }
 
   NodeCondition condition() {
     return condition;
   }
 
-  /** How far the peer's wall clock is ahead of this node's: this one may have been set since the other last said. */
+  /**
+   * How far the peer's wall clock is ahead of this node's: this one may have been set since the
+   * other last said.
+   */
   long clockAheadMs() {
     Clock known = clock;
     return known == null
         ? NettyTransport.UNKNOWN_CLOCK
-        : known.shownMs + TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - known.atNanos) - node.wallClock.getAsLong();
+        : known.shownMs
+            + TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - known.atNanos)
+            - node.wallClock.getAsLong();
   }
 
   boolean isGone() {
@@ -180,15 +196,16 @@ final class PeerLink extends DialedLink {
     }
   }
 
-  // --------------------------------------------------------------------------------------------- connecting
+  // ---------------------------------------------------------------------------------------------
+  // connecting
 
   void start() {
     loop.execute(this::dial);
   }
 
   /**
-   * The peer has connected, so it is alive: no need to wait for the end of a pause, or for a connection that leads to where
-   * it was before.
+   * The peer has connected, so it is alive: no need to wait for the end of a pause, or for a
+   * connection that leads to where it was before.
    *
    * @param newIncarnation which run of the peer it is
    */
@@ -260,10 +277,13 @@ final class PeerLink extends DialedLink {
     }
   }
 
-  /** While the peer may have died, tries the same address again and again; false if that is over. */
+  /**
+   * While the peer may have died, tries the same address again and again; false if that is over.
+   */
   private boolean asksAgain() {
     Long endedNs = inquestNs;
-    if (endedNs != null && System.nanoTime() - endedNs < TimeUnit.MILLISECONDS.toNanos(INQUEST_MS)) {
+    if (endedNs != null
+        && System.nanoTime() - endedNs < TimeUnit.MILLISECONDS.toNanos(INQUEST_MS)) {
       var ignored = loop.schedule(this::dial, INQUEST_PAUSE_MS, TimeUnit.MILLISECONDS);
       return true;
     }
@@ -302,7 +322,9 @@ final class PeerLink extends DialedLink {
 
   @Override
   void welcomed(Welcome welcome) {
-    maxFrameBytes = Math.max(MIN_FRAME_BYTES, Math.min(limits.link().maxFrameBytes(), welcome.getMaxFrameBytes()));
+    maxFrameBytes =
+        Math.max(
+            MIN_FRAME_BYTES, Math.min(limits.link().maxFrameBytes(), welcome.getMaxFrameBytes()));
     backoff.reset();
     attempt = 0;
     inquestNs = null;
@@ -323,7 +345,10 @@ final class PeerLink extends DialedLink {
     } else {
       Connection.LOG.warn(
           "{}: connected to {} at {}, since it does not answer at {}: correct the list of peers",
-          node.config.node(), address.name(), correction, resolver);
+          node.config.node(),
+          address.name(),
+          correction,
+          resolver);
     }
     if (stays) {
       loop.execute(this::connectAhead);
@@ -333,7 +358,8 @@ final class PeerLink extends DialedLink {
   /** See {@link NettyTransport#connectAhead}. On the event loop. */
   void connectAhead() {
     for (NodeContext.Lane lane : NodeContext.lanes(id)) {
-      NettyRequestChannel channel = node.connectsAhead && ready && !isOver() ? node.requestChannel(lane) : null;
+      NettyRequestChannel channel =
+          node.connectsAhead && ready && !isOver() ? node.requestChannel(lane) : null;
       if (channel != null) {
         channel.dial();
       }
@@ -342,7 +368,8 @@ final class PeerLink extends DialedLink {
 
   @Override
   void frame(FrameType type, ByteBuf body) throws ProtocolException {
-    throw ProtocolException.malformed("a frame " + type + " where only answers of the transport belong");
+    throw ProtocolException.malformed(
+        "a frame " + type + " where only answers of the transport belong");
   }
 
   @Override
@@ -350,7 +377,8 @@ final class PeerLink extends DialedLink {
     condition = NodeCondition.decode(pong.getCondition());
     long roundTripMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - pong.getNonce());
     if (pong.hasClockMs() && roundTripMs >= 0 && roundTripMs <= MAX_CLOCK_TRIP_MS) {
-      // It is not known when on the way the other node has looked at its clock: half of the way is wrong by half of it at
+      // It is not known when on the way the other node has looked at its clock: half of the way is
+      // wrong by half of it at
       // most.
       clock = new Clock(pong.getClockMs() + roundTripMs / 2, System.nanoTime());
     }
@@ -381,7 +409,8 @@ final class PeerLink extends DialedLink {
       var ignored = node.stats.refused(code, end.tls());
     }
     if (code == CloseCode.CLOSE_CODE_UNKNOWN_NODE && end.byOther()) {
-      // Removed, or not known there yet: then the other side connects as soon as it knows, which ends the pause.
+      // Removed, or not known there yet: then the other side connects as soon as it knows, which
+      // ends the pause.
       backoff.beyond(STRANGER_PAUSE_MS);
     } else if (code != null && LASTING.contains(code) && !resolver.isElsewhere(target)) {
       backoff.toLongest();
@@ -418,8 +447,8 @@ final class PeerLink extends DialedLink {
   }
 
   /**
-   * Pauses between attempts to connect: doubled each time up to a bound, and shortened at random by up to a half, so that
-   * nodes which lost each other at the same moment do not come back in step.
+   * Pauses between attempts to connect: doubled each time up to a bound, and shortened at random by
+   * up to a half, so that nodes which lost each other at the same moment do not come back in step.
    */
   static final class Backoff {
     private final long minMs;
@@ -445,7 +474,10 @@ final class PeerLink extends DialedLink {
       nextMs = maxMs;
     }
 
-    /** After a refusal that trying again does not mend: pauses grow beyond the usual, up to {@code boundMs}. */
+    /**
+     * After a refusal that trying again does not mend: pauses grow beyond the usual, up to {@code
+     * boundMs}.
+     */
     void beyond(long boundMs) {
       nextMs = Math.min(boundMs, Math.max(maxMs, lastMs * 2));
     }

@@ -29,7 +29,9 @@ class CoalescingTaskInterleavingsTest {
           submit.run();
           runConcurrently(submit, submit, loop.remove());
           check(loop.size() <= 1, "the task is scheduled twice");
-          check(queued.get() == 0 || !loop.isEmpty(), "work is queued although no drain is scheduled");
+          check(
+              queued.get() == 0 || !loop.isEmpty(),
+              "work is queued although no drain is scheduled");
         });
   }
 

@@ -10,8 +10,8 @@ import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.node.MetricsSource;
 import io.raftoral.workflow.node.Measurements;
+import io.raftoral.workflow.node.MetricsSource;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -28,7 +28,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Nodes that run workflows, in this JVM, as a service would embed them. */
 public final class EngineCluster implements AutoCloseable {
-  /** Only the lengths of runs whose ids begin like this are known; there may be very many others. */
+  /**
+   * Only the lengths of runs whose ids begin like this are known; there may be very many others.
+   */
   public static final String TRACKED = "tracked-";
 
   /** For what grows with the amount of data. */
@@ -59,7 +61,9 @@ public final class EngineCluster implements AutoCloseable {
     return start(nodeCount, electionTimeout, directory, types, node -> {});
   }
 
-  /** Starts nodes, each after {@code settings} was given its builder, and waits until one is active. */
+  /**
+   * Starts nodes, each after {@code settings} was given its builder, and waits until one is active.
+   */
   public static EngineCluster start(
       int nodeCount,
       Duration electionTimeout,
@@ -71,8 +75,9 @@ public final class EngineCluster implements AutoCloseable {
   }
 
   /**
-   * Likewise; {@code types} makes the workflow types of each node. What it is given tells their code whether that node is
-   * active at the moment, which a workflow must not know, but a benchmark that paces one must.
+   * Likewise; {@code types} makes the workflow types of each node. What it is given tells their
+   * code whether that node is active at the moment, which a workflow must not know, but a benchmark
+   * that paces one must.
    */
   public static EngineCluster start(
       int nodeCount,
@@ -80,14 +85,17 @@ public final class EngineCluster implements AutoCloseable {
       Path directory,
       Function<BooleanSupplier, List<WorkflowType<?, ?>>> types,
       Consumer<NodeBuilder> settings) {
-    EngineCluster cluster = new EngineCluster(nodeCount, electionTimeout, directory, types, settings);
+    EngineCluster cluster =
+        new EngineCluster(nodeCount, electionTimeout, directory, types, settings);
     boolean complete = false;
     try {
       cluster.addresses.keySet().forEach(cluster::startNode);
       cluster.awaitActive();
-      // A node that is late to the founding does not vote at first: until it does, none of the others can be spared.
+      // A node that is late to the founding does not vote at first: until it does, none of the
+      // others can be spared.
       Await.until(
-          "all nodes caught up", () -> cluster.running.values().stream().allMatch(node -> node.health().caughtUp()));
+          "all nodes caught up",
+          () -> cluster.running.values().stream().allMatch(node -> node.health().caughtUp()));
       complete = true;
       return cluster;
     } finally {
@@ -116,7 +124,8 @@ public final class EngineCluster implements AutoCloseable {
   public void startNode(String name) {
     String address = addresses.get(name);
     if (address == null) {
-      throw new IllegalArgumentException("no node is called " + name + "; there are " + addresses.keySet());
+      throw new IllegalArgumentException(
+          "no node is called " + name + "; there are " + addresses.keySet());
     }
     NodeBuilder builder =
         Raftoral.node(name)
@@ -151,7 +160,10 @@ public final class EngineCluster implements AutoCloseable {
     return RaftoralClient.connect(List.copyOf(addresses.values()), CLIENT_TIMEOUT);
   }
 
-  /** Makes a queue. A cluster that has just been founded refuses that until all of its members have said what they know. */
+  /**
+   * Makes a queue. A cluster that has just been founded refuses that until all of its members have
+   * said what they know.
+   */
   public void putQueue(String name, QueueLimits limits) {
     Await.until(
         "members that all know queues",
@@ -179,7 +191,8 @@ public final class EngineCluster implements AutoCloseable {
   /** Kills a node that is not active, and returns its name. */
   public String killFollower() {
     String active = awaitActive();
-    String name = running.keySet().stream().filter(each -> !each.equals(active)).findFirst().orElseThrow();
+    String name =
+        running.keySet().stream().filter(each -> !each.equals(active)).findFirst().orElseThrow();
     node(name).kill();
     running.remove(name);
     return name;
@@ -192,14 +205,17 @@ public final class EngineCluster implements AutoCloseable {
    */
   public record Kill(String node, long nanos) {}
 
-  /** How many checkpoints, starts and ends the active nodes have applied since the cluster started. */
+  /**
+   * How many checkpoints, starts and ends the active nodes have applied since the cluster started.
+   */
   public long activeCheckpoints() {
     return watch.checkpoints.sum();
   }
 
   /** Waits until a checkpoint is applied on an active node after the last kill. */
   public Resumption awaitCheckpoint() {
-    Await.until("a checkpoint after the last kill", () -> watch.check() && watch.firstCheckpointNanos != 0);
+    Await.until(
+        "a checkpoint after the last kill", () -> watch.check() && watch.firstCheckpointNanos != 0);
     return new Resumption(watch.activatedNanos, watch.firstCheckpointNanos);
   }
 
@@ -211,7 +227,10 @@ public final class EngineCluster implements AutoCloseable {
    */
   public record Resumption(long activeNanos, long checkpointNanos) {}
 
-  /** Waits until the run {@code id} has more than {@code checkpoints} checkpoints on the active node. */
+  /**
+   * Waits until the run {@code id} has more than {@code checkpoints} checkpoints on the active
+   * node.
+   */
   public void awaitLength(String id, long checkpoints) {
     Await.until(
         checkpoints + " checkpoints of run " + id,
@@ -228,7 +247,10 @@ public final class EngineCluster implements AutoCloseable {
         () -> watch.check() && measurements(node).engine().appliedIndex() >= target);
   }
 
-  /** Waits until all nodes that run have applied what the active node had applied when this was called. */
+  /**
+   * Waits until all nodes that run have applied what the active node had applied when this was
+   * called.
+   */
   public void awaitAllCaughtUp() {
     running.keySet().forEach(this::awaitCaughtUp);
   }
@@ -291,7 +313,8 @@ public final class EngineCluster implements AutoCloseable {
     boolean check() {
       Throwable failed = failure;
       if (failed != null) {
-        throw new IllegalStateException("a node has failed, so there is no result: " + failed.getMessage(), failed);
+        throw new IllegalStateException(
+            "a node has failed, so there is no result: " + failed.getMessage(), failed);
       }
       return true;
     }

@@ -44,33 +44,47 @@ public final class WorkflowLoad implements AutoCloseable {
   }
 
   /** Likewise, with workflows that take how many steps to make, each of which is one checkpoint. */
-  public WorkflowLoad(int nodes, Path directory, WorkflowType<Integer, Integer> type, int steps, boolean keep) {
+  public WorkflowLoad(
+      int nodes, Path directory, WorkflowType<Integer, Integer> type, int steps, boolean keep) {
     this(nodes, directory, type, steps, keep ? node -> {} : node -> node.retention(RETENTION));
   }
 
   /** Starts the nodes, after applying {@code settings} to the builder of each. */
   public WorkflowLoad(
-      int nodes, Path directory, WorkflowType<Integer, Integer> type, int steps, Consumer<NodeBuilder> settings) {
+      int nodes,
+      Path directory,
+      WorkflowType<Integer, Integer> type,
+      int steps,
+      Consumer<NodeBuilder> settings) {
     cluster = EngineCluster.start(nodes, ELECTION_TIMEOUT, directory, List.of(type), settings);
     this.type = type;
     this.steps = steps;
   }
 
   /**
-   * Begins {@code perSecond} workflows, as long as no more than {@code concurrent} are open, and measures as soon as
-   * the first of them have ended: until then it would look like a stall.
+   * Begins {@code perSecond} workflows, as long as no more than {@code concurrent} are open, and
+   * measures as soon as the first of them have ended: until then it would look like a stall.
    */
-  public ClosedLoop.Outcome runPaced(int concurrent, double perSecond, double seconds) throws InterruptedException {
+  public ClosedLoop.Outcome runPaced(int concurrent, double perSecond, double seconds)
+      throws InterruptedException {
     return measure(loop(concurrent).pace(perSecond), FIRST_ENDS_SECONDS, seconds);
   }
 
-  /** Keeps {@code concurrent} workflows going, and measures; the outcome's steps are theirs. May be called again. */
-  public ClosedLoop.Outcome run(int concurrent, double warmSeconds, double seconds) throws InterruptedException {
+  /**
+   * Keeps {@code concurrent} workflows going, and measures; the outcome's steps are theirs. May be
+   * called again.
+   */
+  public ClosedLoop.Outcome run(int concurrent, double warmSeconds, double seconds)
+      throws InterruptedException {
     return measure(loop(concurrent), warmSeconds, seconds);
   }
 
-  /** Like {@link #run}, but leaves the workflows that are open at the end: nothing may follow but {@link #close()}. */
-  public ClosedLoop.Outcome runLast(int concurrent, double warmSeconds, double seconds) throws InterruptedException {
+  /**
+   * Like {@link #run}, but leaves the workflows that are open at the end: nothing may follow but
+   * {@link #close()}.
+   */
+  public ClosedLoop.Outcome runLast(int concurrent, double warmSeconds, double seconds)
+      throws InterruptedException {
     return measure(loop(concurrent).leaving(), warmSeconds, seconds);
   }
 
@@ -92,7 +106,8 @@ public final class WorkflowLoad implements AutoCloseable {
         .counting(() -> cluster.activeCheckpoints() * steps / (steps + OTHER_CHECKPOINTS));
   }
 
-  private ClosedLoop.Outcome measure(ClosedLoop loop, double warmSeconds, double seconds) throws InterruptedException {
+  private ClosedLoop.Outcome measure(ClosedLoop loop, double warmSeconds, double seconds)
+      throws InterruptedException {
     try {
       return loop.run(warmSeconds, seconds);
     } finally {

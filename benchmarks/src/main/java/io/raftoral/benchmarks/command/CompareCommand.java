@@ -56,24 +56,33 @@ final class CompareCommand implements Callable<Integer> {
       description = "Who takes part (default: all of the assignments).")
   private List<String> only = List.of();
 
-  @Option(names = "--workflows", description = "Compare steps of workflows, and their queues, instead of assignments.")
+  @Option(
+      names = "--workflows",
+      description = "Compare steps of workflows, and their queues, instead of assignments.")
   private boolean workflows;
 
   @Option(
       names = "--transactions",
-      description = "Compare steps of workflows that each commit with a row of the application in PostgreSQL, and count the rows.")
+      description =
+          "Compare steps of workflows that each commit with a row of the application in PostgreSQL, and count the rows.")
   private boolean transactions;
 
-  @Option(names = "--five-steps", description = "Compare complete five-step workflows: throughput and latency.")
+  @Option(
+      names = "--five-steps",
+      description = "Compare complete five-step workflows: throughput and latency.")
   private boolean fiveSteps;
 
   @Option(
       names = "--temporal",
       paramLabel = "FILE",
-      description = "The Temporal CLI, which contains the development server (default: temporal on the PATH).")
+      description =
+          "The Temporal CLI, which contains the development server (default: temporal on the PATH).")
   private @Nullable Path temporal;
 
-  @Option(names = "--rounds", defaultValue = "3", description = "Trials of each (default: ${DEFAULT-VALUE}).")
+  @Option(
+      names = "--rounds",
+      defaultValue = "3",
+      description = "Trials of each (default: ${DEFAULT-VALUE}).")
   private int rounds;
 
   @Option(
@@ -84,13 +93,22 @@ final class CompareCommand implements Callable<Integer> {
               + " 1,16,64).")
   private List<Integer> outstanding = List.of();
 
-  @Option(names = "--value-bytes", defaultValue = "256", description = "Size of a value (default: ${DEFAULT-VALUE}).")
+  @Option(
+      names = "--value-bytes",
+      defaultValue = "256",
+      description = "Size of a value (default: ${DEFAULT-VALUE}).")
   private int valueBytes;
 
-  @Option(names = "--seconds", defaultValue = "5", description = "Of each measurement (default: ${DEFAULT-VALUE}).")
+  @Option(
+      names = "--seconds",
+      defaultValue = "5",
+      description = "Of each measurement (default: ${DEFAULT-VALUE}).")
   private int seconds;
 
-  @Option(names = "--warm", defaultValue = "2", description = "Seconds before each (default: ${DEFAULT-VALUE}).")
+  @Option(
+      names = "--warm",
+      defaultValue = "2",
+      description = "Seconds before each (default: ${DEFAULT-VALUE}).")
   private int warmSeconds;
 
   @Option(
@@ -99,20 +117,27 @@ final class CompareCommand implements Callable<Integer> {
       description = "Seconds of load in every new JVM before all (default: ${DEFAULT-VALUE}).")
   private int prewarmSeconds;
 
-  @Option(names = "--heap", defaultValue = "4g", description = "Of every JVM (default: ${DEFAULT-VALUE}).")
+  @Option(
+      names = "--heap",
+      defaultValue = "4g",
+      description = "Of every JVM (default: ${DEFAULT-VALUE}).")
   private String heap = "4g";
 
   @Option(
       names = "--durable",
       arity = "1",
       defaultValue = "true",
-      description = "false: nobody syncs, and what is acknowledged can be lost (default: ${DEFAULT-VALUE}).")
+      description =
+          "false: nobody syncs, and what is acknowledged can be lost (default: ${DEFAULT-VALUE}).")
   private boolean durable;
 
   @Option(names = "--chart", paramLabel = "FILE", description = "Write a chart to FILE, as SVG.")
   private @Nullable Path chart;
 
-  @Option(names = "--from", paramLabel = "FILE", description = "Run nothing; report what --json has written to FILE.")
+  @Option(
+      names = "--from",
+      paramLabel = "FILE",
+      description = "Run nothing; report what --json has written to FILE.")
   private @Nullable Path from;
 
   @Override
@@ -125,7 +150,9 @@ final class CompareCommand implements Callable<Integer> {
       throw common.usage("--temporal " + temporal + " is not an executable file");
     }
     ResultFile.Content content =
-        from == null ? new ResultFile.Content(measure(), Set.of(Machine.here().place())) : read(from);
+        from == null
+            ? new ResultFile.Content(measure(), Set.of(Machine.here().place()))
+            : read(from);
     List<RoundResult> results = content.results();
     ComparisonReport report = new ComparisonReport(results);
     report.tables().forEach(common::print);
@@ -147,14 +174,27 @@ final class CompareCommand implements Callable<Integer> {
     List<Entrant> entrants = entrants();
     Discipline discipline = entrants.getFirst().discipline();
     List<Integer> loads = outstanding.isEmpty() ? loads(discipline) : outstanding;
-    Comparison.Load load = new Comparison.Load(valueBytes, prewarmSeconds, warmSeconds, seconds, loads);
+    Comparison.Load load =
+        new Comparison.Load(valueBytes, prewarmSeconds, warmSeconds, seconds, loads);
     common.introduce(
-        entrants.stream().map(each -> each.discipline().title()).distinct().collect(Collectors.joining(", ")) + " with values of " + valueBytes + " bytes, rounds: " + rounds + ", heap " + heap + " for each JVM"
+        entrants.stream()
+                .map(each -> each.discipline().title())
+                .distinct()
+                .collect(Collectors.joining(", "))
+            + " with values of "
+            + valueBytes
+            + " bytes, rounds: "
+            + rounds
+            + ", heap "
+            + heap
+            + " for each JVM"
             + (durable ? "" : ", NOTHING synced"));
     Path root = Path.of(System.getProperty("raftoral.root", "")).toAbsolutePath();
     Reporter reporter = new Reporter(entrants.size());
     List<String> properties =
-        temporal == null ? List.of() : List.of("-D" + Contender.TEMPORAL_PROPERTY + "=" + temporal.toAbsolutePath());
+        temporal == null
+            ? List.of()
+            : List.of("-D" + Contender.TEMPORAL_PROPERTY + "=" + temporal.toAbsolutePath());
     new Comparison(new TrialProcess(root, heap, properties), common.directory(), reporter)
         .run(entrants, load, durable, rounds);
     return reporter.results;
@@ -171,19 +211,23 @@ final class CompareCommand implements Callable<Integer> {
   private List<Entrant> entrants() {
     try {
       List<Entrant> named = only.stream().map(Entrant::named).toList();
-      if (named.stream().anyMatch(each -> !each.discipline().goesWith(named.getFirst().discipline()))) {
+      if (named.stream()
+          .anyMatch(each -> !each.discipline().goesWith(named.getFirst().discipline()))) {
         throw common.usage(
             "--only names systems that do different things: choose assignments, workflow steps, transactional steps or"
                 + " five-step workflows");
       }
       if (workflows && transactions) {
-        throw common.usage("--workflows and --transactions compare different things: give one of them");
+        throw common.usage(
+            "--workflows and --transactions compare different things: give one of them");
       }
       if (fiveSteps && (workflows || transactions)) {
         throw common.usage("--five-steps cannot be combined with --workflows or --transactions");
       }
       Discipline discipline = selectedDiscipline();
-      return named.isEmpty() ? Entrant.ALL.stream().filter(each -> each.discipline().goesWith(discipline)).toList() : named;
+      return named.isEmpty()
+          ? Entrant.ALL.stream().filter(each -> each.discipline().goesWith(discipline)).toList()
+          : named;
     } catch (IllegalArgumentException e) {
       throw common.usage("--only: " + e.getMessage());
     }
@@ -208,7 +252,17 @@ final class CompareCommand implements Callable<Integer> {
 
     @Override
     public void begins(int round, Entrant entrant) {
-      progress.now("round " + round + " of " + rounds + ", trial " + ++begun + " of " + trials + ": " + entrant.title());
+      progress.now(
+          "round "
+              + round
+              + " of "
+              + rounds
+              + ", trial "
+              + ++begun
+              + " of "
+              + trials
+              + ": "
+              + entrant.title());
     }
 
     @Override

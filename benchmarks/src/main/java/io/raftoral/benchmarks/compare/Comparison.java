@@ -9,8 +9,8 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * Rounds of trials. In each, every entrant runs once, and each round begins with another one: whatever else happens on the
- * machine, and the disk that fills, hits all alike.
+ * Rounds of trials. In each, every entrant runs once, and each round begins with another one:
+ * whatever else happens on the machine, and the disk that fills, hits all alike.
  */
 public final class Comparison {
   private final TrialProcess trials;
@@ -38,7 +38,11 @@ public final class Comparison {
 
   /** What all entrants of a comparison have in common. */
   public record Load(
-      int valueBytes, double prewarmSeconds, double warmSeconds, double seconds, List<Integer> outstanding) {
+      int valueBytes,
+      double prewarmSeconds,
+      double warmSeconds,
+      double seconds,
+      List<Integer> outstanding) {
     private TrialPlan plan(Entrant entrant, boolean durable, Path directory) {
       return new TrialPlan(
           entrant.variant(),
@@ -54,8 +58,12 @@ public final class Comparison {
     }
   }
 
-  /** Runs everything. A contender that fails ends the comparison; one that lacks something is left out. */
-  public void run(List<Entrant> entrants, Load load, boolean durable, int rounds) throws IOException, InterruptedException {
+  /**
+   * Runs everything. A contender that fails ends the comparison; one that lacks something is left
+   * out.
+   */
+  public void run(List<Entrant> entrants, Load load, boolean durable, int rounds)
+      throws IOException, InterruptedException {
     List<Entrant> order = new ArrayList<>(entrants);
     for (int round = 1; round <= rounds; round++) {
       for (Entrant entrant : List.copyOf(order)) {

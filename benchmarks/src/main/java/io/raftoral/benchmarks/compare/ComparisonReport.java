@@ -24,7 +24,11 @@ public final class ComparisonReport {
     for (Discipline discipline : Discipline.values()) {
       List<Summary> summaries = Summary.of(discipline, results);
       if (!summaries.isEmpty()) {
-        lines.add(discipline.title() + " at so many " + discipline.load() + ": medians, and lowest to highest round");
+        lines.add(
+            discipline.title()
+                + " at so many "
+                + discipline.load()
+                + ": medians, and lowest to highest round");
         table(summaries, lines);
         lines.add("");
       }
@@ -33,7 +37,17 @@ public final class ComparisonReport {
   }
 
   private static void table(List<Summary> summaries, List<String> lines) {
-    TextTable table = new TextTable(7, "at a time", "                                system", "per s", "         spread", "p50 ms", "p99 ms", "CPU us", "x ours");
+    TextTable table =
+        new TextTable(
+            7,
+            "at a time",
+            "                                system",
+            "per s",
+            "         spread",
+            "p50 ms",
+            "p99 ms",
+            "CPU us",
+            "x ours");
     lines.add(table.header());
     int load = -1;
     for (Summary each : summaries) {
@@ -48,7 +62,9 @@ public final class ComparisonReport {
               String.format("%,.2f", each.median(Figures::p50Micros) / 1e3),
               String.format("%,.1f", each.median(Figures::p99Micros) / 1e3),
               String.format("%,.1f", each.median(Figures::cpuMicros)),
-              ours(summaries, load) > 0 ? String.format("%,.2f", each.perSecond() / ours(summaries, load)) : ""));
+              ours(summaries, load) > 0
+                  ? String.format("%,.2f", each.perSecond() / ours(summaries, load))
+                  : ""));
     }
     summaries.stream()
         .map(Summary::entrant)
@@ -66,8 +82,8 @@ public final class ComparisonReport {
   }
 
   /**
-   * A chart with a panel for each load. A bare core without disk and network is left out: beside it the others could not be
-   * told apart.
+   * A chart with a panel for each load. A bare core without disk and network is left out: beside it
+   * the others could not be told apart.
    */
   public String chart(String machine) {
     List<Summary> drawn =
@@ -77,7 +93,8 @@ public final class ComparisonReport {
             .toList();
     BarChart chart = new BarChart("Raftoral beside other systems", captions(machine, drawn));
     for (Discipline discipline : Discipline.values()) {
-      List<Summary> summaries = drawn.stream().filter(each -> each.entrant().discipline() == discipline).toList();
+      List<Summary> summaries =
+          drawn.stream().filter(each -> each.entrant().discipline() == discipline).toList();
       summaries.stream()
           .map(Summary::outstanding)
           .distinct()
@@ -105,7 +122,9 @@ public final class ComparisonReport {
   private static List<String> captions(String machine, List<Summary> drawn) {
     List<String> captions = new ArrayList<>(List.of(machine));
     boolean pale = drawn.stream().anyMatch(each -> !each.entrant().durable());
-    captions.add("Bars: median of the rounds. Lines: lowest to highest." + (pale ? " Pale: in memory only." : ""));
+    captions.add(
+        "Bars: median of the rounds. Lines: lowest to highest."
+            + (pale ? " Pale: in memory only." : ""));
     drawn.stream()
         .map(Summary::entrant)
         .distinct()

@@ -28,12 +28,18 @@ public enum Discipline {
     return title;
   }
 
-  /** Returns the number of steps in each workflow, for the disciplines that run multi-step workflows. */
+  /**
+   * Returns the number of steps in each workflow, for the disciplines that run multi-step
+   * workflows.
+   */
   int steps() {
     return this == FIVE_STEPS ? 5 : 100;
   }
 
-  /** Returns whether throughput and CPU time are reported per step instead of per complete operation. */
+  /**
+   * Returns whether throughput and CPU time are reported per step instead of per complete
+   * operation.
+   */
   boolean countsSteps() {
     return this == STEPS || this == ROWS;
   }

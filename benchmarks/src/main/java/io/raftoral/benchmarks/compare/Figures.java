@@ -47,14 +47,31 @@ public record Figures(
 
   String line() {
     return DoubleStream.of(
-            outstanding, perSecond, p50Micros, p99Micros, longestPauseMs, cpuMicros, cores, othersCores)
+            outstanding,
+            perSecond,
+            p50Micros,
+            p99Micros,
+            longestPauseMs,
+            cpuMicros,
+            cores,
+            othersCores)
         .mapToObj(String::valueOf)
         .collect(Collectors.joining(" ", MARK, ""));
   }
 
   static Figures parse(String line) {
-    double[] fields = Arrays.stream(line.substring(MARK.length()).split(" ", -1)).mapToDouble(Double::parseDouble).toArray();
+    double[] fields =
+        Arrays.stream(line.substring(MARK.length()).split(" ", -1))
+            .mapToDouble(Double::parseDouble)
+            .toArray();
     return new Figures(
-        (int) fields[0], fields[1], fields[2], fields[3], fields[4], fields[5], fields[6], fields[7]);
+        (int) fields[0],
+        fields[1],
+        fields[2],
+        fields[3],
+        fields[4],
+        fields[5],
+        fields[6],
+        fields[7]);
   }
 }

@@ -12,7 +12,9 @@ import io.raftoral.workflow.TaskType;
 import io.raftoral.workflow.WorkflowType;
 import java.time.Duration;
 
-/** Raftoral as one of the contenders: three nodes and their client, as in all other benchmarks here. */
+/**
+ * Raftoral as one of the contenders: three nodes and their client, as in all other benchmarks here.
+ */
 final class RaftoralTrial {
   static final String ASSIGNMENTS = "assignments";
   static final String ASSIGN_STEPS = "assign-steps";
@@ -21,7 +23,10 @@ final class RaftoralTrial {
 
   private static final int NODES = 3;
 
-  /** Shorter than the default warm-up, so that the measurement includes the deletion of finished runs. */
+  /**
+   * Shorter than the default warm-up, so that the measurement includes the deletion of finished
+   * runs.
+   */
   private static final Duration RETENTION = Duration.ofSeconds(10);
 
   private RaftoralTrial() {}
@@ -32,16 +37,25 @@ final class RaftoralTrial {
 
   private static Contender start(TrialPlan plan) {
     return switch (plan.variant()) {
-      case ASSIGNMENTS -> new Assigning(
-          MapCluster.start(
-              new MapCluster.Options(NODES, 1, plan.durable(), false, plan.valueBytes()), plan.directory()));
+      case ASSIGNMENTS ->
+          new Assigning(
+              MapCluster.start(
+                  new MapCluster.Options(NODES, 1, plan.durable(), false, plan.valueBytes()),
+                  plan.directory()));
       case ASSIGN_STEPS -> new Working(workflows(plan, StepWorkflows.Kind.ASSIGN));
       case EFFECT_STEPS -> new Working(workflows(plan, StepWorkflows.Kind.EFFECT));
-      case SERVICE_EFFECTS -> new Working(
-          service(plan, new StepWorkflows(plan.valueBytes()).type(StepWorkflows.Kind.EFFECT)));
+      case SERVICE_EFFECTS ->
+          new Working(
+              service(plan, new StepWorkflows(plan.valueBytes()).type(StepWorkflows.Kind.EFFECT)));
       case Contender.WORKERS -> withWorker(plan);
-      case Contender.INTO_QUEUE, Contender.THROUGH_QUEUE -> new Queueing(
-          new QueueLoad(NODES, plan.directory(), Contender.QUEUE_LETS_RUN, plan.valueBytes(), plan.variant().equals(Contender.THROUGH_QUEUE)));
+      case Contender.INTO_QUEUE, Contender.THROUGH_QUEUE ->
+          new Queueing(
+              new QueueLoad(
+                  NODES,
+                  plan.directory(),
+                  Contender.QUEUE_LETS_RUN,
+                  plan.valueBytes(),
+                  plan.variant().equals(Contender.THROUGH_QUEUE)));
       default -> throw new IllegalArgumentException("no variant is called " + plan.variant());
     };
   }
@@ -53,12 +67,19 @@ final class RaftoralTrial {
   /** Starts a cluster that is configured like a production service. */
   private static WorkflowLoad service(TrialPlan plan, WorkflowType<Integer, Integer> type) {
     return new WorkflowLoad(
-        NODES, plan.directory(), type, plan.steps(), node -> node.owners(Owners.EVERY_NODE).retention(RETENTION));
+        NODES,
+        plan.directory(),
+        type,
+        plan.steps(),
+        node -> node.owners(Owners.EVERY_NODE).retention(RETENTION));
   }
 
-  /** Starts a cluster whose steps are tasks, and one worker in this JVM that takes them over TCP. */
+  /**
+   * Starts a cluster whose steps are tasks, and one worker in this JVM that takes them over TCP.
+   */
   private static Contender withWorker(TrialPlan plan) {
-    TaskType<Integer, String> step = TaskType.of("step", Integer.class, String.class).withRetry(RetryPolicy.NONE);
+    TaskType<Integer, String> step =
+        TaskType.of("step", Integer.class, String.class).withRetry(RetryPolicy.NONE);
     WorkflowType<Integer, Integer> type =
         WorkflowType.of(
             "steps-task",
@@ -78,9 +99,11 @@ final class RaftoralTrial {
     return new Dispatching(workflows, client);
   }
 
-  private record Dispatching(WorkflowLoad workflows, RaftoralClient workerClient) implements Contender {
+  private record Dispatching(WorkflowLoad workflows, RaftoralClient workerClient)
+      implements Contender {
     @Override
-    public ClosedLoop.Outcome run(int outstanding, double warmSeconds, double seconds) throws InterruptedException {
+    public ClosedLoop.Outcome run(int outstanding, double warmSeconds, double seconds)
+        throws InterruptedException {
       return workflows.run(outstanding, warmSeconds, seconds);
     }
 
@@ -93,7 +116,8 @@ final class RaftoralTrial {
 
   private record Assigning(MapCluster cluster) implements Contender {
     @Override
-    public ClosedLoop.Outcome run(int outstanding, double warmSeconds, double seconds) throws InterruptedException {
+    public ClosedLoop.Outcome run(int outstanding, double warmSeconds, double seconds)
+        throws InterruptedException {
       return cluster.run(outstanding, warmSeconds, seconds);
     }
 
@@ -105,7 +129,8 @@ final class RaftoralTrial {
 
   private record Queueing(QueueLoad queue) implements Contender {
     @Override
-    public ClosedLoop.Outcome run(int outstanding, double warmSeconds, double seconds) throws InterruptedException {
+    public ClosedLoop.Outcome run(int outstanding, double warmSeconds, double seconds)
+        throws InterruptedException {
       return queue.run(outstanding, warmSeconds, seconds);
     }
 
@@ -117,7 +142,8 @@ final class RaftoralTrial {
 
   private record Working(WorkflowLoad workflows) implements Contender {
     @Override
-    public ClosedLoop.Outcome run(int outstanding, double warmSeconds, double seconds) throws InterruptedException {
+    public ClosedLoop.Outcome run(int outstanding, double warmSeconds, double seconds)
+        throws InterruptedException {
       return workflows.run(outstanding, warmSeconds, seconds);
     }
 

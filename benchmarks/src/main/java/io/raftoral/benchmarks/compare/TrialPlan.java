@@ -55,7 +55,9 @@ public record TrialPlan(
   static TrialPlan parse(String[] arguments) {
     if (arguments.length != FIELDS) {
       throw new IllegalArgumentException(
-          "a trial is started by `./raftoral bench compare`, with " + FIELDS + " arguments, but there are "
+          "a trial is started by `./raftoral bench compare`, with "
+              + FIELDS
+              + " arguments, but there are "
               + arguments.length);
     }
     return new TrialPlan(

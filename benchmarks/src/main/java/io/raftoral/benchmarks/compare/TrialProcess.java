@@ -54,10 +54,12 @@ public final class TrialProcess {
    * @throws UnavailableException if the contender was not built, or lacks something on this machine
    * @throws IllegalStateException if it fails
    */
-  List<Figures> run(Entrant entrant, TrialPlan plan) throws IOException, InterruptedException, UnavailableException {
+  List<Figures> run(Entrant entrant, TrialPlan plan)
+      throws IOException, InterruptedException, UnavailableException {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-    command.addAll(List.of("-Xms" + heap, "-Xmx" + heap, "-XX:+AlwaysPreTouch", "-Draftoral.root=" + root));
+    command.addAll(
+        List.of("-Xms" + heap, "-Xmx" + heap, "-XX:+AlwaysPreTouch", "-Draftoral.root=" + root));
     command.addAll(FLAGS);
     command.addAll(properties);
     command.addAll(List.of("-cp", classPath(entrant), entrant.mainClass()));
@@ -68,15 +70,19 @@ public final class TrialProcess {
     Runtime.getRuntime().addShutdownHook(killer);
     try {
       CompletableFuture<List<String>> output = CompletableFuture.supplyAsync(() -> lines(process));
-      double load = plan.prewarmSeconds() + plan.outstanding().size() * (plan.warmSeconds() + plan.seconds());
+      double load =
+          plan.prewarmSeconds() + plan.outstanding().size() * (plan.warmSeconds() + plan.seconds());
       if (!process.waitFor(PATIENCE_SECONDS + (long) load, TimeUnit.SECONDS)) {
-        throw new IllegalStateException(entrant.title() + " has not ended in time; its log: " + tail(errors));
+        throw new IllegalStateException(
+            entrant.title() + " has not ended in time; its log: " + tail(errors));
       }
       List<String> lines = output.join();
       return switch (process.exitValue()) {
         case 0 -> lines.stream().filter(Figures::isLine).map(Figures::parse).toList();
-        case Trial.UNAVAILABLE -> throw new UnavailableException(lines.isEmpty() ? "no reason given" : lines.getLast());
-        default -> throw new IllegalStateException(entrant.title() + " has failed: " + tail(errors));
+        case Trial.UNAVAILABLE ->
+            throw new UnavailableException(lines.isEmpty() ? "no reason given" : lines.getLast());
+        default ->
+            throw new IllegalStateException(entrant.title() + " has failed: " + tail(errors));
       };
     } finally {
       end(process);
@@ -85,9 +91,13 @@ public final class TrialProcess {
     }
   }
 
-  /** Servers that a contender has started must not outlive it, nor write into a directory that is being removed. */
+  /**
+   * Servers that a contender has started must not outlive it, nor write into a directory that is
+   * being removed.
+   */
   private static void end(Process process) {
-    List<ProcessHandle> all = Stream.concat(process.descendants(), Stream.of(process.toHandle())).toList();
+    List<ProcessHandle> all =
+        Stream.concat(process.descendants(), Stream.of(process.toHandle())).toList();
     all.forEach(ProcessHandle::destroyForcibly);
     all.forEach(each -> each.onExit().join());
   }
@@ -113,8 +123,11 @@ public final class TrialProcess {
     Path target = root.resolve("benchmarks/peers").resolve(peer).resolve("target");
     Path list = target.resolve("peer.classpath");
     if (!Files.isReadable(list)) {
-      throw new UnavailableException("it was not built; build it with: ./mvnw -Ppeers -DskipTests process-classes");
+      throw new UnavailableException(
+          "it was not built; build it with: ./mvnw -Ppeers -DskipTests process-classes");
     }
-    return target.resolve("classes") + System.getProperty("path.separator") + Files.readString(list).strip();
+    return target.resolve("classes")
+        + System.getProperty("path.separator")
+        + Files.readString(list).strip();
   }
 }

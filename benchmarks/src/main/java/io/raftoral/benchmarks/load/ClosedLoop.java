@@ -13,13 +13,13 @@ import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps a number of operations under way: a new one begins as soon as one has ended. One thread begins them; whichever
- * thread completes them says so by number.
+ * Keeps a number of operations under way: a new one begins as soon as one has ended. One thread
+ * begins them; whichever thread completes them says so by number.
  *
- * <p>A slow operation holds back only its own slot, as with real clients; the rate that comes out is what the system
- * takes at that concurrency, and the latency is what each of the clients sees. With {@link #pace} operations begin at a
- * fixed rate instead, and the latency counts from when each should have begun, so that a stall shows in all that it held
- * up.
+ * <p>A slow operation holds back only its own slot, as with real clients; the rate that comes out
+ * is what the system takes at that concurrency, and the latency is what each of the clients sees.
+ * With {@link #pace} operations begin at a fixed rate instead, and the latency counts from when
+ * each should have begun, so that a stall shows in all that it held up.
  */
 public final class ClosedLoop {
   /** Longer than any operation may take; one that takes longer is recorded as this. */
@@ -32,8 +32,9 @@ public final class ClosedLoop {
   private static final long LOOK_MS = 5;
 
   /**
-   * The size of the ring of start times, a power of two. An operation that is overtaken by this many others loses its
-   * start time and is recorded as too fast, so a small ring would cut off the tail of the latency distribution.
+   * The size of the ring of start times, a power of two. An operation that is overtaken by this
+   * many others loses its start time and is recorded as too fast, so a small ring would cut off the
+   * tail of the latency distribution.
    */
   private static final int START_TIMES = 1 << 20;
 
@@ -53,7 +54,10 @@ public final class ClosedLoop {
   private long next;
   private long stepsSeen;
 
-  /** Begins operations; calls {@link #completed} or {@link #refused} for each, on any thread, also at once. */
+  /**
+   * Begins operations; calls {@link #completed} or {@link #refused} for each, on any thread, also
+   * at once.
+   */
   @FunctionalInterface
   public interface Target {
     /** Begins operation {@code number}; numbers rise by one. */
@@ -98,7 +102,8 @@ public final class ClosedLoop {
   /** A loop with {@code outstanding} operations under way, at least 1. */
   public ClosedLoop(int outstanding, Target target) {
     if (outstanding < 1) {
-      throw new IllegalArgumentException("at least one operation must be outstanding, but asked for " + outstanding);
+      throw new IllegalArgumentException(
+          "at least one operation must be outstanding, but asked for " + outstanding);
     }
     this.outstanding = outstanding;
     this.target = target;
@@ -106,7 +111,8 @@ public final class ClosedLoop {
   }
 
   /**
-   * Also counts steps that operations consist of: long ones need not end within the window to be seen.
+   * Also counts steps that operations consist of: long ones need not end within the window to be
+   * seen.
    *
    * @param stepsSoFar a number that only grows
    */
@@ -124,16 +130,21 @@ public final class ClosedLoop {
     return this;
   }
 
-  /** Does not wait for what is under way at the end: for long operations of a system that is thrown away. */
+  /**
+   * Does not wait for what is under way at the end: for long operations of a system that is thrown
+   * away.
+   */
   public ClosedLoop leaving() {
     leaving = true;
     return this;
   }
 
   /**
-   * Runs load for {@code warmSeconds}, then measures for {@code seconds}, then lets what is under way end.
+   * Runs load for {@code warmSeconds}, then measures for {@code seconds}, then lets what is under
+   * way end.
    *
-   * @throws IllegalStateException if an operation has failed, or nothing completes for half a minute
+   * @throws IllegalStateException if an operation has failed, or nothing completes for half a
+   *     minute
    */
   public Outcome run(double warmSeconds, double seconds) throws InterruptedException {
     long start = System.nanoTime();
@@ -167,7 +178,11 @@ public final class ClosedLoop {
           lastProgress = now;
         } else if (now - lastProgress > TimeUnit.SECONDS.toNanos(STUCK_SECONDS)) {
           throw new IllegalStateException(
-              "no operation has ended for " + STUCK_SECONDS + " s; " + completed.get() + " had ended before");
+              "no operation has ended for "
+                  + STUCK_SECONDS
+                  + " s; "
+                  + completed.get()
+                  + " had ended before");
         }
         continue;
       }
@@ -184,7 +199,10 @@ public final class ClosedLoop {
     return outcome;
   }
 
-  /** Long operations that began together end together: the time in between is no pause if they make steps. */
+  /**
+   * Long operations that began together end together: the time in between is no pause if they make
+   * steps.
+   */
   private void lookForSteps(long now) {
     long made = steps.getAsLong();
     if (recording && made != stepsSeen) {
@@ -225,7 +243,8 @@ public final class ClosedLoop {
   private void checkFailure() {
     Throwable failed = failure.get();
     if (failed != null) {
-      throw new IllegalStateException("an operation has failed, so there is no result: " + failed, failed);
+      throw new IllegalStateException(
+          "an operation has failed, so there is no result: " + failed, failed);
     }
   }
 
@@ -235,7 +254,8 @@ public final class ClosedLoop {
       checkFailure();
       if (completed.get() == before) {
         throw new IllegalStateException(
-            (outstanding - slots.availablePermits()) + " operations do not end after the load has stopped");
+            (outstanding - slots.availablePermits())
+                + " operations do not end after the load has stopped");
       }
       before = completed.get();
     }
@@ -260,7 +280,9 @@ public final class ClosedLoop {
     slots.release(numbers.length);
   }
 
-  /** Like {@link #completed(long...)}, for the first {@code count} of an array that is used again. */
+  /**
+   * Like {@link #completed(long...)}, for the first {@code count} of an array that is used again.
+   */
   public void completed(long[] numbers, int count) {
     if (count > 0) {
       completed(count == numbers.length ? numbers : Arrays.copyOf(numbers, count));

@@ -39,8 +39,9 @@ import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * Applies committed checkpoints of 256-byte assignments to the journals of 64 runs, as one node does it: decoding, the rules
- * of the protocol, and one batch of the state store for every entry. The time is that of one checkpoint.
+ * Applies committed checkpoints of 256-byte assignments to the journals of 64 runs, as one node
+ * does it: decoding, the rules of the protocol, and one batch of the state store for every entry.
+ * The time is that of one checkpoint.
  */
 @State(Scope.Benchmark)
 @BenchmarkMode(Mode.AverageTime)
@@ -74,7 +75,8 @@ public class JournalApplyBenchmark {
     applier = new Applier(new KeyLayout(1), store);
     byte[] value = ('"' + "x".repeat(VALUE_BYTES - 2) + '"').getBytes(StandardCharsets.UTF_8);
     ByteString outcome =
-        ByteString.copyFrom(OutcomeCodec.encode(new Outcome.Assigned("variable", new Result.Value(value))));
+        ByteString.copyFrom(
+            OutcomeCodec.encode(new Outcome.Assigned("variable", new Result.Value(value))));
     batch.addAll(Collections.nCopies(outcomes, outcome));
     for (int i = 0; i < RUNS; i++) {
       Command start = new Command.Start(1, "run-" + i, "type", 1, new byte[] {'1'});
@@ -99,7 +101,8 @@ public class JournalApplyBenchmark {
     for (RunInfo run : runs) {
       commands.add(
           CommandCodec.encode(
-              new Command.Checkpoint(1, run.run(), run.slot(), BranchPath.MAIN, BY, position, position + 1, batch)));
+              new Command.Checkpoint(
+                  1, run.run(), run.slot(), BranchPath.MAIN, BY, position, position + 1, batch)));
     }
     position += outcomes;
     return apply(commands);

@@ -51,8 +51,9 @@ import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * The first page of a list, a hundred runs, among very many: the time from the question to the answer on one node. One run in ten
- * thousand has failed, one in a hundred is open. The index is built before; the log says how long that took.
+ * The first page of a list, a hundred runs, among very many: the time from the question to the
+ * answer on one node. One run in ten thousand has failed, one in a hundred is open. The index is
+ * built before; the log says how long that took.
  */
 @State(Scope.Benchmark)
 @BenchmarkMode(Mode.AverageTime)
@@ -79,7 +80,10 @@ public class RunSearchBenchmark {
     BY_END,
     /** The first runs by their ids. */
     BY_ID,
-    /** Runs whose variable has a value that one in ten thousand has: looked at one by one, for a second. */
+    /**
+     * Runs whose variable has a value that one in ten thousand has: looked at one by one, for a
+     * second.
+     */
     VARIABLE
   }
 
@@ -88,8 +92,7 @@ public class RunSearchBenchmark {
   public int runs;
 
   /** What is looked for. */
-  @Param
-  public Question question = Question.ALL;
+  @Param public Question question = Question.ALL;
 
   private Path directory = Path.of("");
   private @Nullable RocksStateStore store;
@@ -103,7 +106,9 @@ public class RunSearchBenchmark {
     store = RocksStateStore.open(directory.resolve("state"));
     fill(new Applier(new KeyLayout(1), store));
     runtime = new VirtualThreadRuntime("bench", System::currentTimeMillis);
-    engine = new WorkflowEngine(EngineConfig.of("bench", "n1", 1), List.of(), store, runtime, NodeListener.NONE);
+    engine =
+        new WorkflowEngine(
+            EngineConfig.of("bench", "n1", 1), List.of(), store, runtime, NodeListener.NONE);
     while (!search().index().complete()) {
       // The first one begins to build it, and each waits a little.
     }
@@ -114,7 +119,9 @@ public class RunSearchBenchmark {
     for (int first = 0; first < runs; first += BATCH) {
       List<byte[]> starts = new ArrayList<>(BATCH);
       for (int i = first; i < Math.min(runs, first + BATCH); i++) {
-        starts.add(CommandCodec.encode(new Command.Start(i + 1, "order-" + i, "type-" + i % TYPES, 1, new byte[] {'1'})));
+        starts.add(
+            CommandCodec.encode(
+                new Command.Start(i + 1, "order-" + i, "type-" + i % TYPES, 1, new byte[] {'1'})));
       }
       List<Applied> started = applier.apply(List.of(new Committed.Commands(++index, TERM, starts)));
       List<byte[]> steps = new ArrayList<>(BATCH);
@@ -134,7 +141,15 @@ public class RunSearchBenchmark {
       RunStatus status = run.run() % 10_000 == 1 ? RunStatus.FAILED : RunStatus.COMPLETED;
       outcomes.add(outcome(new Outcome.Ended(status, value("1"))));
     }
-    return new Command.Checkpoint(run.startedMs(), run.run(), run.slot(), BranchPath.MAIN, new Author(TERM, 1), 0, 1, outcomes);
+    return new Command.Checkpoint(
+        run.startedMs(),
+        run.run(),
+        run.slot(),
+        BranchPath.MAIN,
+        new Author(TERM, 1),
+        0,
+        1,
+        outcomes);
   }
 
   private static ByteString outcome(Outcome outcome) {
@@ -176,10 +191,13 @@ public class RunSearchBenchmark {
                   .withStatuses(Set.of(RunStatus.FAILED));
           case PREFIX -> RunSearch.ALL.withIdPrefix("order-5000");
           case TIME ->
-              RunSearch.ALL.withFilter(filter.withStarted(Instant.ofEpochMilli(runs / 2), Instant.ofEpochMilli(runs / 2 + runs / 10)));
+              RunSearch.ALL.withFilter(
+                  filter.withStarted(
+                      Instant.ofEpochMilli(runs / 2), Instant.ofEpochMilli(runs / 2 + runs / 10)));
           case BY_END -> RunSearch.ALL.withOrder(Order.ENDED_LAST);
           case BY_ID -> RunSearch.ALL.withOrder(Order.ID);
-          case VARIABLE -> RunSearch.ALL.withFilter(filter.where("cents", Comparison.EQUAL, "4711"));
+          case VARIABLE ->
+              RunSearch.ALL.withFilter(filter.where("cents", Comparison.EQUAL, "4711"));
         };
     return engine.views().answer(new Request.Search(search)) instanceof Answer.Matches found
         ? found.page()

@@ -21,7 +21,10 @@ import picocli.CommandLine;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/** Every benchmark, very short: that it measures something, says it, and leaves nothing behind. Not how fast it is. */
+/**
+ * Every benchmark, very short: that it measures something, says it, and leaves nothing behind. Not
+ * how fast it is.
+ */
 @NullMarked
 @Execution(ExecutionMode.CONCURRENT)
 class BenchCommandTest {
@@ -58,12 +61,25 @@ class BenchCommandTest {
 
   @Test
   void checkpointsAreCommittedByAllNodesAndCounted() throws IOException {
-    int code = bench("checkpoints", "--outstanding", "4,64", "--seconds", "1", "--warm", "1", "--prewarm", "0");
+    int code =
+        bench(
+            "checkpoints",
+            "--outstanding",
+            "4,64",
+            "--seconds",
+            "1",
+            "--warm",
+            "1",
+            "--prewarm",
+            "0");
     assertThat(code).as(err.toString()).isZero();
-    assertThat(figures()).extracting(each -> each.path("outstanding").asInt()).containsExactly(4, 64);
+    assertThat(figures())
+        .extracting(each -> each.path("outstanding").asInt())
+        .containsExactly(4, 64);
     for (JsonNode each : figures()) {
       assertThat(each.path("ops_per_s").asDouble()).isPositive();
-      assertThat(each.path("p99_us").asDouble()).isGreaterThanOrEqualTo(each.path("p50_us").asDouble());
+      assertThat(each.path("p99_us").asDouble())
+          .isGreaterThanOrEqualTo(each.path("p50_us").asDouble());
       // Three nodes write every value to their logs.
       assertThat(each.path("log_bytes_per_op").asDouble()).isGreaterThan(3 * 256);
       assertThat(each.path("ops_per_entry").asDouble()).isGreaterThanOrEqualTo(1);
@@ -75,30 +91,71 @@ class BenchCommandTest {
   @Test
   void checkpointsGoThroughSeveralGroupsAndTheStateStore() throws IOException {
     int code =
-        bench("checkpoints", "--outstanding", "32", "--seconds", "1", "--warm", "1", "--prewarm", "0", "--groups", "3",
-            "--state", "rocksdb", "--durable", "false");
+        bench(
+            "checkpoints",
+            "--outstanding",
+            "32",
+            "--seconds",
+            "1",
+            "--warm",
+            "1",
+            "--prewarm",
+            "0",
+            "--groups",
+            "3",
+            "--state",
+            "rocksdb",
+            "--durable",
+            "false");
     assertThat(code).as(err.toString()).isZero();
-    assertThat(figures()).singleElement().satisfies(each -> assertThat(each.path("ops_per_s").asDouble()).isPositive());
+    assertThat(figures())
+        .singleElement()
+        .satisfies(each -> assertThat(each.path("ops_per_s").asDouble()).isPositive());
     assertThat(out.toString()).contains("NOT synced");
   }
 
   @Test
   void checkpointsAreMeasuredOnEachLogInOneRun() throws IOException {
     int code =
-        bench("checkpoints", "--outstanding", "16", "--seconds", "1", "--warm", "1", "--prewarm", "0", "--log",
+        bench(
+            "checkpoints",
+            "--outstanding",
+            "16",
+            "--seconds",
+            "1",
+            "--warm",
+            "1",
+            "--prewarm",
+            "0",
+            "--log",
             "segments,rocksdb");
     assertThat(code).as(err.toString()).isZero();
-    assertThat(figures()).extracting(each -> each.path("log").asString()).containsExactly("segments", "rocksdb");
-    assertThat(figures()).allSatisfy(each -> assertThat(each.path("ops_per_s").asDouble()).isPositive());
-    assertThat(out.toString()).containsPattern("rocksdb against segments, ops/s: [0-9.]+ at 16 outstanding");
+    assertThat(figures())
+        .extracting(each -> each.path("log").asString())
+        .containsExactly("segments", "rocksdb");
+    assertThat(figures())
+        .allSatisfy(each -> assertThat(each.path("ops_per_s").asDouble()).isPositive());
+    assertThat(out.toString())
+        .containsPattern("rocksdb against segments, ops/s: [0-9.]+ at 16 outstanding");
   }
 
   @Test
   void workflowsRunToTheirEnd() throws IOException {
     int code =
         bench(
-            "workflows", "--concurrent", "4", "--kind", "mixed", "--steps", "20", "--seconds", "1", "--warm", "1",
-            "--prewarm", "0");
+            "workflows",
+            "--concurrent",
+            "4",
+            "--kind",
+            "mixed",
+            "--steps",
+            "20",
+            "--seconds",
+            "1",
+            "--warm",
+            "1",
+            "--prewarm",
+            "0");
     assertThat(code).as(err.toString()).isZero();
     assertThat(figures())
         .singleElement()
@@ -111,26 +168,43 @@ class BenchCommandTest {
 
   @Test
   void effectsThatCallAServiceAreComparedInTurnsWithAndWithoutAQueue() throws IOException {
-    int code = bench("limits", "--concurrent", "2", "--http", "--rounds", "1", "--warm-rounds", "0");
+    int code =
+        bench("limits", "--concurrent", "2", "--http", "--rounds", "1", "--warm-rounds", "0");
     assertThat(code).as(err.toString()).isZero();
-    assertThat(figures()).extracting(each -> each.path("limit").asString()).containsExactly("none", "running", "rate", "key", "both");
-    assertThat(figures()).allSatisfy(each -> assertThat(each.path("cpu_us_per_effect").asDouble()).isPositive());
+    assertThat(figures())
+        .extracting(each -> each.path("limit").asString())
+        .containsExactly("none", "running", "rate", "key", "both");
+    assertThat(figures())
+        .allSatisfy(each -> assertThat(each.path("cpu_us_per_effect").asDouble()).isPositive());
     assertThat(figures().getFirst().path("times").asDouble()).isEqualTo(1);
   }
 
   @Test
-  void aWorkflowAloneIsMeasuredInSyncsAndRoundTripsAndOthersFromWhenTheyWereToBegin() throws IOException {
+  void aWorkflowAloneIsMeasuredInSyncsAndRoundTripsAndOthersFromWhenTheyWereToBegin()
+      throws IOException {
     int code = bench("latency", "--effects", "3", "--rate", "20", "--seconds", "1", "--warm", "1");
     assertThat(code).as(err.toString()).isZero();
-    assertThat(figures()).extracting(each -> each.path("arrivals").asString()).containsExactly("alone", "paced");
-    assertThat(figures()).allSatisfy(each -> assertThat(each.path("p50_units").asDouble()).isPositive());
+    assertThat(figures())
+        .extracting(each -> each.path("arrivals").asString())
+        .containsExactly("alone", "paced");
+    assertThat(figures())
+        .allSatisfy(each -> assertThat(each.path("p50_units").asDouble()).isPositive());
     assertThat(figures().getLast().path("workflows_per_s").asDouble()).isPositive();
   }
 
   @Test
   void failoverTakesNoLessThanItMust() throws IOException {
     int code =
-        bench("failover", "--history", "10", "--open", "2", "--kills", "1", "--election-timeout-ms", "300");
+        bench(
+            "failover",
+            "--history",
+            "10",
+            "--open",
+            "2",
+            "--kills",
+            "1",
+            "--election-timeout-ms",
+            "300");
     assertThat(code).as(err.toString()).isZero();
     // The lease of the killed leader has to run out; sooner would be wrong.
     assertThat(figures())
@@ -140,16 +214,26 @@ class BenchCommandTest {
 
   @Test
   void memoryOfOpenWorkflowsIsMeasured() throws IOException {
-    assertThat(bench("memory", "--nodes", "1", "--open", "200", "--ended", "20", "--rehearse", "100")).as(err.toString()).isZero();
+    assertThat(
+            bench("memory", "--nodes", "1", "--open", "200", "--ended", "20", "--rehearse", "100"))
+        .as(err.toString())
+        .isZero();
     assertThat(figures())
         .satisfiesExactly(
-            open -> assertThat(List.of(open.path("cold_start_ms").asLong(), open.path("node_start_ms").asLong())).allMatch(ms -> ms > 0),
+            open ->
+                assertThat(
+                        List.of(
+                            open.path("cold_start_ms").asLong(),
+                            open.path("node_start_ms").asLong()))
+                    .allMatch(ms -> ms > 0),
             disk -> assertThat(disk.path("log_bytes_each").asDouble()).isGreaterThan(256));
   }
 
   @Test
   void nodesComeBackWithWhatTheyHadAndWithWhatTheyHaveMissed() throws IOException {
-    assertThat(bench("recovery", "--mib", "1", "--election-timeout-ms", "300")).as(err.toString()).isZero();
+    assertThat(bench("recovery", "--mib", "1", "--election-timeout-ms", "300"))
+        .as(err.toString())
+        .isZero();
     assertThat(figures())
         .singleElement()
         .satisfies(
@@ -162,7 +246,19 @@ class BenchCommandTest {
 
   @Test
   void aSoakKeepsItsPaceAndSaysWhatHasGrown() throws IOException {
-    int code = bench("soak", "--minutes", "0.02", "--slice", "1", "--warm", "0", "--outstanding", "32", "--percent", "20");
+    int code =
+        bench(
+            "soak",
+            "--minutes",
+            "0.02",
+            "--slice",
+            "1",
+            "--warm",
+            "0",
+            "--outstanding",
+            "32",
+            "--percent",
+            "20");
     assertThat(code).as(err.toString()).isZero();
     assertThat(figures()).isNotEmpty();
     assertThat(out.toString()).contains("stalls of over 50 ms", "open files: ");
@@ -172,8 +268,22 @@ class BenchCommandTest {
   void aComparisonRunsEachContenderInAJvmOfItsOwnAndCanBeShownAgain() throws IOException {
     Path chart = temporary.resolve("chart.svg");
     int code =
-        bench("compare", "--only", "raftoral", "--rounds", "1", "--outstanding", "16", "--seconds", "1", "--warm",
-            "1", "--prewarm", "0", "--heap", "512m");
+        bench(
+            "compare",
+            "--only",
+            "raftoral",
+            "--rounds",
+            "1",
+            "--outstanding",
+            "16",
+            "--seconds",
+            "1",
+            "--warm",
+            "1",
+            "--prewarm",
+            "0",
+            "--heap",
+            "512m");
     assertThat(code).as(err.toString()).isZero();
     assertThat(figures())
         .singleElement()
@@ -191,10 +301,25 @@ class BenchCommandTest {
   @ParameterizedTest
   @ValueSource(strings = {"raftoral-five", "raftoral-five-workers"})
   void fiveStepWorkflowsRunToCompletion(String system) throws IOException {
-    // The trial fails unless every workflow that it started returns its result, however slow the machine is.
+    // The trial fails unless every workflow that it started returns its result, however slow the
+    // machine is.
     int code =
-        bench("compare", "--only", system, "--rounds", "1", "--outstanding", "4", "--seconds", "1", "--warm",
-            "0", "--prewarm", "0", "--heap", "512m");
+        bench(
+            "compare",
+            "--only",
+            system,
+            "--rounds",
+            "1",
+            "--outstanding",
+            "4",
+            "--seconds",
+            "1",
+            "--warm",
+            "0",
+            "--prewarm",
+            "0",
+            "--heap",
+            "512m");
     assertThat(code).as(err.toString()).isZero();
     assertThat(figures())
         .singleElement()
@@ -212,23 +337,47 @@ class BenchCommandTest {
     assertThat(bench("checkpoints", "--state", "paper")).isEqualTo(CommandLine.ExitCode.USAGE);
     assertThat(bench("checkpoints", "--log", "paper")).isEqualTo(CommandLine.ExitCode.USAGE);
     assertThat(bench("compare", "--only", "abacus")).isEqualTo(CommandLine.ExitCode.USAGE);
-    assertThat(bench("compare", "--workflows", "--transactions")).isEqualTo(CommandLine.ExitCode.USAGE);
+    assertThat(bench("compare", "--workflows", "--transactions"))
+        .isEqualTo(CommandLine.ExitCode.USAGE);
     assertThat(bench("compare", "--only", "dbos,dbos-rows")).isEqualTo(CommandLine.ExitCode.USAGE);
-    assertThat(bench("compare", "--five-steps", "--workflows")).isEqualTo(CommandLine.ExitCode.USAGE);
-    assertThat(bench("compare", "--temporal", temporary.toString())).isEqualTo(CommandLine.ExitCode.USAGE);
+    assertThat(bench("compare", "--five-steps", "--workflows"))
+        .isEqualTo(CommandLine.ExitCode.USAGE);
+    assertThat(bench("compare", "--temporal", temporary.toString()))
+        .isEqualTo(CommandLine.ExitCode.USAGE);
     assertThat(bench("failover", "--nodes", "2")).isEqualTo(CommandLine.ExitCode.USAGE);
     assertThat(err.toString())
-        .contains("Say which benchmark", "--outstanding is from 1", "--state is heap or rocksdb",
-            "--log: there is no log store \"paper\"; there are segments and rocksdb", "--nodes is from 3",
-            "--five-steps cannot be combined", "is not an executable file",
-            "there is no \"abacus\"", "--workflows and --transactions compare different things", "--only names systems that do different things");
+        .contains(
+            "Say which benchmark",
+            "--outstanding is from 1",
+            "--state is heap or rocksdb",
+            "--log: there is no log store \"paper\"; there are segments and rocksdb",
+            "--nodes is from 3",
+            "--five-steps cannot be combined",
+            "is not an executable file",
+            "there is no \"abacus\"",
+            "--workflows and --transactions compare different things",
+            "--only names systems that do different things");
   }
 
   @Test
   void openPagesAreComparedWithNone() throws IOException {
-    int code = bench("pages", "--runs", "100", "--troubled", "10", "--rounds", "1", "--seconds", "1", "--warm", "1");
+    int code =
+        bench(
+            "pages",
+            "--runs",
+            "100",
+            "--troubled",
+            "10",
+            "--rounds",
+            "1",
+            "--seconds",
+            "1",
+            "--warm",
+            "1");
     assertThat(code).as(err.toString()).isZero();
-    assertThat(figures()).last().satisfies(each -> assertThat(each.path("ratio").asDouble()).isPositive());
+    assertThat(figures())
+        .last()
+        .satisfies(each -> assertThat(each.path("ratio").asDouble()).isPositive());
     assertThat(out.toString()).contains("status=FAILED", "with 5 pages");
   }
 }

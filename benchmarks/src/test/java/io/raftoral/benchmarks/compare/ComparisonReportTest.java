@@ -15,7 +15,8 @@ import org.xml.sax.InputSource;
 @NullMarked
 class ComparisonReportTest {
   private static RoundResult result(String name, int outstanding, double perSecond) {
-    return new RoundResult(Entrant.named(name), new Figures(outstanding, perSecond, 1_000, 2_000, 3, 4, 1.5, 0));
+    return new RoundResult(
+        Entrant.named(name), new Figures(outstanding, perSecond, 1_000, 2_000, 3, 4, 1.5, 0));
   }
 
   private static final List<RoundResult> RESULTS =
@@ -41,7 +42,9 @@ class ComparisonReportTest {
   void theChartIsWellFormedAndHasABarForEachMedian() throws Exception {
     String svg = new ComparisonReport(RESULTS).chart("one machine & one day");
     Document document =
-        DocumentBuilderFactory.newInstance().newDocumentBuilder().parse(new InputSource(new StringReader(svg)));
+        DocumentBuilderFactory.newInstance()
+            .newDocumentBuilder()
+            .parse(new InputSource(new StringReader(svg)));
     // The paper, and three bars.
     assertThat(document.getElementsByTagName("rect").getLength()).isEqualTo(4);
     assertThat(svg).contains("prefers-color-scheme: dark", ">300</text>", ">95</text>");
@@ -49,14 +52,18 @@ class ComparisonReportTest {
 
   @Test
   void theChartExplainsPaleBarsIfItHasAny() {
-    List<RoundResult> withMemory = Stream.concat(RESULTS.stream(), Stream.of(result("temporal", 256, 70))).toList();
-    assertThat(new ComparisonReport(withMemory).chart("")).contains("class=\"bar light\"", "Pale: in memory only");
-    assertThat(new ComparisonReport(RESULTS).chart("")).doesNotContain("class=\"bar light\"", "Pale");
+    List<RoundResult> withMemory =
+        Stream.concat(RESULTS.stream(), Stream.of(result("temporal", 256, 70))).toList();
+    assertThat(new ComparisonReport(withMemory).chart(""))
+        .contains("class=\"bar light\"", "Pale: in memory only");
+    assertThat(new ComparisonReport(RESULTS).chart(""))
+        .doesNotContain("class=\"bar light\"", "Pale");
   }
 
   @Test
   void plansAndFiguresSurviveTheWayToAnotherJvmAndBack() {
-    TrialPlan plan = new TrialPlan("", true, Path.of("/tmp/a b"), 256, 100, true, 10, 0.5, 5, List.of(1, 16));
+    TrialPlan plan =
+        new TrialPlan("", true, Path.of("/tmp/a b"), 256, 100, true, 10, 0.5, 5, List.of(1, 16));
     assertThat(TrialPlan.parse(plan.arguments().toArray(String[]::new))).isEqualTo(plan);
 
     Figures figures = new Figures(16, 1234.5, 1, 2, 3, 4, 1.9, 0.1);

@@ -26,7 +26,8 @@ class ClosedLoopTest {
                   underWay.add(number);
                   most.accumulateAndGet(underWay.size(), Math::max);
                   if (underWay.size() == 3) {
-                    loop.completed(underWay.removeFirst(), underWay.removeFirst(), underWay.removeFirst());
+                    loop.completed(
+                        underWay.removeFirst(), underWay.removeFirst(), underWay.removeFirst());
                   }
                 })
             .leaving()
@@ -62,14 +63,19 @@ class ClosedLoopTest {
   @Test
   void pausesAreBetweenStepsThoughNoOperationEnds() throws InterruptedException {
     AtomicLong steps = new AtomicLong();
-    ClosedLoop.Outcome outcome = new ClosedLoop(1, (number, loop) -> {}).counting(steps::incrementAndGet).leaving().run(0, 0.05);
+    ClosedLoop.Outcome outcome =
+        new ClosedLoop(1, (number, loop) -> {})
+            .counting(steps::incrementAndGet)
+            .leaving()
+            .run(0, 0.05);
     assertThat(outcome.operations()).isZero();
     assertThat(outcome.longestPauseNanos()).isPositive();
   }
 
   @Test
   void aPacedLoopBeginsNoMoreThanItsRate() throws InterruptedException {
-    ClosedLoop.Outcome outcome = new ClosedLoop(8, (number, loop) -> loop.completed(number)).pace(200).run(0, 0.5);
+    ClosedLoop.Outcome outcome =
+        new ClosedLoop(8, (number, loop) -> loop.completed(number)).pace(200).run(0, 0.5);
     assertThat(outcome.operations()).isLessThanOrEqualTo(101);
   }
 
@@ -87,7 +93,10 @@ class ClosedLoopTest {
             .pace(1_000)
             .run(0, 1);
     // Those that should have begun in the first half of the stall are late by the other half.
-    assertThat(outcome.latencies().getCountBetweenValues(TimeUnit.MILLISECONDS.toNanos(100), Long.MAX_VALUE))
+    assertThat(
+            outcome
+                .latencies()
+                .getCountBetweenValues(TimeUnit.MILLISECONDS.toNanos(100), Long.MAX_VALUE))
         .isGreaterThan(50);
   }
 
@@ -114,14 +123,19 @@ class ClosedLoopTest {
                     number == 5
                         ? CompletableFuture.failedFuture(new IllegalStateException("lost"))
                         : CompletableFuture.completedFuture("done")));
-    assertThatThrownBy(() -> loop.run(0, 10)).isInstanceOf(IllegalStateException.class).hasMessageContaining("lost");
+    assertThatThrownBy(() -> loop.run(0, 10))
+        .isInstanceOf(IllegalStateException.class)
+        .hasMessageContaining("lost");
   }
 
   @Test
   void stepsOfLongOperationsCountEvenIfNoneEnds() throws InterruptedException {
     AtomicLong steps = new AtomicLong();
     ClosedLoop.Outcome outcome =
-        new ClosedLoop(1, (number, loop) -> steps.set(7)).counting(steps::get).leaving().run(0, 0.05);
+        new ClosedLoop(1, (number, loop) -> steps.set(7))
+            .counting(steps::get)
+            .leaving()
+            .run(0, 0.05);
     assertThat(outcome.operations()).isZero();
     assertThat(outcome.steps()).isEqualTo(7);
   }

@@ -16,7 +16,10 @@ import tools.jackson.databind.node.ObjectNode;
  * @param problem why no node executes the run; null if one does
  */
 record BlockedNotice(String id, @Nullable RunProblem problem) {
-  /** Asks the nodes. The command has already succeeded, so a failure to ask is not reported as its failure. */
+  /**
+   * Asks the nodes. The command has already succeeded, so a failure to ask is not reported as its
+   * failure.
+   */
   static BlockedNotice of(RaftoralClient cluster, String id) {
     try {
       return of(id, cluster.replicas(id));
@@ -25,14 +28,28 @@ record BlockedNotice(String id, @Nullable RunProblem problem) {
     }
   }
 
-  /** A blocked shadow does not stop a run that its owner executes, or that is sleeping or has finished. */
+  /**
+   * A blocked shadow does not stop a run that its owner executes, or that is sleeping or has
+   * finished.
+   */
   static BlockedNotice of(String id, List<RunReplica> replicas) {
     boolean proceeds =
         replicas.stream()
             .map(RunReplica::state)
-            .anyMatch(state -> state == RunReplica.State.ACTIVE || state == RunReplica.State.ASLEEP || state == RunReplica.State.ENDED);
+            .anyMatch(
+                state ->
+                    state == RunReplica.State.ACTIVE
+                        || state == RunReplica.State.ASLEEP
+                        || state == RunReplica.State.ENDED);
     return new BlockedNotice(
-        id, proceeds ? null : replicas.stream().map(RunReplica::problem).filter(Objects::nonNull).findFirst().orElse(null));
+        id,
+        proceeds
+            ? null
+            : replicas.stream()
+                .map(RunReplica::problem)
+                .filter(Objects::nonNull)
+                .findFirst()
+                .orElse(null));
   }
 
   /** Adds the reason to a command's JSON output, if the run is blocked. */
@@ -58,8 +75,14 @@ record BlockedNotice(String id, @Nullable RunProblem problem) {
     screen.line(consequence + " These will help:");
     screen.line("  - Fix the cause, usually by deploying code that can execute the run.");
     if (problem.kind() == RunProblem.Kind.DIVERGED && problem.position() > 0) {
-      screen.line("  - raftoral workflow restart " + id + " --position N, with N before the blocking step, repeats the later steps.");
+      screen.line(
+          "  - raftoral workflow restart "
+              + id
+              + " --position N, with N before the blocking step, repeats the later steps.");
     }
-    screen.line("  - raftoral workflow terminate " + id + " ends the run without compensation, and releases its queue permit.");
+    screen.line(
+        "  - raftoral workflow terminate "
+            + id
+            + " ends the run without compensation, and releases its queue permit.");
   }
 }

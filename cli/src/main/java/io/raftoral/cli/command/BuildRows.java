@@ -33,14 +33,21 @@ final class BuildRows {
         }
       }
     }
-    nodesByBuild.forEach((build, nodes) -> screen.line("Build " + build + ": " + String.join(", ", nodes)));
+    nodesByBuild.forEach(
+        (build, nodes) -> screen.line("Build " + build + ": " + String.join(", ", nodes)));
     checks.forEach(
         (node, build) ->
-            screen.line("Replay check of " + node + ": " + describe(build), build.regressions() > 0 ? Tone.BAD : Tone.PLAIN));
+            screen.line(
+                "Replay check of " + node + ": " + describe(build),
+                build.regressions() > 0 ? Tone.BAD : Tone.PLAIN));
     for (BuildStatus.PendingMarker marker : markers) {
       screen.line(
           "Marker \"%s\" of %s version %s waits for %s"
-              .formatted(marker.changeId(), marker.type(), marker.version(), String.join(", ", marker.waitingFor())));
+              .formatted(
+                  marker.changeId(),
+                  marker.type(),
+                  marker.version(),
+                  String.join(", ", marker.waitingFor())));
     }
   }
 
@@ -48,7 +55,12 @@ final class BuildRows {
     return build.replayCheck()
         + (build.gated() ? ", takes no work" : "")
         + "; %s of %s runs checked, %s blocked, %s regressions, %s inconclusive"
-            .formatted(build.checkedRuns(), build.totalRuns(), build.blockedRuns(), build.regressions(), build.inconclusiveRuns());
+            .formatted(
+                build.checkedRuns(),
+                build.totalRuns(),
+                build.blockedRuns(),
+                build.regressions(),
+                build.inconclusiveRuns());
   }
 
   static void put(ObjectNode node, @Nullable BuildStatus build) {

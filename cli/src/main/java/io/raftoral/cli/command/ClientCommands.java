@@ -4,11 +4,11 @@ import io.raftoral.cli.text.Screen;
 import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
-import picocli.CommandLine;
 
 /** The commands that talk to a cluster, in their groups. */
 public final class ClientCommands {
@@ -43,9 +43,12 @@ public final class ClientCommands {
         .addSubcommand(new DescribeScheduleCommand(screen, new ConnectionOptions(environment)))
         .addSubcommand(new ChangeScheduleCommand.Pause(screen, new ConnectionOptions(environment)))
         .addSubcommand(new ChangeScheduleCommand.Resume(screen, new ConnectionOptions(environment)))
-        .addSubcommand(new ChangeScheduleCommand.Trigger(screen, new ConnectionOptions(environment)))
-        .addSubcommand(new ChangeScheduleCommand.Backfill(screen, new ConnectionOptions(environment)))
-        .addSubcommand(new ChangeScheduleCommand.Delete(screen, new ConnectionOptions(environment)));
+        .addSubcommand(
+            new ChangeScheduleCommand.Trigger(screen, new ConnectionOptions(environment)))
+        .addSubcommand(
+            new ChangeScheduleCommand.Backfill(screen, new ConnectionOptions(environment)))
+        .addSubcommand(
+            new ChangeScheduleCommand.Delete(screen, new ConnectionOptions(environment)));
   }
 
   /** {@code queue} and its subcommands. */
@@ -63,7 +66,8 @@ public final class ClientCommands {
 
   /** {@code task} and its subcommands. */
   public static CommandLine task(Screen screen, Map<String, String> environment) {
-    return new CommandLine(new TaskGroup()).addSubcommand(new ListTasksCommand(screen, new ConnectionOptions(environment)));
+    return new CommandLine(new TaskGroup())
+        .addSubcommand(new ListTasksCommand(screen, new ConnectionOptions(environment)));
   }
 
   /** {@code cluster} and its subcommands. */
@@ -85,7 +89,8 @@ public final class ClientCommands {
     public void run() {
       CommandSpec known = Objects.requireNonNull(spec, "picocli sets this");
       throw new ParameterException(
-          known.commandLine(), "a command is missing: " + String.join(", ", known.subcommands().keySet()));
+          known.commandLine(),
+          "a command is missing: " + String.join(", ", known.subcommands().keySet()));
     }
   }
 

@@ -28,7 +28,8 @@ final class ConsoleFlags {
   @Option(
       names = "--console-tokens",
       paramLabel = "FILE",
-      description = "Access tokens, one per line as \"ROLE NAME TOKEN\". ROLE is operator, reader or worker.")
+      description =
+          "Access tokens, one per line as \"ROLE NAME TOKEN\". ROLE is operator, reader or worker.")
   private @Nullable Path tokens;
 
   @Option(
@@ -47,10 +48,17 @@ final class ConsoleFlags {
 
   @Option(
       names = "--console-values",
-      description = "Show values that are encrypted to everybody who may use the console of a node with --keys.")
+      description =
+          "Show values that are encrypted to everybody who may use the console of a node with --keys.")
   private boolean values;
 
   ConsoleOptions options(String listen) {
-    return new ConsoleOptions(listen, tls == null ? null : Tls.in(tls, CERTIFICATE), tokens, Set.copyOf(readers), hosts, values);
+    return new ConsoleOptions(
+        listen,
+        tls == null ? null : Tls.in(tls, CERTIFICATE),
+        tokens,
+        Set.copyOf(readers),
+        hosts,
+        values);
   }
 }

@@ -73,10 +73,18 @@ final class DescribeQueueCommand implements Callable<Integer> {
     return ExitCode.OK;
   }
 
-  /** Returns the problems of the listed permit holders, by workflow ID. Their owners describe them. */
-  private static Map<String, String> blockedHolders(RaftoralClient cluster, QueueDescription queue) {
+  /**
+   * Returns the problems of the listed permit holders, by workflow ID. Their owners describe them.
+   */
+  private static Map<String, String> blockedHolders(
+      RaftoralClient cluster, QueueDescription queue) {
     Map<String, String> problems = new TreeMap<>();
-    for (String id : queue.places().stream().map(QueuePlace::workflowId).filter(id -> !id.isEmpty()).distinct().toList()) {
+    for (String id :
+        queue.places().stream()
+            .map(QueuePlace::workflowId)
+            .filter(id -> !id.isEmpty())
+            .distinct()
+            .toList()) {
       try {
         String problem = cluster.describe(id).problem();
         if (problem != null) {
@@ -100,10 +108,16 @@ final class DescribeQueueCommand implements Callable<Integer> {
       facts.add("at once", "at most " + queue.limits().burst());
     }
     if (!queue.limits().keptFor().equals(QueueLimits.DEFAULT_KEPT)) {
-      facts.add("kept for", Durations.text(queue.limits().keptFor()) + " at least, places of side effects that were cut short");
+      facts.add(
+          "kept for",
+          Durations.text(queue.limits().keptFor())
+              + " at least, places of side effects that were cut short");
     }
     if (!queue.limits().longSleep().isZero()) {
-      facts.add("long sleep", Durations.text(queue.limits().longSleep()) + ": who sleeps for so long gives its place back");
+      facts.add(
+          "long sleep",
+          Durations.text(queue.limits().longSleep())
+              + ": who sleeps for so long gives its place back");
     }
     facts.add("state", QueueRows.state(queue));
     facts.add("created", Times.seconds(queue.createdAt()));
@@ -111,28 +125,47 @@ final class DescribeQueueCommand implements Callable<Integer> {
     facts.add("revision", queue.revision());
     facts.add("waiting", queue.waiting() + " of at most " + queue.limits().waiting() + waits);
     for (QueueWait wait : queue.waits()) {
-      facts.add("", who(wait.effect(), wait.workflowId(), wait.key()) + ", since " + Times.seconds(wait.since()));
+      facts.add(
+          "",
+          who(wait.effect(), wait.workflowId(), wait.key())
+              + ", since "
+              + Times.seconds(wait.since()));
     }
     if (queue.waiting() > queue.waits().size()) {
       facts.add("", "… and " + (queue.waiting() - queue.waits().size()) + " more");
     }
-    facts.add("begun", queue.begun() + ", " + QueueRows.rate(queue) + " a second in the last " + Durations.text(QueueDescription.RATE_WINDOW));
+    facts.add(
+        "begun",
+        queue.begun()
+            + ", "
+            + QueueRows.rate(queue)
+            + " a second in the last "
+            + Durations.text(QueueDescription.RATE_WINDOW));
     facts.add("running", String.valueOf(queue.running()));
     for (QueuePlace place : queue.places()) {
-      facts.add("", who(place.effect(), place.workflowId(), place.key()) + ", since " + Times.seconds(place.since())
-          + (blocked.containsKey(place.workflowId()) ? ", BLOCKED" : ""));
+      facts.add(
+          "",
+          who(place.effect(), place.workflowId(), place.key())
+              + ", since "
+              + Times.seconds(place.since())
+              + (blocked.containsKey(place.workflowId()) ? ", BLOCKED" : ""));
     }
     if (queue.running() > queue.places().size()) {
       facts.add("", "… and " + (queue.running() - queue.places().size()) + " more");
     }
     if (!blocked.isEmpty()) {
-      facts.add("blocked", blocked.size() + " of the listed runs; they keep their permits until they continue or are terminated");
+      facts.add(
+          "blocked",
+          blocked.size()
+              + " of the listed runs; they keep their permits until they continue or are terminated");
       facts.add("", "raftoral workflow replicas ID shows the cause");
     }
     facts.print(screen);
   }
 
   private static String who(String effect, String workflowId, String key) {
-    return (effect.isEmpty() ? "" : "effect " + effect + " of ") + workflowId + (key.isEmpty() ? "" : " of " + key);
+    return (effect.isEmpty() ? "" : "effect " + effect + " of ")
+        + workflowId
+        + (key.isEmpty() ? "" : " of " + key);
   }
 }

@@ -3,7 +3,6 @@ package io.raftoral.cli.command;
 import io.raftoral.cli.text.Screen;
 import io.raftoral.workflow.RaftoralClient;
 import java.util.concurrent.Callable;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -17,7 +16,10 @@ abstract class EndCommand implements Callable<Integer> {
   @Parameters(index = "0", paramLabel = "ID", description = "The run's id.")
   private String id = "";
 
-  @Option(names = "--reason", paramLabel = "TEXT", description = "Kept with the run (default: \"${DEFAULT-VALUE}\").")
+  @Option(
+      names = "--reason",
+      paramLabel = "TEXT",
+      description = "Kept with the run (default: \"${DEFAULT-VALUE}\").")
   private String reason = "an operator asked for it";
 
   @Mixin private final MeantRun run = new MeantRun();
@@ -72,12 +74,17 @@ abstract class EndCommand implements Callable<Integer> {
     BlockedNotice blocked;
     try (RaftoralClient cluster = client.connect()) {
       what = end(run.of(cluster), id, reason, requestId);
-      blocked = this instanceof Cancel ? BlockedNotice.of(cluster, id) : new BlockedNotice(id, null);
+      blocked =
+          this instanceof Cancel ? BlockedNotice.of(cluster, id) : new BlockedNotice(id, null);
     }
     screen.line(
-        client.json() ? Json.text(blocked.addTo(Json.object().put("workflow", id).put("accepted", true))) : id + " " + what);
+        client.json()
+            ? Json.text(blocked.addTo(Json.object().put("workflow", id).put("accepted", true)))
+            : id + " " + what);
     if (!client.json()) {
-      blocked.print(screen, "The cancellation is recorded, but takes effect only when the run's code can execute.");
+      blocked.print(
+          screen,
+          "The cancellation is recorded, but takes effect only when the run's code can execute.");
     }
     return ExitCode.OK;
   }

@@ -26,10 +26,17 @@ final class ExportCommand implements Callable<Integer> {
   @Parameters(index = "0", paramLabel = "ID", description = "The workflow ID.")
   private String id = "";
 
-  @Option(names = "--run", paramLabel = "N", description = "Export this run instead of the newest one; see list --id.")
+  @Option(
+      names = "--run",
+      paramLabel = "N",
+      description = "Export this run instead of the newest one; see list --id.")
   private long run;
 
-  @Option(names = "--out", required = true, paramLabel = "FILE", description = "The file to write; must not exist.")
+  @Option(
+      names = "--out",
+      required = true,
+      paramLabel = "FILE",
+      description = "The file to write; must not exist.")
   private Path file = Path.of("");
 
   ExportCommand(Screen screen, ConnectionOptions client) {

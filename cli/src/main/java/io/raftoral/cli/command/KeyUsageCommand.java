@@ -31,10 +31,16 @@ final class KeyUsageCommand implements Callable<Integer> {
 
   @Mixin private final ConnectionOptions options;
 
-  @Option(names = "--backup", paramLabel = "FILE", description = "Read this backup instead of the running cluster.")
+  @Option(
+      names = "--backup",
+      paramLabel = "FILE",
+      description = "Read this backup instead of the running cluster.")
   private @Nullable Path backup;
 
-  @Option(names = "--require-unused", paramLabel = "KEY", description = "Exit with code 1 if the key with this ID is still needed.")
+  @Option(
+      names = "--require-unused",
+      paramLabel = "KEY",
+      description = "Exit with code 1 if the key with this ID is still needed.")
   private @Nullable String requiredUnused;
 
   KeyUsageCommand(Screen screen, ConnectionOptions options) {
@@ -51,7 +57,9 @@ final class KeyUsageCommand implements Callable<Integer> {
       print(usages);
     }
     if (usages.stream().anyMatch(usage -> usage.key().equals(requiredUnused))) {
-      screen.err().println("raftoral: key " + requiredUnused + " is still needed; do not remove it");
+      screen
+          .err()
+          .println("raftoral: key " + requiredUnused + " is still needed; do not remove it");
       screen.err().flush();
       return ExitCode.FAILED;
     }
@@ -86,7 +94,8 @@ final class KeyUsageCommand implements Callable<Integer> {
   }
 
   private void print(String label, Holders holders) {
-    String examples = holders.count() == 0 ? "" : ", such as " + String.join(", ", holders.examples());
+    String examples =
+        holders.count() == 0 ? "" : ", such as " + String.join(", ", holders.examples());
     screen.line("  " + label + " " + holders.count() + examples);
   }
 

@@ -45,7 +45,10 @@ final class ListTasksCommand implements Callable<Integer> {
     printWorkers(status.workers());
     for (TaskStatus.Demand task : status.tasks()) {
       if (task.waiting() > 0 && task.workers() == 0) {
-        screen.line("warning: no worker handles task " + task.name() + ": start one, or check the task's name");
+        screen.line(
+            "warning: no worker handles task "
+                + task.name()
+                + ": start one, or check the task's name");
       }
     }
     if (!status.unresponsiveNodes().isEmpty()) {
@@ -57,7 +60,9 @@ final class ListTasksCommand implements Callable<Integer> {
   }
 
   private static ObjectNode json(TaskStatus status) {
-    ObjectNode json = Json.object().put("demand", status.tasks().stream().mapToLong(ListTasksCommand::demand).sum());
+    ObjectNode json =
+        Json.object()
+            .put("demand", status.tasks().stream().mapToLong(ListTasksCommand::demand).sum());
     ArrayNode tasks = json.putArray("tasks");
     for (TaskStatus.Demand task : status.tasks()) {
       tasks
@@ -128,7 +133,8 @@ final class ListTasksCommand implements Callable<Integer> {
           List.of(
               Cell.of(worker.name()),
               Cell.of(worker.running()),
-              Cell.of(worker.lastSeen().toSeconds() == 0 ? "now" : seconds(worker.lastSeen()) + " ago"),
+              Cell.of(
+                  worker.lastSeen().toSeconds() == 0 ? "now" : seconds(worker.lastSeen()) + " ago"),
               Cell.of(String.join(", ", worker.tasks()))));
     }
     screen.table(table);

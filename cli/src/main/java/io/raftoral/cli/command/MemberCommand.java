@@ -26,7 +26,10 @@ abstract class MemberCommand implements Callable<Integer> {
       },
       mixinStandardHelpOptions = true)
   static final class Add extends MemberCommand {
-    @Parameters(index = "0", paramLabel = "NAME=HOST:PORT", description = "A new name, and where others reach the node.")
+    @Parameters(
+        index = "0",
+        paramLabel = "NAME=HOST:PORT",
+        description = "A new name, and where others reach the node.")
     private String node = "";
 
     @Option(names = "--learner", description = "It only follows, until cluster promote.")
@@ -44,7 +47,10 @@ abstract class MemberCommand implements Callable<Integer> {
       }
       String name = node.substring(0, equals);
       cluster.addNode(name, node.substring(equals + 1), !learner);
-      return name + " is a member; start it with: raftoral node --id " + name + " --join … (the address of any member)";
+      return name
+          + " is a member; start it with: raftoral node --id "
+          + name
+          + " --join … (the address of any member)";
     }
   }
 

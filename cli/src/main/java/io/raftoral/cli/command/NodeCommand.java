@@ -39,10 +39,18 @@ public final class NodeCommand implements Callable<Integer> {
 
   private final Screen screen;
 
-  @Option(names = "--id", required = true, paramLabel = "NAME", description = "This node's name, one of --peers.")
+  @Option(
+      names = "--id",
+      required = true,
+      paramLabel = "NAME",
+      description = "This node's name, one of --peers.")
   private String id = "";
 
-  @Option(names = "--listen", required = true, paramLabel = "HOST:PORT", description = "Where to accept connections.")
+  @Option(
+      names = "--listen",
+      required = true,
+      paramLabel = "HOST:PORT",
+      description = "Where to accept connections.")
   private String listen = "";
 
   @Option(
@@ -69,13 +77,18 @@ public final class NodeCommand implements Callable<Integer> {
       })
   private @Nullable String join;
 
-  @Option(names = "--data", required = true, paramLabel = "DIR", description = "Where it keeps its log and state.")
+  @Option(
+      names = "--data",
+      required = true,
+      paramLabel = "DIR",
+      description = "Where it keeps its log and state.")
   private Path data = Path.of("");
 
   @Option(
       names = "--log-store",
       paramLabel = "TYPE",
-      description = "How it keeps its log, segments or rocksdb: see docs/storage.md (default: ${DEFAULT-VALUE}).")
+      description =
+          "How it keeps its log, segments or rocksdb: see docs/storage.md (default: ${DEFAULT-VALUE}).")
   private String logStore = "segments";
 
   @Option(
@@ -91,10 +104,14 @@ public final class NodeCommand implements Callable<Integer> {
       names = "--label",
       paramLabel = "NAME",
       split = ",",
-      description = "What this node has and some workflow types need, such as gpu. May be repeated.")
+      description =
+          "What this node has and some workflow types need, such as gpu. May be repeated.")
   private List<String> labels = List.of();
 
-  @Option(names = "--cluster", paramLabel = "NAME", description = "The cluster's name (default: ${DEFAULT-VALUE}).")
+  @Option(
+      names = "--cluster",
+      paramLabel = "NAME",
+      description = "The cluster's name (default: ${DEFAULT-VALUE}).")
   private String cluster = "raftoral";
 
   @Option(
@@ -115,28 +132,35 @@ public final class NodeCommand implements Callable<Integer> {
   @Option(
       names = "--metrics",
       paramLabel = "HOST:PORT",
-      description = "Serve metrics there for Prometheus, at /metrics, to whoever asks: see docs/metrics.md.")
+      description =
+          "Serve metrics there for Prometheus, at /metrics, to whoever asks: see docs/metrics.md.")
   private @Nullable String metricsAddress;
 
   @Option(
       names = "--console",
       paramLabel = "HOST:PORT",
-      description = "Open a console there, to see workflows and put them right in a browser: see docs/console.md.")
+      description =
+          "Open a console there, to see workflows and put them right in a browser: see docs/console.md.")
   private @Nullable String console;
 
   @Mixin private final ConsoleFlags consoleFlags = new ConsoleFlags();
 
-  @Option(names = "--insecure", description = "Allow unencrypted connections to other machines than this one.")
+  @Option(
+      names = "--insecure",
+      description = "Allow unencrypted connections to other machines than this one.")
   private boolean insecure;
 
-  @Option(names = "--safe-mode", description = "Execute no workflow code, so that runs which kill the node can be terminated.")
+  @Option(
+      names = "--safe-mode",
+      description = "Execute no workflow code, so that runs which kill the node can be terminated.")
   private boolean safeMode;
 
   @Option(
       names = "--replay-check",
       converter = ReplayCheckArgument.class,
       paramLabel = "MODE",
-      description = "What a new build does about open runs that it cannot replay: off, report (default) or enforce.")
+      description =
+          "What a new build does about open runs that it cannot replay: off, report (default) or enforce.")
   private ReplayCheck replayCheck = ReplayCheck.REPORT;
 
   @Option(
@@ -148,7 +172,8 @@ public final class NodeCommand implements Callable<Integer> {
   @Option(
       names = "--ledger",
       paramLabel = "FILE",
-      description = "Without --effects-url: append the side effects to this file (default: DIR/ledger.jsonl).")
+      description =
+          "Without --effects-url: append the side effects to this file (default: DIR/ledger.jsonl).")
   private @Nullable Path ledgerFile;
 
   /** The command, writing to {@code screen}. */
@@ -177,11 +202,23 @@ public final class NodeCommand implements Callable<Integer> {
     }
     Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(node, ledger), "stop"));
     screen.line(
-        id + " is ready: listens on " + node.address() + ", cluster " + cluster + (tls == null ? "" : ", with TLS")
-            + ", data in " + data.toAbsolutePath() + (console == null ? "" : ", console at " + console));
+        id
+            + " is ready: listens on "
+            + node.address()
+            + ", cluster "
+            + cluster
+            + (tls == null ? "" : ", with TLS")
+            + ", data in "
+            + data.toAbsolutePath()
+            + (console == null ? "" : ", console at " + console));
     // A signal ends the process from elsewhere; this thread is woken only when the node gives up.
     failed.await();
-    screen.err().println("raftoral: node " + id + " stopped because going on would have been unsafe; see its log");
+    screen
+        .err()
+        .println(
+            "raftoral: node "
+                + id
+                + " stopped because going on would have been unsafe; see its log");
     return ExitCode.FAILED;
   }
 
@@ -196,7 +233,8 @@ public final class NodeCommand implements Callable<Integer> {
             .label(labels.toArray(String[]::new))
             .listener(new LoggingListener(failed));
     if (peers == null && join == null) {
-      throw new UsageException("give --peers with all nodes of a new cluster, or --join with some of one that exists");
+      throw new UsageException(
+          "give --peers with all nodes of a new cluster, or --join with some of one that exists");
     }
     if (peers != null) {
       builder.peers(peers);
@@ -299,7 +337,8 @@ public final class NodeCommand implements Callable<Integer> {
       return Stream.of(ReplayCheck.values())
           .filter(mode -> mode.name().equalsIgnoreCase(text))
           .findFirst()
-          .orElseThrow(() -> new TypeConversionException("'" + text + "' is not off, report or enforce"));
+          .orElseThrow(
+              () -> new TypeConversionException("'" + text + "' is not off, report or enforce"));
     }
   }
 }

@@ -1,9 +1,9 @@
 package io.raftoral.cli.command;
 
 import io.raftoral.cli.text.Screen;
+import io.raftoral.cli.text.ScreenTable;
 import io.raftoral.cli.text.ScreenTable.Cell;
 import io.raftoral.cli.text.ScreenTable.Column;
-import io.raftoral.cli.text.ScreenTable;
 import io.raftoral.cli.text.Tone;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RunProblem;
@@ -18,7 +18,10 @@ import picocli.CommandLine.Parameters;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/** {@code workflow replicas}, {@code retry} and {@code skip}: what each node does about a run, and can be told to do. */
+/**
+ * {@code workflow replicas}, {@code retry} and {@code skip}: what each node does about a run, and
+ * can be told to do.
+ */
 abstract class ReplicasCommand implements Callable<Integer> {
   private final Screen screen;
   private final BiFunction<RaftoralClient, String, List<RunReplica>> question;
@@ -28,7 +31,9 @@ abstract class ReplicasCommand implements Callable<Integer> {
   private String id = "";
 
   private ReplicasCommand(
-      Screen screen, ConnectionOptions client, BiFunction<RaftoralClient, String, List<RunReplica>> question) {
+      Screen screen,
+      ConnectionOptions client,
+      BiFunction<RaftoralClient, String, List<RunReplica>> question) {
     this.screen = screen;
     this.client = client;
     this.question = question;
@@ -49,7 +54,8 @@ abstract class ReplicasCommand implements Callable<Integer> {
 
   @Command(
       name = "retry",
-      description = "Rebuild the blocked replicas of a run from its journal, and release it from quarantine.",
+      description =
+          "Rebuild the blocked replicas of a run from its journal, and release it from quarantine.",
       mixinStandardHelpOptions = true)
   static final class Retry extends ReplicasCommand {
     Retry(Screen screen, ConnectionOptions client) {
@@ -59,7 +65,8 @@ abstract class ReplicasCommand implements Callable<Integer> {
 
   @Command(
       name = "skip",
-      description = "Tell nodes on which a run cannot go on to leave it alone, until they have to run it actively.",
+      description =
+          "Tell nodes on which a run cannot go on to leave it alone, until they have to run it actively.",
       mixinStandardHelpOptions = true)
   static final class Skip extends ReplicasCommand {
     Skip(Screen screen, ConnectionOptions client) {
@@ -81,7 +88,9 @@ abstract class ReplicasCommand implements Callable<Integer> {
     } else {
       print(replicas);
     }
-    return replicas.stream().anyMatch(replica -> replica.problem() != null) ? ExitCode.FAILED : ExitCode.OK;
+    return replicas.stream().anyMatch(replica -> replica.problem() != null)
+        ? ExitCode.FAILED
+        : ExitCode.OK;
   }
 
   private void print(List<RunReplica> replicas) {
@@ -91,7 +100,8 @@ abstract class ReplicasCommand implements Callable<Integer> {
     }
     screen.table(table);
     if (replicas.stream().anyMatch(replica -> replica.state() == RunReplica.State.ENDED)) {
-      screen.line("It has ended: raftoral workflow restart lets it go on from a position.", Tone.FAINT);
+      screen.line(
+          "It has ended: raftoral workflow restart lets it go on from a position.", Tone.FAINT);
     }
     for (RunReplica replica : replicas) {
       RunProblem problem = replica.problem();
@@ -107,13 +117,17 @@ abstract class ReplicasCommand implements Callable<Integer> {
   private String consequence() {
     return this instanceof Retry
         ? "The run remains blocked: a retry replays it with the same code."
-        : this instanceof Skip ? "The run remains blocked: its owner cannot skip it." : "The run is blocked on its owner.";
+        : this instanceof Skip
+            ? "The run remains blocked: its owner cannot skip it."
+            : "The run is blocked on its owner.";
   }
 
   private static String state(RunReplica replica) {
     RunProblem problem = replica.problem();
     String state = replica.state().name().toLowerCase(Locale.ROOT);
-    return problem == null ? state : state + ", " + problem.kind().name().toLowerCase(Locale.ROOT).replace('_', ' ');
+    return problem == null
+        ? state
+        : state + ", " + problem.kind().name().toLowerCase(Locale.ROOT).replace('_', ' ');
   }
 
   private static Tone tone(RunReplica replica) {
@@ -128,7 +142,8 @@ abstract class ReplicasCommand implements Callable<Integer> {
   }
 
   private static ObjectNode json(RunReplica replica) {
-    ObjectNode json = Json.object().put("node", replica.node()).put("state", replica.state().name());
+    ObjectNode json =
+        Json.object().put("node", replica.node()).put("state", replica.state().name());
     RunProblem problem = replica.problem();
     if (problem != null) {
       ObjectNode details =

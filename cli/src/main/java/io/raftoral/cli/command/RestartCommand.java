@@ -37,7 +37,8 @@ final class RestartCommand implements Callable<Integer> {
 
   @Option(
       names = "--drop-signals",
-      description = "Do not deliver signals and updates again that the run received after the position.")
+      description =
+          "Do not deliver signals and updates again that the run received after the position.")
   private boolean dropSignals;
 
   @Mixin private final MeantRun run = new MeantRun();
@@ -60,7 +61,12 @@ final class RestartCommand implements Callable<Integer> {
     }
     screen.line(
         client.json()
-            ? Json.text(blocked.addTo(Json.object().put("workflow", id).put("position", position).put("accepted", true)))
+            ? Json.text(
+                blocked.addTo(
+                    Json.object()
+                        .put("workflow", id)
+                        .put("position", position)
+                        .put("accepted", true)))
             : id + (position == 0 ? " begins anew" : " goes on after position " + position));
     if (!client.json()) {
       blocked.print(screen, "The restart has not unblocked the run.");

@@ -1,10 +1,10 @@
 package io.raftoral.cli.command;
 
 import io.raftoral.cli.text.Screen;
+import io.raftoral.cli.text.ScreenTable;
 import io.raftoral.cli.text.ScreenTable.Cell;
 import io.raftoral.cli.text.ScreenTable.Column;
 import io.raftoral.cli.text.ScreenTable.Fit;
-import io.raftoral.cli.text.ScreenTable;
 import io.raftoral.cli.text.Tone;
 import io.raftoral.workflow.ClusterStatus;
 import io.raftoral.workflow.NodeStatus;
@@ -60,7 +60,10 @@ final class StatusCommand implements Callable<Integer> {
         .max(Comparator.comparingLong(NodeStatus::term));
   }
 
-  /** Nodes whose states differ although they have applied the same, in words; there should never be any. */
+  /**
+   * Nodes whose states differ although they have applied the same, in words; there should never be
+   * any.
+   */
   static List<String> differences(ClusterStatus status) {
     SortedMap<Long, SortedMap<String, List<String>>> states = new TreeMap<>();
     for (NodeStatus node : status.nodes()) {
@@ -77,11 +80,15 @@ final class StatusCommand implements Callable<Integer> {
           if (nodes.size() > 1) {
             List<String> groups =
                 nodes.values().stream()
-                    .sorted(Comparator.comparingInt((List<String> group) -> group.size()).reversed())
+                    .sorted(
+                        Comparator.comparingInt((List<String> group) -> group.size()).reversed())
                     .map(group -> String.join(", ", group))
                     .toList();
             differences.add(
-                "The states of " + String.join(" and of ", groups) + " differ at index " + index
+                "The states of "
+                    + String.join(" and of ", groups)
+                    + " differ at index "
+                    + index
                     + ": take a backup, and start the node that differs from the others with an empty data directory.");
           }
         });
@@ -165,7 +172,8 @@ final class StatusCommand implements Callable<Integer> {
               Cell.of(node.term()),
               Cell.of(node.commitIndex()),
               Cell.of(node.appliedIndex()),
-              Cell.of(digest.isEmpty() ? "(takes long)" : shortDigest + " at " + node.digestIndex()),
+              Cell.of(
+                  digest.isEmpty() ? "(takes long)" : shortDigest + " at " + node.digestIndex()),
               Cell.of(node.openRuns()),
               Cell.of(node.endedRuns())));
     }

@@ -18,7 +18,9 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A command on a blocked run either works, or says that the run remains blocked and what will help. */
+/**
+ * A command on a blocked run either works, or says that the run remains blocked and what will help.
+ */
 @Timeout(60)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class BlockedRunCommandsTest {
@@ -30,13 +32,18 @@ class BlockedRunCommandsTest {
   @BeforeAll
   void startNode(@TempDir Path data) {
     WorkflowType<String, String> order =
-        WorkflowType.of("order", 1, String.class, String.class, (context, input) -> {
-          context.sideEffect("charge", String.class, call -> "charged").call();
-          if (!fixed.contains(context.workflowId())) {
-            throw new NullPointerException("no address");
-          }
-          return context.receive("ship", String.class);
-        });
+        WorkflowType.of(
+            "order",
+            1,
+            String.class,
+            String.class,
+            (context, input) -> {
+              context.sideEffect("charge", String.class, call -> "charged").call();
+              if (!fixed.contains(context.workflowId())) {
+                throw new NullPointerException("no address");
+              }
+              return context.receive("ship", String.class);
+            });
     node =
         Raftoral.node("n1")
             .listen("127.0.0.1:0")
@@ -52,7 +59,9 @@ class BlockedRunCommandsTest {
   }
 
   private CommandResult run(String... args) {
-    return CommandResult.of(Stream.concat(Stream.of(args), Stream.of("--peers", node.address())).toArray(String[]::new));
+    return CommandResult.of(
+        Stream.concat(Stream.of(args), Stream.of("--peers", node.address()))
+            .toArray(String[]::new));
   }
 
   private void awaitBlocked(String id) {
@@ -65,12 +74,15 @@ class BlockedRunCommandsTest {
     awaitBlocked("a");
     for (String command : List.of("retry", "skip")) {
       CommandResult result = run("workflow", command, "a");
-      assertThat(result.out()).contains("no address", "The run remains blocked", "raftoral workflow terminate a");
+      assertThat(result.out())
+          .contains("no address", "The run remains blocked", "raftoral workflow terminate a");
       assertThat(result.exitCode()).isEqualTo(ExitCode.FAILED);
     }
     assertThat(run("workflow", "restart", "a", "--position", "1").out())
-        .contains("no address", "The restart has not unblocked the run", "raftoral workflow terminate a");
-    assertThat(run("workflow", "cancel", "a").out()).contains("no address", "takes effect only when", "raftoral workflow terminate a");
+        .contains(
+            "no address", "The restart has not unblocked the run", "raftoral workflow terminate a");
+    assertThat(run("workflow", "cancel", "a").out())
+        .contains("no address", "takes effect only when", "raftoral workflow terminate a");
     assertThat(run("workflow", "cancel", "a", "--json").out()).contains("\"blocked\"");
 
     fixed.add("a");
@@ -84,7 +96,9 @@ class BlockedRunCommandsTest {
   void aQueueListsItsBlockedPermitHoldersAndTerminateReleasesThem() {
     fixed.add("healthy");
     run("queue", "put", "orders", "--running", "2");
-    Stream.of("healthy", "broken").forEach(id -> run("workflow", "start", "order", id, "--input", "\"\"", "--queue", "orders"));
+    Stream.of("healthy", "broken")
+        .forEach(
+            id -> run("workflow", "start", "order", id, "--input", "\"\"", "--queue", "orders"));
     awaitBlocked("broken");
     assertThat(run("queue", "describe", "orders").out())
         .containsPattern("broken, since .*, BLOCKED")

@@ -23,7 +23,12 @@ class ListTasksCommandTest {
   private static final TaskType<String, String> RENDER =
       TaskType.of("render", String.class, String.class).withRetry(RetryPolicy.NONE);
   private static final WorkflowType<String, String> INVOICE =
-      WorkflowType.of("invoice", 1, String.class, String.class, (context, order) -> context.task(RENDER, order).call());
+      WorkflowType.of(
+          "invoice",
+          1,
+          String.class,
+          String.class,
+          (context, order) -> context.task(RENDER, order).call());
 
   private static String list(RaftoralNode node) {
     CommandResult result = CommandResult.of("task", "list", "--peers", node.address());
@@ -32,15 +37,26 @@ class ListTasksCommandTest {
   }
 
   @Test
-  void aWaitingTaskIsListedWithAWarningUntilAWorkerConnects(@TempDir Path data) throws InterruptedException {
+  void aWaitingTaskIsListedWithAWarningUntilAWorkerConnects(@TempDir Path data)
+      throws InterruptedException {
     try (RaftoralNode node =
-        Raftoral.node("n1").listen("127.0.0.1:0").peers("n1=127.0.0.1:0").dataDir(data).register(INVOICE).start()) {
+        Raftoral.node("n1")
+            .listen("127.0.0.1:0")
+            .peers("n1=127.0.0.1:0")
+            .dataDir(data)
+            .register(INVOICE)
+            .start()) {
       await()
           .atMost(Duration.ofSeconds(20))
-          .untilAsserted(() -> assertThat(list(node)).isEqualTo("no open tasks\n\nno connected workers\n"));
+          .untilAsserted(
+              () -> assertThat(list(node)).isEqualTo("no open tasks\n\nno connected workers\n"));
       var run = node.client().start(INVOICE, "invoice-1", "o-1");
-      await().atMost(Duration.ofSeconds(60)).until(() -> !node.client().tasks().status().tasks().isEmpty());
-      assertThat(list(node)).containsPattern("render +1 +0 +0 .* invoice-1").contains("no worker handles task render");
+      await()
+          .atMost(Duration.ofSeconds(60))
+          .until(() -> !node.client().tasks().status().tasks().isEmpty());
+      assertThat(list(node))
+          .containsPattern("render +1 +0 +0 .* invoice-1")
+          .contains("no worker handles task render");
 
       CountDownLatch started = new CountDownLatch(1);
       CountDownLatch mayFinish = new CountDownLatch(1);
@@ -57,8 +73,14 @@ class ListTasksCommandTest {
                   });
       try (Worker _ = worker.start()) {
         started.await();
-        assertThat(list(node)).containsPattern("render +0 +1 +1").containsPattern("w1 +1 .* render").doesNotContain("warning");
-        JsonNode json = JsonMapper.shared().readTree(CommandResult.of("task", "list", "--json", "--peers", node.address()).out());
+        assertThat(list(node))
+            .containsPattern("render +0 +1 +1")
+            .containsPattern("w1 +1 .* render")
+            .doesNotContain("warning");
+        JsonNode json =
+            JsonMapper.shared()
+                .readTree(
+                    CommandResult.of("task", "list", "--json", "--peers", node.address()).out());
         assertThat(json.get("demand").asInt()).isEqualTo(1);
         assertThat(json.at("/workers/0/tasks/0").asString()).isEqualTo("render");
         mayFinish.countDown();

@@ -41,8 +41,10 @@ import tools.jackson.databind.ObjectMapper;
 /** The alerts and the dashboard of the manual speak of what a node really tells. */
 @Timeout(120)
 class MonitoringTest {
-  private static final Path FILES = Path.of(System.getProperty("raftoral.root"), "docs", "monitoring");
-  private static final Pattern RULE = Pattern.compile("(?s)\n *expr:(?: >-)?\\s+(.+?)\n *(?:for|labels):");
+  private static final Path FILES =
+      Path.of(System.getProperty("raftoral.root"), "docs", "monitoring");
+  private static final Pattern RULE =
+      Pattern.compile("(?s)\n *expr:(?: >-)?\\s+(.+?)\n *(?:for|labels):");
   private static final Pattern SERIES = Pattern.compile("\\b(raftoral_\\w+)(?:\\{([^}]*)})?");
   private static final Pattern MATCHER = Pattern.compile("(\\w+) *(?:=~|!~|!=|=) *\"([^\"]*)\"");
   private static final Pattern GROUPING = Pattern.compile("\\bby *\\(([^)]*)\\)");
@@ -52,20 +54,31 @@ class MonitoringTest {
 
   private static final WorkflowType<String, String> ORDER =
       WorkflowType.of(
-          "order", 1, String.class, String.class,
+          "order",
+          1,
+          String.class,
+          String.class,
           (run, input) -> run.sideEffect("charge", String.class, call -> "receipt").call());
 
   private static final WorkflowType<String, String> INVOICE =
       WorkflowType.of(
-          "invoice", 1, String.class, String.class,
-          (run, input) -> run.task(TaskType.of("render", String.class, String.class).withRetry(RetryPolicy.NONE), input).call());
+          "invoice",
+          1,
+          String.class,
+          String.class,
+          (run, input) ->
+              run.task(
+                      TaskType.of("render", String.class, String.class).withRetry(RetryPolicy.NONE),
+                      input)
+                  .call());
 
   @TempDir private Path directory;
 
   /** Series by name: their labels, each with the values that it has. */
   private static Map<String, Map<String, Set<String>>> series(String scrape) {
     Map<String, Map<String, Set<String>>> series = new HashMap<>();
-    for (MatchResult line : Pattern.compile("(?m)^(\\w+)\\{(.*)} \\S+$").matcher(scrape).results().toList()) {
+    for (MatchResult line :
+        Pattern.compile("(?m)^(\\w+)\\{(.*)} \\S+$").matcher(scrape).results().toList()) {
       Map<String, Set<String>> labels = series.computeIfAbsent(line.group(1), _ -> new HashMap<>());
       for (MatchResult label : MATCHER.matcher(line.group(2)).results().toList()) {
         labels.computeIfAbsent(label.group(1), _ -> new HashSet<>()).add(label.group(2));
@@ -78,13 +91,16 @@ class MonitoringTest {
   private static Set<String> possible() {
     return Stream.concat(
             Measurements.refusalCauses().stream(),
-            Stream.concat(Arrays.stream(RunStatus.values()), Arrays.stream(LatencyRecorder.EffectEnd.values()))
+            Stream.concat(
+                    Arrays.stream(RunStatus.values()),
+                    Arrays.stream(LatencyRecorder.EffectEnd.values()))
                 .map(constant -> constant.name().toLowerCase(Locale.ROOT)))
         .collect(Collectors.toSet());
   }
 
   /** What an expression speaks of and a node does not have. */
-  private static List<String> unknown(String expression, Map<String, Map<String, Set<String>>> series) {
+  private static List<String> unknown(
+      String expression, Map<String, Map<String, Set<String>>> series) {
     List<String> unknown = new ArrayList<>();
     for (MatchResult named : SERIES.matcher(expression).results().toList()) {
       Map<String, Set<String>> labels = series.get(named.group(1));
@@ -96,7 +112,10 @@ class MonitoringTest {
       for (MatchResult matcher : MATCHER.matcher(matchers).results().toList()) {
         Set<String> values = labels.getOrDefault(matcher.group(1), Set.of());
         for (String value : matcher.group(2).split("\\|", -1)) {
-          if (values.isEmpty() || !value.equals(VARIABLE) && !values.contains(value) && !possible().contains(value)) {
+          if (values.isEmpty()
+              || !value.equals(VARIABLE)
+                  && !values.contains(value)
+                  && !possible().contains(value)) {
             unknown.add(named.group(1) + "{" + matcher.group(1) + "=" + value + "}");
           }
         }
@@ -114,8 +133,11 @@ class MonitoringTest {
 
   private static List<String> expressions() throws IOException {
     List<String> expressions = new ArrayList<>();
-    RULE.matcher(Files.readString(FILES.resolve("alerts.yaml"))).results().forEach(rule -> expressions.add(rule.group(1)));
-    JsonNode dashboard = new ObjectMapper().readTree(Files.readString(FILES.resolve("dashboard.json")));
+    RULE.matcher(Files.readString(FILES.resolve("alerts.yaml")))
+        .results()
+        .forEach(rule -> expressions.add(rule.group(1)));
+    JsonNode dashboard =
+        new ObjectMapper().readTree(Files.readString(FILES.resolve("dashboard.json")));
     dashboard.findValues("expr").forEach(expression -> expressions.add(expression.stringValue()));
     return expressions;
   }
@@ -126,7 +148,13 @@ class MonitoringTest {
     assertThat(expressions).hasSizeGreaterThan(20);
     PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
     try (RaftoralNode node =
-        Raftoral.node("n1").listen("127.0.0.1:0").peers("n1=127.0.0.1:0").dataDir(directory).register(ORDER).register(INVOICE).start()) {
+        Raftoral.node("n1")
+            .listen("127.0.0.1:0")
+            .peers("n1=127.0.0.1:0")
+            .dataDir(directory)
+            .register(ORDER)
+            .register(INVOICE)
+            .start()) {
       new RaftoralMetrics(node).bindTo(registry);
       // As when the node had been opened again.
       new RaftoralMetrics(node).bindTo(registry);
@@ -139,7 +167,9 @@ class MonitoringTest {
           .untilAsserted(
               () -> {
                 Map<String, Map<String, Set<String>>> series = series(registry.scrape());
-                assertThat(expressions).flatExtracting(expression -> unknown(expression, series)).isEmpty();
+                assertThat(expressions)
+                    .flatExtracting(expression -> unknown(expression, series))
+                    .isEmpty();
               });
     }
   }

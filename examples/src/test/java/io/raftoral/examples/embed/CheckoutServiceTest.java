@@ -28,7 +28,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three instances of the README's service, as a newcomer starts them: nobody waits for a leader or for shares. */
+/**
+ * Three instances of the README's service, as a newcomer starts them: nobody waits for a leader or
+ * for shares.
+ */
 @Timeout(120)
 class CheckoutServiceTest {
   private static final List<String> NAMES = List.of("n1", "n2", "n3");
@@ -48,34 +51,46 @@ class CheckoutServiceTest {
   void everyInstanceChargesSomeOfNineteenOrdersOnTheFirstTry(@TempDir Path data) throws Exception {
     Map<String, String> addresses = new TreeMap<>();
     NAMES.forEach(name -> addresses.put(name, "127.0.0.1:" + FreePorts.next()));
-    String peers = addresses.entrySet().stream().map(Map.Entry::toString).collect(Collectors.joining(","));
+    String peers =
+        addresses.entrySet().stream().map(Map.Entry::toString).collect(Collectors.joining(","));
     List<CheckoutService> started =
         atOnce(
             addresses.entrySet().stream()
-                .<Callable<CheckoutService>>map(node -> () -> start(node.getKey(), node.getValue(), peers, data))
+                .<Callable<CheckoutService>>map(
+                    node -> () -> start(node.getKey(), node.getValue(), peers, data))
                 .toList());
 
     List<String> receipts =
         atOnce(
             IntStream.rangeClosed(1, ORDERS)
-                .<Callable<String>>mapToObj(id -> () -> started.get(id % NAMES.size()).checkout(new Order("" + id, 1999)))
+                .<Callable<String>>mapToObj(
+                    id -> () -> started.get(id % NAMES.size()).checkout(new Order("" + id, 1999)))
                 .toList());
 
-    assertThat(receipts).doesNotHaveDuplicates().allMatch(receipt -> receipt.startsWith("receipt for 1999 cents"));
+    assertThat(receipts)
+        .doesNotHaveDuplicates()
+        .allMatch(receipt -> receipt.startsWith("receipt for 1999 cents"));
     assertThat(charges).hasSizeGreaterThanOrEqualTo(ORDERS).containsAll(NAMES);
   }
 
-  /** The service keeps its node to itself, and a journal does not say who ran an effect: this listens where metrics do. */
-  private CheckoutService start(String name, String listen, String peers, Path data) throws ReflectiveOperationException {
+  /**
+   * The service keeps its node to itself, and a journal does not say who ran an effect: this
+   * listens where metrics do.
+   */
+  private CheckoutService start(String name, String listen, String peers, Path data)
+      throws ReflectiveOperationException {
     CheckoutService service = new CheckoutService(name, listen, peers, data.resolve(name));
     services.put(name, service);
     Field node = CheckoutService.class.getDeclaredField("node");
     node.setAccessible(true);
-    ((MetricsSource) node.get(service)).latencies().register(this, new ChargeRecorder(name, charges));
+    ((MetricsSource) node.get(service))
+        .latencies()
+        .register(this, new ChargeRecorder(name, charges));
     return service;
   }
 
-  private static <T> List<T> atOnce(List<Callable<T>> tasks) throws InterruptedException, ExecutionException {
+  private static <T> List<T> atOnce(List<Callable<T>> tasks)
+      throws InterruptedException, ExecutionException {
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
       List<T> results = new ArrayList<>();
       for (Future<T> result : threads.invokeAll(tasks)) {
@@ -85,7 +100,10 @@ class CheckoutServiceTest {
     }
   }
 
-  /** Notes the name of its node for each side effect that completes there. The charge is the only one. */
+  /**
+   * Notes the name of its node for each side effect that completes there. The charge is the only
+   * one.
+   */
   private record ChargeRecorder(String node, Queue<String> charges) implements LatencyRecorder {
     @Override
     public void effectEnded(String workflowType, String effect, EffectEnd end, long nanos) {

@@ -1,6 +1,6 @@
 /**
- * How a node logs, and hands other work over, without waiting for whoever takes it. For all modules that have threads of a node; depends on
- * SLF4J alone.
+ * How a node logs, and hands other work over, without waiting for whoever takes it. For all modules
+ * that have threads of a node; depends on SLF4J alone.
  */
 @ApiStatus.Internal
 @NullMarked

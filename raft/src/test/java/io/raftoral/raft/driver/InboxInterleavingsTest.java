@@ -34,7 +34,9 @@ class InboxInterleavingsTest {
                 taken.set(takeAll(inbox));
                 inbox.rest();
               });
-          check(taken.get() == 2 || wakeups.get() == 2, "an input waits although the loop was not woken");
+          check(
+              taken.get() == 2 || wakeups.get() == 2,
+              "an input waits although the loop was not woken");
           check(wakeups.get() <= 2, "the loop was woken twice for one turn");
           check(taken.get() + takeAll(inbox) == 2, "an input was lost or duplicated");
         });
@@ -56,7 +58,9 @@ class InboxInterleavingsTest {
                 inbox.shut();
                 taken.set(takeAll(inbox));
               });
-          check(taken.get() == accepted.get(), "an accepted input was not available after the shutdown");
+          check(
+              taken.get() == accepted.get(),
+              "an accepted input was not available after the shutdown");
         });
   }
 

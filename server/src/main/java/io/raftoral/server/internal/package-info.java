@@ -1,4 +1,7 @@
-/** The interfaces through which the simulator replaces a server's network, timers and snapshot files. Not a supported API. */
+/**
+ * The interfaces through which the simulator replaces a server's network, timers and snapshot
+ * files. Not a supported API.
+ */
 @ApiStatus.Internal
 @NullMarked
 package io.raftoral.server.internal;

@@ -11,8 +11,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cluster in the hands of a test: what it does to nodes and links, what it sees of them, and whether anything is going
- * on. Faults happen at once, between two events. Of several Raft groups the first is meant.
+ * A cluster in the hands of a test: what it does to nodes and links, what it sees of them, and
+ * whether anything is going on. Faults happen at once, between two events. Of several Raft groups
+ * the first is meant.
  */
 public final class ClusterControl {
   private final SimCluster cluster;
@@ -75,7 +76,10 @@ public final class ClusterControl {
     return cluster.checks().committed(SimCluster.GROUP);
   }
 
-  /** The process of a node and its machine die; what was not synced is lost. Stays down until it is restarted. */
+  /**
+   * The process of a node and its machine die; what was not synced is lost. Stays down until it is
+   * restarted.
+   */
   public void kill(int node) {
     cluster.node(node).stop(true, "is killed by the test");
   }
@@ -99,27 +103,37 @@ public final class ClusterControl {
   public int active() {
     for (int id = 1; id <= cluster.nodes(); id++) {
       WorkflowEngine engine = engine(id);
-      if (engine != null && engine.status().active() && id == cluster.checks().newestLeader(SimCluster.GROUP)) {
+      if (engine != null
+          && engine.status().active()
+          && id == cluster.checks().newestLeader(SimCluster.GROUP)) {
         return id;
       }
     }
     return 0;
   }
 
-  /** The node that acts for a workflow: its owner or, where there are none, the leader; 0 if none does. */
+  /**
+   * The node that acts for a workflow: its owner or, where there are none, the leader; 0 if none
+   * does.
+   */
   public int actsFor(String workflowId) {
     int leader = active();
     WorkflowEngine leading = leader == 0 ? null : engine(leader);
-    Holder owner = leading == null ? null : leading.ownership().owners().owner(KeyLayout.slot(workflowId));
+    Holder owner =
+        leading == null ? null : leading.ownership().owners().owner(KeyLayout.slot(workflowId));
     if (owner == null) {
       return leader;
     }
     WorkflowEngine engine = engine((int) owner.node());
-    boolean acts = engine != null && engine.ownership().epoch(KeyLayout.slot(workflowId)) != Ownership.PASSIVE;
+    boolean acts =
+        engine != null && engine.ownership().epoch(KeyLayout.slot(workflowId)) != Ownership.PASSIVE;
     return acts ? (int) owner.node() : 0;
   }
 
-  /** Whether a leader still has to give workflows to others, since their owner is gone or out of reach. */
+  /**
+   * Whether a leader still has to give workflows to others, since their owner is gone or out of
+   * reach.
+   */
   private boolean isOrphaned(int leader, WorkflowEngine leading) {
     OwnerTable owners = leading.ownership().owners();
     if (owners.version() != seenVersion) {
@@ -129,7 +143,10 @@ public final class ClusterControl {
     for (Holder holder : holders) {
       int node = (int) holder.node();
       WorkflowEngine engine = engine(node);
-      if (engine == null || !engine.ownership().self().equals(holder) || !reaches(leader, node) || !reaches(node, leader)) {
+      if (engine == null
+          || !engine.ownership().self().equals(holder)
+          || !reaches(leader, node)
+          || !reaches(node, leader)) {
         return true;
       }
     }
@@ -151,12 +168,13 @@ public final class ClusterControl {
   public boolean hasUncommitted(int node) {
     SimProcess process = cluster.node(node).process;
     return process != null
-        && process.log().issued(SimCluster.GROUP).lastIndex() > cluster.checks().committed(SimCluster.GROUP);
+        && process.log().issued(SimCluster.GROUP).lastIndex()
+            > cluster.checks().committed(SimCluster.GROUP);
   }
 
   /**
-   * Whether nothing moves but clocks: everything that was proposed is committed and applied on all nodes that can hear
-   * of it, and no thread wants a turn.
+   * Whether nothing moves but clocks: everything that was proposed is committed and applied on all
+   * nodes that can hear of it, and no thread wants a turn.
    */
   public boolean isIdle() {
     int leader = active();
@@ -170,7 +188,9 @@ public final class ClusterControl {
       if (process == null) {
         continue;
       }
-      boolean reached = id == leader || !cluster.network().isCut(leader, id) && !cluster.network().isCut(id, leader);
+      boolean reached =
+          id == leader
+              || !cluster.network().isCut(leader, id) && !cluster.network().isCut(id, leader);
       EngineMachine machine = machine(id);
       boolean busy = process.pumping() || machine != null && machine.runtime().hasTurns();
       if (busy || reached && process.group(SimCluster.GROUP).appliedIndex() < end) {
@@ -191,7 +211,10 @@ public final class ClusterControl {
     return next;
   }
 
-  /** The clocks on the walls move on, and engines' timers with them; for everything else no time passes. */
+  /**
+   * The clocks on the walls move on, and engines' timers with them; for everything else no time
+   * passes.
+   */
   public void leap(long nanos) {
     for (int id = 1; id <= cluster.nodes(); id++) {
       cluster.node(id).clock.leap(nanos);
@@ -203,7 +226,10 @@ public final class ClusterControl {
     }
   }
 
-  /** From now on no engine's timer goes off, and no side effect begins: threads go as far as they get without. */
+  /**
+   * From now on no engine's timer goes off, and no side effect begins: threads go as far as they
+   * get without.
+   */
   public void runOut() {
     for (int id = 1; id <= cluster.nodes(); id++) {
       EngineMachine machine = machine(id);

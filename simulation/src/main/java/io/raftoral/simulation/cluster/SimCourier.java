@@ -10,7 +10,9 @@ import io.raftoral.workflow.wire.Request;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
 
-/** What one process asks of others, over the same links as Raft's messages and with their faults. */
+/**
+ * What one process asks of others, over the same links as Raft's messages and with their faults.
+ */
 final class SimCourier implements PeerChannel, PeerConnections {
   private final SimCluster cluster;
   private final SimNetwork network;
@@ -35,7 +37,10 @@ final class SimCourier implements PeerChannel, PeerConnections {
         cluster.knobs().electionTimeoutMs() * 500_000,
         node,
         EventKind.CLIENT,
-        () -> here(() -> answer.completeExceptionally(new TimeoutException("no answer of node " + to))));
+        () ->
+            here(
+                () ->
+                    answer.completeExceptionally(new TimeoutException("no answer of node " + to))));
     network.carry(
         node,
         to,
@@ -47,7 +52,9 @@ final class SimCourier implements PeerChannel, PeerConnections {
                         engine.serve(request),
                         given -> {
                           WatchedGroup asking = cluster.node(to).watched;
-                          if (asking != null && request instanceof Request.AskPermit question && given instanceof Answer.Permit) {
+                          if (asking != null
+                              && request instanceof Request.AskPermit question
+                              && given instanceof Answer.Permit) {
                             asking.permitted(question.holder());
                           }
                           network.carry(to, node, () -> here(() -> answer.complete(given)));

@@ -32,15 +32,24 @@ final class SimGroup implements EngineMachine.Observer {
   private final StateMachine machine;
 
   private final Group group;
+
   /** Steps of the state machine that wait for their turn. */
   final ArrayDeque<Runnable> applying = new ArrayDeque<>();
+
   /** Work on snapshots, and on making the state durable, that waits for its turn beside them. */
   final ArrayDeque<Runnable> background = new ArrayDeque<>();
+
   private boolean leads;
   private long leaseSeenNanos = Long.MIN_VALUE;
   private long term;
 
-  SimGroup(SimCluster cluster, World world, SimNode node, long id, RaftDriver driver, SimRuntime.Host host) {
+  SimGroup(
+      SimCluster cluster,
+      World world,
+      SimNode node,
+      long id,
+      RaftDriver driver,
+      SimRuntime.Host host) {
     this.cluster = cluster;
     this.world = world;
     this.node = node;
@@ -52,14 +61,19 @@ final class SimGroup implements EngineMachine.Observer {
     if (state.index() < log.hardState().commit()) {
       cluster.marks().hit(Mark.STATE_BEHIND_LOG_ON_RESTART);
     }
-    if (log.lastIndex() >= state.index() && log.startIndex() < state.index() && log.termAt(state.index()) != state.term()) {
+    if (log.lastIndex() >= state.index()
+        && log.startIndex() < state.index()
+        && log.termAt(state.index()) != state.term()) {
       cluster.marks().hit(Mark.STALE_LOG_UNDER_SNAPSHOT);
     }
-    this.group = driver.open(
-        id,
-        cluster.configs().group(node, world.random("raft." + life))
-            .withTracer(event -> cluster.checks().core(node.id, id, event)),
-        machine);
+    this.group =
+        driver.open(
+            id,
+            cluster
+                .configs()
+                .group(node, world.random("raft." + life))
+                .withTracer(event -> cluster.checks().core(node.id, id, event)),
+            machine);
     if (machine instanceof EngineMachine engine) {
       SimCourier courier = new SimCourier(cluster, cluster.network(), world, node);
       engine.engine().peerChannel(courier);
@@ -77,7 +91,8 @@ final class SimGroup implements EngineMachine.Observer {
       return new SimRegisterReplica(cluster, this, node.state(id), chance);
     }
     SimRuntime runtime =
-        new SimRuntime(host, world.random("ids." + life), world.random("strands." + life), engines.threads());
+        new SimRuntime(
+            host, world.random("ids." + life), world.random("strands." + life), engines.threads());
     return new EngineMachine(node.id, engines, node.engineState, runtime, chance, this);
   }
 
@@ -180,7 +195,8 @@ final class SimGroup implements EngineMachine.Observer {
 
   @Override
   public void applied(Committed entry, long digest) {
-    ConfState configuration = entry instanceof Committed.Configuration change ? change.confState() : null;
+    ConfState configuration =
+        entry instanceof Committed.Configuration change ? change.confState() : null;
     world.note(digest);
     cluster.checks().applied(node.id, id, entry.index(), entry.term(), digest, configuration);
     if (configuration != null) {
@@ -202,7 +218,11 @@ final class SimGroup implements EngineMachine.Observer {
     String what =
         leads
             ? "leads term " + term
-            : "term " + term + (change.leader() == Message.NOBODY ? ", no leader" : ", follows " + change.leader());
+            : "term "
+                + term
+                + (change.leader() == Message.NOBODY
+                    ? ", no leader"
+                    : ", follows " + change.leader());
     cluster.trace(TraceLine.Kind.ROLE, node.id, id == 1 ? what : "group " + id + ": " + what);
   }
 }

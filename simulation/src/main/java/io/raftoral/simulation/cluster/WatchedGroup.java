@@ -20,8 +20,8 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * An engine's way to its group. Sees whether commands that were meant for one term are appended in that one, and whether a leader lets a
- * process act whose workflows it is handing to others.
+ * An engine's way to its group. Sees whether commands that were meant for one term are appended in
+ * that one, and whether a leader lets a process act whose workflows it is handing to others.
  */
 final class WatchedGroup implements Group {
   private final SimCluster cluster;
@@ -55,9 +55,16 @@ final class WatchedGroup implements Group {
     OwnerTable owners = engine.ownership().owners();
     if (take != null
         && take.term == confirmedTerm
-        && take.slots.stream().anyMatch(slot -> holder.equals(owners.owner(slot)) && owners.epoch(slot) <= take.version)) {
-      cluster.checks().violated(Invariant.LEASE, node,
-          "no permit for a process while its workflows are handed to others", holder + " gets one");
+        && take.slots.stream()
+            .anyMatch(
+                slot -> holder.equals(owners.owner(slot)) && owners.epoch(slot) <= take.version)) {
+      cluster
+          .checks()
+          .violated(
+              Invariant.LEASE,
+              node,
+              "no permit for a process while its workflows are handed to others",
+              holder + " gets one");
     }
   }
 
@@ -67,7 +74,9 @@ final class WatchedGroup implements Group {
     OwnerTable owners = engine.ownership().owners();
     for (byte[] bytes : owners.isInEffect() ? commands : List.<byte[]>of()) {
       for (WorkflowProto.Assign.Part part : assign(bytes).getPartsList()) {
-        BitSet.valueOf(part.getSlots().toByteArray()).stream().forEach(slot -> moved.computeIfAbsent(owners.owner(slot), any -> new BitSet()).set(slot));
+        BitSet.valueOf(part.getSlots().toByteArray()).stream()
+            .forEach(
+                slot -> moved.computeIfAbsent(owners.owner(slot), any -> new BitSet()).set(slot));
       }
     }
     return moved;
@@ -77,16 +86,20 @@ final class WatchedGroup implements Group {
     try {
       return WorkflowProto.Command.parseFrom(command).getAssign();
     } catch (InvalidProtocolBufferException malformed) {
-      throw new IllegalStateException("a command that is none: " + malformed.getMessage(), malformed);
+      throw new IllegalStateException(
+          "a command that is none: " + malformed.getMessage(), malformed);
     }
   }
 
   @Override
   public void propose(List<byte[]> commands, long term, ProposalListener listener) {
     Map<Holder, BitSet> moved = moved(commands);
-    Map<Holder, BitSet> robbed = new HashMap<>(listener.origin() == Message.NOBODY ? moved : Map.of());
+    Map<Holder, BitSet> robbed =
+        new HashMap<>(listener.origin() == Message.NOBODY ? moved : Map.of());
     robbed.remove(engine.ownership().self());
-    robbed.forEach((holder, slots) -> taking.put(holder, new Take(term, engine.ownership().owners().version(), slots)));
+    robbed.forEach(
+        (holder, slots) ->
+            taking.put(holder, new Take(term, engine.ownership().owners().version(), slots)));
     group.propose(
         commands,
         term,
@@ -99,8 +112,13 @@ final class WatchedGroup implements Group {
           @Override
           public void appended(long appendedIn, long index) {
             if (term != ANY_TERM && appendedIn != term) {
-              cluster.checks().violated(Invariant.PROPOSALS, node,
-                  "commands for term " + term + " to be appended in that term or nowhere", "they are in term " + appendedIn + " at " + index);
+              cluster
+                  .checks()
+                  .violated(
+                      Invariant.PROPOSALS,
+                      node,
+                      "commands for term " + term + " to be appended in that term or nowhere",
+                      "they are in term " + appendedIn + " at " + index);
             }
             RandomWorkflows workflows = cluster.workflows();
             if (workflows != null) {

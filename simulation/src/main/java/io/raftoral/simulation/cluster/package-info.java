@@ -1,4 +1,7 @@
-/** A simulated cluster: production driver and core on simulated nodes, the clients that use it, the faults that hit it. */
+/**
+ * A simulated cluster: production driver and core on simulated nodes, the clients that use it, the
+ * faults that hit it.
+ */
 @ApiStatus.Internal
 @NullMarked
 package io.raftoral.simulation.cluster;

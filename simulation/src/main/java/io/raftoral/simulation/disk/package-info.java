@@ -1,4 +1,7 @@
-/** The simulated disk behind the driver's log port: what is durable, what is only written, and what a crash leaves of it. */
+/**
+ * The simulated disk behind the driver's log port: what is durable, what is only written, and what
+ * a crash leaves of it.
+ */
 @ApiStatus.Internal
 @NullMarked
 package io.raftoral.simulation.disk;

@@ -16,9 +16,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs one workflow on a fresh cluster without any fault, then once more for each of its steps, with a disaster right
- * there. A step is a position of its journal, of one of its branches, of a run that continues it, or of another workflow
- * that runs meanwhile, such as a child.
+ * Runs one workflow on a fresh cluster without any fault, then once more for each of its steps,
+ * with a disaster right there. A step is a position of its journal, of one of its branches, of a
+ * run that continues it, or of another workflow that runs meanwhile, such as a child.
  *
  * <pre>{@code
  * cluster.everyStepOf(PAYMENT, "p1", amount)
@@ -64,16 +64,18 @@ public final class EveryStep<I, O extends @Nullable Object> {
   }
 
   /**
-   * Runs with requests, which are sent right after the start and again after the disaster, as by a client without an answer. With
-   * the same request ids they count once. Let the workflow wait before it needs them, for instance in a sleep; otherwise it has
-   * passed its steps when the disaster comes.
+   * Runs with requests, which are sent right after the start and again after the disaster, as by a
+   * client without an answer. With the same request ids they count once. Let the workflow wait
+   * before it needs them, for instance in a sleep; otherwise it has passed its steps when the
+   * disaster comes.
    */
   public EveryStep<I, O> withRequests(Consumer<RaftoralClient> changed) {
     return new EveryStep<>(cluster, type, id, input, options, changed, later, check);
   }
 
   /**
-   * Runs with requests that are sent once, so long after the start, before the disaster or behind it. May be called for several times:
+   * Runs with requests that are sent once, so long after the start, before the disaster or behind
+   * it. May be called for several times:
    *
    * <pre>{@code
    * cluster.everyStepOf(Subscription::run, "s1", plan)
@@ -84,26 +86,37 @@ public final class EveryStep<I, O extends @Nullable Object> {
    */
   public EveryStep<I, O> withRequestsAfter(Duration time, Consumer<RaftoralClient> sent) {
     if (time.isNegative()) {
-      throw new IllegalArgumentException("requests cannot be sent before the start, but these are to be sent after " + time);
+      throw new IllegalArgumentException(
+          "requests cannot be sent before the start, but these are to be sent after " + time);
     }
-    return new EveryStep<>(cluster, type, id, input, options, requests, later.with(time, sent), check);
+    return new EveryStep<>(
+        cluster, type, id, input, options, requests, later.with(time, sent), check);
   }
 
-  /** Runs with a check of each one after its end, which throws if the run or its side effects are wrong. */
+  /**
+   * Runs with a check of each one after its end, which throws if the run or its side effects are
+   * wrong.
+   */
   public EveryStep<I, O> withCheck(Consumer<RunDescription> changed) {
     return new EveryStep<>(cluster, type, id, input, options, requests, later, changed);
   }
 
   /**
-   * Runs the workflow once for each step, with the disaster there. Each run has to end as the first one did, with the same
-   * journal on every node. Closes the present cluster, and leaves the last one open.
+   * Runs the workflow once for each step, with the disaster there. Each run has to end as the first
+   * one did, with the same journal on every node. Closes the present cluster, and leaves the last
+   * one open.
    *
-   * @throws AssertionError if one does not, naming the step, what was recorded there, and what was different
+   * @throws AssertionError if one does not, naming the step, what was recorded there, and what was
+   *     different
    */
   public void survives(Disaster disaster) {
     if (cluster.nodes().size() < disaster.nodes()) {
       throw new IllegalArgumentException(
-          "a cluster survives that " + disaster.words() + " if it has " + disaster.nodes() + " nodes, not "
+          "a cluster survives that "
+              + disaster.words()
+              + " if it has "
+              + disaster.nodes()
+              + " nodes, not "
               + cluster.nodes().size());
     }
     Session first = open(disaster);
@@ -113,14 +126,17 @@ public final class EveryStep<I, O extends @Nullable Object> {
     verify("without any disaster", calm, calm);
     for (int step = 1; step < steps.size(); step++) {
       for (Moment moment : disaster.moments()) {
-        String when = "when " + disaster.words() + " at " + words(steps, step, calm) + ", " + moment.words();
+        String when =
+            "when " + disaster.words() + " at " + words(steps, step, calm) + ", " + moment.words();
         RunDescription run;
         try {
           run = replay(step, disaster, moment);
         } catch (AssertionError endless) {
           int leader = cluster.session().control().active();
           throw new AssertionError(
-              (leader == 0 ? title(when) : failure(when, cluster.describe(leader, id))) + "\n" + endless.getMessage(),
+              (leader == 0 ? title(when) : failure(when, cluster.describe(leader, id)))
+                  + "\n"
+                  + endless.getMessage(),
               endless);
         }
         if (run != null) {
@@ -195,8 +211,9 @@ public final class EveryStep<I, O extends @Nullable Object> {
   }
 
   /**
-   * Waits for the next thing that the leader applies; whether it is something else than the next step. Nothing comes any
-   * more if the run's last steps were applied together, and the run has ended with them.
+   * Waits for the next thing that the leader applies; whether it is something else than the next
+   * step. Nothing comes any more if the run's last steps were applied together, and the run has
+   * ended with them.
    */
   private boolean isAnnounced(Session session, int step) {
     if (cluster.describe(id).summary().status() != RunStatus.RUNNING) {
@@ -221,12 +238,14 @@ public final class EveryStep<I, O extends @Nullable Object> {
     String expected = end(calm);
     String actual = end(run);
     if (!expected.equals(actual)) {
-      throw new AssertionError(failure(when, run) + "\nexpected: " + expected + "\nactual:   " + actual);
+      throw new AssertionError(
+          failure(when, run) + "\nexpected: " + expected + "\nactual:   " + actual);
     }
     for (int node = 1; node <= cluster.nodes().size(); node++) {
       List<Checkpoint> other = cluster.describe(node, id).journal();
       if (!other.equals(run.journal())) {
-        throw new AssertionError(failure(when, run) + "\nanother journal on n" + node + ": " + other);
+        throw new AssertionError(
+            failure(when, run) + "\nanother journal on n" + node + ": " + other);
       }
     }
     try {
@@ -242,14 +261,26 @@ public final class EveryStep<I, O extends @Nullable Object> {
 
   private String failure(String when, RunDescription run) {
     StringBuilder text = new StringBuilder(title(when) + "\njournal of that run:");
-    run.journal().forEach(c ->
-        text.append("\n  ").append(c.position()).append(' ').append(c.kind()).append(' ').append(c.name()).append(' ')
-            .append(c.value()).append(" (term ").append(c.term()).append(')'));
+    run.journal()
+        .forEach(
+            c ->
+                text.append("\n  ")
+                    .append(c.position())
+                    .append(' ')
+                    .append(c.kind())
+                    .append(' ')
+                    .append(c.name())
+                    .append(' ')
+                    .append(c.value())
+                    .append(" (term ")
+                    .append(c.term())
+                    .append(')'));
     return text.toString();
   }
 
   private static String end(RunDescription run) {
-    return run.summary().status() + " "
+    return run.summary().status()
+        + " "
         + (run.result() == null
             ? run.failureType() + ": " + run.failureMessage()
             : Objects.requireNonNull(run.result()));
@@ -271,12 +302,16 @@ public final class EveryStep<I, O extends @Nullable Object> {
       this.session = session;
     }
 
-    /** Takes a follower away before the workflow starts, if the disaster needs one that lacks something. */
+    /**
+     * Takes a follower away before the workflow starts, if the disaster needs one that lacks
+     * something.
+     */
     void prepare(Disaster disaster) {
       if (disaster == Disaster.SNAPSHOT_CATCH_UP) {
         away = other(session.control().active(), 0);
         session.control().kill(away);
-        // The next leader begins its term with an entry that it has applied, and compacted, before the first step: so the one
+        // The next leader begins its term with an entry that it has applied, and compacted, before
+        // the first step: so the one
         // that is away lacks entries that no node has any more.
         int leader = session.control().active();
         session.control().kill(leader);
@@ -285,9 +320,15 @@ public final class EveryStep<I, O extends @Nullable Object> {
       }
     }
 
-    /** Deals the disaster, at the step that was just committed, to the node that acts for the workflow. */
+    /**
+     * Deals the disaster, at the step that was just committed, to the node that acts for the
+     * workflow.
+     */
     void strike(Disaster disaster, Moment moment, String id) {
-      int leader = disaster == Disaster.SNAPSHOT_CATCH_UP ? session.control().active() : session.control().actsFor(id);
+      int leader =
+          disaster == Disaster.SNAPSHOT_CATCH_UP
+              ? session.control().active()
+              : session.control().actsFor(id);
       if (moment != Moment.COMMITTED) {
         isolate(leader);
         session.runFor(ALONE, () -> session.control().hasUncommitted(leader));
@@ -297,7 +338,9 @@ public final class EveryStep<I, O extends @Nullable Object> {
           session.workers().killAll();
           session.control().kill(leader);
           session.control().mend();
-          session.runFor(DOWN, () -> session.control().actsFor(id) != 0 && session.control().actsFor(id) != leader);
+          session.runFor(
+              DOWN,
+              () -> session.control().actsFor(id) != 0 && session.control().actsFor(id) != leader);
           session.control().restart(leader);
         }
         case COLD_RESTART -> {
@@ -315,16 +358,18 @@ public final class EveryStep<I, O extends @Nullable Object> {
     }
 
     /**
-     * Without the leader and the follower that is away there is no quorum: the run stands still. The witness then leads as
-     * soon as the other one has what it knows, and dies at that moment. What the first leader has is older by then, so only
-     * the follower that was away can lead when that is back.
+     * Without the leader and the follower that is away there is no quorum: the run stands still.
+     * The witness then leads as soon as the other one has what it knows, and dies at that moment.
+     * What the first leader has is older by then, so only the follower that was away can lead when
+     * that is back.
      */
     private void catchUp(int leader) {
       int witness = other(leader, away);
       long snapshots = session.snapshotsInstalled();
       session.control().kill(leader);
       session.control().restart(away);
-      session.await("a leader that helps n" + away + " up", () -> session.control().active() == witness);
+      session.await(
+          "a leader that helps n" + away + " up", () -> session.control().active() == witness);
       if (session.snapshotsInstalled() == snapshots) {
         throw new IllegalStateException("n" + away + " caught up without a snapshot");
       }

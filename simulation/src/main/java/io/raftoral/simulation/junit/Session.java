@@ -54,12 +54,16 @@ final class Session {
   /** Raft time that a test waits for anything, at most. Time that is leapt over does not count. */
   static final Duration PATIENCE = Duration.ofMinutes(10);
 
-  /** Alarms that are nearer are waited for: some of them wait for Raft, for which no time passes in a leap. */
+  /**
+   * Alarms that are nearer are waited for: some of them wait for Raft, for which no time passes in
+   * a leap.
+   */
   private static final long MIN_LEAP_NANOS = 500_000_000L;
 
   /**
-   * No time is leapt over for so long after a leap where each node acts for its share: what a node does then that is not the leader begins
-   * with messages to the others, and does not show in the log before.
+   * No time is leapt over for so long after a leap where each node acts for its share: what a node
+   * does then that is not the leader begins with messages to the others, and does not show in the
+   * log before.
    */
   private static final long OWNERS_NANOS = 100_000_000L;
 
@@ -69,7 +73,10 @@ final class Session {
   /** More than it takes for runs that wait to be laid to sleep. */
   private static final long REST_NANOS = 25_000_000_000L;
 
-  /** How long followers may take to go through what the leader has recorded; an election included, if it was killed. */
+  /**
+   * How long followers may take to go through what the leader has recorded; an election included,
+   * if it was killed.
+   */
   private static final Duration LAST = Duration.ofSeconds(3);
 
   /** After so many entries a node compacts its log, unless a test wants snapshots. */
@@ -122,9 +129,38 @@ final class Session {
     this.envelopes = envelopes;
     world = new World(seed);
     Knobs knobs =
-        new Knobs(20, 20, 4, true, true, true, false, 200, 300, 0, true, 20, 200, snapshotEntries, 64, GroupConfig.MESSAGE_BYTES, 20, 1);
-    SimPlan plan = SimPlan.calm(seed, size, Long.MAX_VALUE / 2).withKnobs(knobs).withWorkload(Workload.DEFAULT);
-    setup = new Setup(types, interceptors, listener, threads, owners.equals(Owners.EVERY_NODE), knobs.electionTimeoutMs(), envelopes);
+        new Knobs(
+            20,
+            20,
+            4,
+            true,
+            true,
+            true,
+            false,
+            200,
+            300,
+            0,
+            true,
+            20,
+            200,
+            snapshotEntries,
+            64,
+            GroupConfig.MESSAGE_BYTES,
+            20,
+            1);
+    SimPlan plan =
+        SimPlan.calm(seed, size, Long.MAX_VALUE / 2)
+            .withKnobs(knobs)
+            .withWorkload(Workload.DEFAULT);
+    setup =
+        new Setup(
+            types,
+            interceptors,
+            listener,
+            threads,
+            owners.equals(Owners.EVERY_NODE),
+            knobs.electionTimeoutMs(),
+            envelopes);
     cluster = new SimCluster(world, plan, Trace.recent(), marks, setup, threads);
     control = new ClusterControl(cluster);
     mistakes = new Mistakes(control, types);
@@ -134,21 +170,29 @@ final class Session {
     IntStream.rangeClosed(1, size).forEach(this::announce);
     await(
         "a cluster of this release's format",
-        () -> IntStream.rangeClosed(1, size).allMatch(node -> engine(node).views().format() == Format.NEWEST));
+        () ->
+            IntStream.rangeClosed(1, size)
+                .allMatch(node -> engine(node).views().format() == Format.NEWEST));
     if (setup.everyNode && !runFor(PATIENCE, this::isShared)) {
       throw new AssertionError("the nodes do not share the workflows" + cluster.describeNodes());
     }
   }
 
-  /** Lets a node say what it can run, as nodes do in production; runs that begin later have this release's format. */
+  /**
+   * Lets a node say what it can run, as nodes do in production; runs that begin later have this
+   * release's format.
+   */
   private void announce(int node) {
     Request.Announce request =
-        new Request.Announce(node, "n" + node, engine(node).views().announcedTypes(), "announcement-" + node);
+        new Request.Announce(
+            node, "n" + node, engine(node).views().announcedTypes(), "announcement-" + node);
     while (true) {
       await("a leader", () -> control.active() != 0);
       int leader = control.active();
       CompletableFuture<?> response = engine(leader).requests().execute(request);
-      await("the announcement of node " + node, () -> response.isDone() || control.active() != leader);
+      await(
+          "the announcement of node " + node,
+          () -> response.isDone() || control.active() != leader);
       if (response.isDone() && !VirtualCluster.refused(response)) {
         return;
       }
@@ -156,7 +200,10 @@ final class Session {
     }
   }
 
-  /** Restarts the nodes one at a time, with these types in place of those of the same name and version. */
+  /**
+   * Restarts the nodes one at a time, with these types in place of those of the same name and
+   * version.
+   */
   void deploy(List<Integer> nodes, List<WorkflowType<?, ?>> changed) {
     Map<Integer, List<WorkflowType<?, ?>>> previous = new TreeMap<>();
     nodes.forEach(node -> previous.put(node, setup.typesOf(node)));
@@ -164,14 +211,16 @@ final class Session {
     if (Set.copyOf(nodes).size() == size) {
       setup.rollingOut.clear();
     }
-    List<WorkflowType<?, ?>> build = Setup.forEveryNode(changed).<WorkflowType<?, ?>>map(setup::assignFingerprint).toList();
+    List<WorkflowType<?, ?>> build =
+        Setup.forEveryNode(changed).<WorkflowType<?, ?>>map(setup::assignFingerprint).toList();
     nodes.forEach(node -> restartWith(node, Setup.replace(setup.typesOf(node), build)));
   }
 
   /** Undoes the most recent deployment that has not been undone. */
   void rollBack() {
     if (rollbacks.isEmpty()) {
-      throw new IllegalStateException("there is no deployment to roll back; call deploy or deployTo first");
+      throw new IllegalStateException(
+          "there is no deployment to roll back; call deploy or deployTo first");
     }
     rollbacks.pop().forEach(this::restartWith);
   }
@@ -185,7 +234,9 @@ final class Session {
     long end = control.committed();
     await(
         "the nodes to catch up",
-        () -> IntStream.rangeClosed(1, size).allMatch(each -> !isConnected(each) || applied(each) >= end));
+        () ->
+            IntStream.rangeClosed(1, size)
+                .allMatch(each -> !isConnected(each) || applied(each) >= end));
   }
 
   /** Whether the node is up and, if there is a leader, not partitioned from it. */
@@ -195,7 +246,8 @@ final class Session {
   }
 
   private boolean isShared() {
-    return IntStream.rangeClosed(1, size).allMatch(node -> engine(node).ownership().share() > LEAST_SHARE / size);
+    return IntStream.rangeClosed(1, size)
+        .allMatch(node -> engine(node).ownership().share() > LEAST_SHARE / size);
   }
 
   private WorkflowEngine engine(int node) {
@@ -219,7 +271,10 @@ final class Session {
     return control.nowMs(1);
   }
 
-  /** The steps of all workflows that a node has applied, in that order; those that it applied again twice. */
+  /**
+   * The steps of all workflows that a node has applied, in that order; those that it applied again
+   * twice.
+   */
   List<Step> steps(int node) {
     return steps.getOrDefault(node, List.of());
   }
@@ -247,12 +302,20 @@ final class Session {
       newest = Math.max(newest, applied(node));
     }
     long end = newest;
-    await("all nodes to catch up", () -> IntStream.rangeClosed(1, size).allMatch(node -> applied(node) >= end));
+    await(
+        "all nodes to catch up",
+        () -> IntStream.rangeClosed(1, size).allMatch(node -> applied(node) >= end));
   }
 
-  /** Lets time pass until a run has ended, or something else is so that makes it necessary to look again. */
+  /**
+   * Lets time pass until a run has ended, or something else is so that makes it necessary to look
+   * again.
+   */
   void awaitEnd(String workflowId, BooleanSupplier done) {
-    await(() -> "workflow " + workflowId + " has not ended", () -> mistakes.unfinished(workflowId), done);
+    await(
+        () -> "workflow " + workflowId + " has not ended",
+        () -> mistakes.unfinished(workflowId),
+        done);
   }
 
   /** Runs events, leaping over idle time, until something is so. */
@@ -265,12 +328,18 @@ final class Session {
     pass(Long.MAX_VALUE, () -> done.getAsBoolean() || world.nowNanos() > deadline);
     if (!done.getAsBoolean()) {
       throw new AssertionError(
-          what.get() + " within " + PATIENCE.toMinutes() + " simulated minutes" + why.get() + cluster.describeNodes());
+          what.get()
+              + " within "
+              + PATIENCE.toMinutes()
+              + " simulated minutes"
+              + why.get()
+              + cluster.describeNodes());
     }
   }
 
   /**
-   * Runs events until something is so, but not beyond a moment on the clocks of the walls; returns whether it is so.
+   * Runs events until something is so, but not beyond a moment on the clocks of the walls; returns
+   * whether it is so.
    */
   boolean awaitUntil(long untilMs, BooleanSupplier done) {
     pass(untilMs, () -> done.getAsBoolean() || nowMs() >= untilMs);
@@ -289,25 +358,30 @@ final class Session {
     if (callers.isCalling()) {
       callers.await(Long.MAX_VALUE, over);
     } else {
-      callers.enter(() -> {
-        while (!over.getAsBoolean()) {
-          event(until);
-        }
-      });
+      callers.enter(
+          () -> {
+            while (!over.getAsBoolean()) {
+              event(until);
+            }
+          });
     }
     return done.getAsBoolean();
   }
 
-  /** Lets time pass until something is so, leaping over idle time, but not beyond a moment on the clocks of the walls. */
+  /**
+   * Lets time pass until something is so, leaping over idle time, but not beyond a moment on the
+   * clocks of the walls.
+   */
   private void pass(long untilMs, BooleanSupplier over) {
     if (callers.isCalling()) {
       callers.await(untilMs, over);
     } else {
-      callers.enter(() -> {
-        while (!over.getAsBoolean()) {
-          step(Math.min(untilMs, callers.untilMs()));
-        }
-      });
+      callers.enter(
+          () -> {
+            while (!over.getAsBoolean()) {
+              step(Math.min(untilMs, callers.untilMs()));
+            }
+          });
     }
   }
 
@@ -328,9 +402,10 @@ final class Session {
   }
 
   /**
-   * Whether no time is leapt over for a while. Runs are laid to sleep that have waited for long enough in Raft's time; until then
-   * they are looked at again and again, and it does not show whether anything is still to come. So this is due some time after the
-   * last entry, and ever more seldom later.
+   * Whether no time is leapt over for a while. Runs are laid to sleep that have waited for long
+   * enough in Raft's time; until then they are looked at again and again, and it does not show
+   * whether anything is still to come. So this is due some time after the last entry, and ever more
+   * seldom later.
    */
   private boolean rests() {
     if (control.committed() != committed) {
@@ -371,8 +446,9 @@ final class Session {
   }
 
   /**
-   * The end of a test. Followers run the code that the leader has run, as far as it went: what a test was told by the leader may be
-   * something else on each node. No time is leapt over, no timer goes off, and no side effect begins that the test has not seen.
+   * The end of a test. Followers run the code that the leader has run, as far as it went: what a
+   * test was told by the leader may be something else on each node. No time is leapt over, no timer
+   * goes off, and no side effect begins that the test has not seen.
    */
   void end() {
     control.runOut();
@@ -387,11 +463,14 @@ final class Session {
   private void hearDifferences(int node) {
     WorkflowEngine engine = control.engine(node);
     if (engine != null) {
-      engine.setDivergenceReporter(report -> mistakes.diverged(node, report.workflowId(), report.divergence().problem()));
+      engine.setDivergenceReporter(
+          report -> mistakes.diverged(node, report.workflowId(), report.divergence().problem()));
     }
   }
 
-  /** Fails if the workflows' author has made a mistake, or if Raftoral itself has broken a promise. */
+  /**
+   * Fails if the workflows' author has made a mistake, or if Raftoral itself has broken a promise.
+   */
   void check() {
     String wrong = callers.mistake() == null ? mistakes.divergence() : callers.mistake();
     if (wrong != null) {
@@ -413,7 +492,8 @@ final class Session {
     /** The types that were deployed since the last deployment to all nodes began. */
     private final Map<WorkflowType<?, ?>, WorkflowType<?, ?>> rollingOut = new HashMap<>();
 
-    private final IdentityHashMap<WorkflowType<?, ?>, Integer> fingerprints = new IdentityHashMap<>();
+    private final IdentityHashMap<WorkflowType<?, ?>, Integer> fingerprints =
+        new IdentityHashMap<>();
 
     private final List<WorkflowInterceptor> interceptors;
     private final NodeListener listener;
@@ -448,14 +528,23 @@ final class Session {
       return types.stream().map(type -> type.withRunsOn(WorkflowType.EVERY_NODE));
     }
 
-    private static List<WorkflowType<?, ?>> replace(List<WorkflowType<?, ?>> types, List<WorkflowType<?, ?>> changed) {
+    private static List<WorkflowType<?, ?>> replace(
+        List<WorkflowType<?, ?>> types, List<WorkflowType<?, ?>> changed) {
       Stream<WorkflowType<?, ?>> kept =
           types.stream()
-              .filter(old -> changed.stream().noneMatch(each -> each.name().equals(old.name()) && each.version() == old.version()));
+              .filter(
+                  old ->
+                      changed.stream()
+                          .noneMatch(
+                              each ->
+                                  each.name().equals(old.name())
+                                      && each.version() == old.version()));
       return Stream.concat(kept, changed.stream()).toList();
     }
 
-    /** Gives a deployed type a new fingerprint, unless it continues the rollout of an equal type. */
+    /**
+     * Gives a deployed type a new fingerprint, unless it continues the rollout of an equal type.
+     */
     private WorkflowType<?, ?> assignFingerprint(WorkflowType<?, ?> type) {
       WorkflowType<?, ?> known = rollingOut.computeIfAbsent(type, _ -> type);
       fingerprints.putIfAbsent(known, fingerprints.size() + 2);
@@ -474,7 +563,8 @@ final class Session {
     @Override
     public EngineConfig config(int node, SimRandom random) {
       return EngineConfig.of("simulated", "n" + node, SimCluster.GROUP)
-          .withSharing(new EngineConfig.Sharing(everyNode, new Holder(node, ++lives), electionMs, Set.of()))
+          .withSharing(
+              new EngineConfig.Sharing(everyNode, new Holder(node, ++lives), electionMs, Set.of()))
           .withInterceptors(interceptors)
           .withEnvelopes(envelopes);
     }
@@ -495,12 +585,14 @@ final class Session {
     }
 
     @Override
-    public void atEffect(int node, SimRuntime runtime, EngineRuntime.EffectRun effect, boolean over) {
+    public void atEffect(
+        int node, SimRuntime runtime, EngineRuntime.EffectRun effect, boolean over) {
       deaths.at(node, runtime, effect, over);
     }
 
     @Override
-    public void recordWritten(int node, StateKey key, byte @Nullable [] before, byte @Nullable [] value) {
+    public void recordWritten(
+        int node, StateKey key, byte @Nullable [] before, byte @Nullable [] value) {
       deaths.written(node, key);
     }
 
@@ -532,13 +624,20 @@ final class Session {
     }
   }
 
-  /** A replica cannot go on. If its code does something else than on the leader, that is what its author has to know. */
+  /**
+   * A replica cannot go on. If its code does something else than on the leader, that is what its
+   * author has to know.
+   */
   private void blocked(int node, String workflowId, RunProblem problem) {
     if (problem.kind() == RunProblem.Kind.DIVERGED) {
       mistakes.diverged(node, workflowId, problem);
     } else if (!Envelopes.reportsCodecFailure(problem.message())) {
       // A replica that waits for the test's codec is no violation: it resumes by itself.
-      cluster.violated(Invariant.I9_JOURNAL, node, "a replica of " + workflowId + " that goes on", problem.message());
+      cluster.violated(
+          Invariant.I9_JOURNAL,
+          node,
+          "a replica of " + workflowId + " that goes on",
+          problem.message());
     }
   }
 
@@ -568,9 +667,16 @@ final class Session {
       return List.copyOf(plans);
     }
 
-    /** A thread is about to run an effect's body, or has run it. Does not return if the node dies there. */
+    /**
+     * A thread is about to run an effect's body, or has run it. Does not return if the node dies
+     * there.
+     */
     void at(int node, SimRuntime runtime, EffectRun effect, boolean over) {
-      Plan plan = plans.stream().filter(each -> each.effect().equals(effect.name())).findFirst().orElse(null);
+      Plan plan =
+          plans.stream()
+              .filter(each -> each.effect().equals(effect.name()))
+              .findFirst()
+              .orElse(null);
       if (plan == null || over == (plan.moment() == EffectMoment.BEFORE)) {
         return;
       }

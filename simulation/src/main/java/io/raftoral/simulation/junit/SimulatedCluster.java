@@ -34,7 +34,8 @@ import org.junit.jupiter.api.extension.ExtensionContext;
  * }
  * }</pre>
  */
-public final class SimulatedCluster extends VirtualCluster implements BeforeEachCallback, AfterEachCallback {
+public final class SimulatedCluster extends VirtualCluster
+    implements BeforeEachCallback, AfterEachCallback {
   private SimulatedCluster(Builder settings) {
     super(settings);
   }
@@ -85,14 +86,17 @@ public final class SimulatedCluster extends VirtualCluster implements BeforeEach
     }
 
     private void add(WorkflowType<?, ?> type) {
-      if (types.stream().anyMatch(each -> each.name().equals(type.name()) && each.version() == type.version())) {
-        throw new ConfigurationException("workflow type " + type.name() + " version " + type.version() + " is registered twice");
+      if (types.stream()
+          .anyMatch(each -> each.name().equals(type.name()) && each.version() == type.version())) {
+        throw new ConfigurationException(
+            "workflow type " + type.name() + " version " + type.version() + " is registered twice");
       }
       types.add(type);
     }
 
     /**
-     * Registers a workflow class on every node, as in production: woven, and refused if it is not deterministic.
+     * Registers a workflow class on every node, as in production: woven, and refused if it is not
+     * deterministic.
      *
      * @param dependencies the arguments of its constructor
      */
@@ -102,10 +106,11 @@ public final class SimulatedCluster extends VirtualCluster implements BeforeEach
     }
 
     /**
-     * Adds a worker process that starts with the cluster, and is replaced whenever it is killed. To start and close a
-     * worker during a test, use {@code cluster.client().worker()} instead.
+     * Adds a worker process that starts with the cluster, and is replaced whenever it is killed. To
+     * start and close a worker during a test, use {@code cluster.client().worker()} instead.
      *
-     * @param configuration registers the worker's tasks, as in {@code worker -> worker.handle(RENDER, body)}
+     * @param configuration registers the worker's tasks, as in {@code worker ->
+     *     worker.handle(RENDER, body)}
      */
     public Builder worker(Consumer<Worker.Builder> configuration) {
       workers.add(configuration);
@@ -125,41 +130,55 @@ public final class SimulatedCluster extends VirtualCluster implements BeforeEach
     }
 
     /**
-     * Sets which nodes act for workflows, as {@code NodeBuilder.owners} does. With {@link Owners#EVERY_NODE} the cluster opens when each
-     * has its share; {@link SimulatedCluster#owner} says which one has a workflow.
+     * Sets which nodes act for workflows, as {@code NodeBuilder.owners} does. With {@link
+     * Owners#EVERY_NODE} the cluster opens when each has its share; {@link SimulatedCluster#owner}
+     * says which one has a workflow.
      */
     public Builder owners(Owners policy) {
       owners = policy;
       return this;
     }
 
-    /** Adds an interceptor of workflow code and side effects on all nodes, inside those that there are. */
+    /**
+     * Adds an interceptor of workflow code and side effects on all nodes, inside those that there
+     * are.
+     */
     public Builder interceptor(WorkflowInterceptor interceptor) {
       interceptors.add(interceptor);
       return this;
     }
 
-    /** Adds an interceptor of the calls of {@link SimulatedCluster#client()}, inside those that there are. */
+    /**
+     * Adds an interceptor of the calls of {@link SimulatedCluster#client()}, inside those that
+     * there are.
+     */
     public Builder clientInterceptor(ClientInterceptor interceptor) {
       clientInterceptors.add(interceptor);
       return this;
     }
 
-    /** Encrypts values on all nodes, as {@code NodeBuilder.valueCodec} does; the cluster's clients have the codec too. */
+    /**
+     * Encrypts values on all nodes, as {@code NodeBuilder.valueCodec} does; the cluster's clients
+     * have the codec too.
+     */
     public Builder valueCodec(ValueCodec codec) {
       valueCodec = codec;
       return this;
     }
 
     /**
-     * Sets an action that runs before each cluster is opened, replays included, to clear what earlier side effects left behind.
+     * Sets an action that runs before each cluster is opened, replays included, to clear what
+     * earlier side effects left behind.
      */
     public Builder reset(Runnable action) {
       reset = action;
       return this;
     }
 
-    /** Allows side effects to block on other threads. The cluster is slower then, and their results are not repeatable. */
+    /**
+     * Allows side effects to block on other threads. The cluster is slower then, and their results
+     * are not repeatable.
+     */
     public Builder effectsMayBlock() {
       threads = EngineThreads.Kind.HANDED_OVER;
       return this;
@@ -170,7 +189,10 @@ public final class SimulatedCluster extends VirtualCluster implements BeforeEach
       return new SimulatedCluster(this);
     }
 
-    /** Creates a cluster without JUnit, and opens it: to be closed by hand. Returns when there is a leader. */
+    /**
+     * Creates a cluster without JUnit, and opens it: to be closed by hand. Returns when there is a
+     * leader.
+     */
     public VirtualCluster open() {
       return new VirtualCluster(this).open();
     }

@@ -15,7 +15,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
-/** Asks the node of a simulated cluster that acts for the workflow, or else the leader, and lets simulated time pass until it answers. */
+/**
+ * Asks the node of a simulated cluster that acts for the workflow, or else the leader, and lets
+ * simulated time pass until it answers.
+ */
 final class SimulatedRequester implements Requester {
   /** How long a client waits that does not say: until the session itself gives up. */
   static final Duration PATIENCE = Duration.ofDays(36_500);
@@ -34,7 +37,9 @@ final class SimulatedRequester implements Requester {
     return switch (request) {
       case Request.Strict strict -> {
         active().views().strictJson().check(strict.asked());
-        yield ask(strict.asked() instanceof Request.Command command ? command.strictly() : strict.asked(), deadline);
+        yield ask(
+            strict.asked() instanceof Request.Command command ? command.strictly() : strict.asked(),
+            deadline);
       }
       case Request.Command command -> execute(command);
       case Request.AskMembers _ -> SimWorker.members(cluster.session().size());
@@ -44,7 +49,8 @@ final class SimulatedRequester implements Requester {
       case Request.History history -> actsFor(history.workflowId()).views().answer(history);
       case Request.Read read -> answer(this::active, read);
       case Request.Replicas replicas when replicas.decision() == Decision.NONE ->
-          new Answer.Replicas(List.of(actsFor(replicas.workflowId()).views().replica(replicas.workflowId())));
+          new Answer.Replicas(
+              List.of(actsFor(replicas.workflowId()).views().replica(replicas.workflowId())));
       default ->
           throw new UnsupportedOperationException(
               "operators' requests are not simulated; SimulatedCluster itself says who leads, and who is up");
@@ -123,12 +129,16 @@ final class SimulatedRequester implements Requester {
     Session session = cluster.session();
     WorkflowEngine engine = session.control().engine(cluster.nodes().indexOf(address) + 1);
     if (engine == null || !(request instanceof Request.OfWorker ofWorker)) {
-      return CompletableFuture.completedFuture(new Answer.Refused(Answer.Refusal.UNAVAILABLE, address + " is down"));
+      return CompletableFuture.completedFuture(
+          new Answer.Refused(Answer.Refusal.UNAVAILABLE, address + " is down"));
     }
     CompletableFuture<Answer> response = engine.requests().tasks().serve(ofWorker);
     boolean poll = request instanceof Request.AwaitTasks;
     session.runFor(poll ? RETRY : Duration.ofMillis(timeoutMs), response::isDone);
-    response.complete(poll ? new Answer.StillRunning() : new Answer.Refused(Answer.Refusal.UNAVAILABLE, address + " did not respond"));
+    response.complete(
+        poll
+            ? new Answer.StillRunning()
+            : new Answer.Refused(Answer.Refusal.UNAVAILABLE, address + " did not respond"));
     return response;
   }
 

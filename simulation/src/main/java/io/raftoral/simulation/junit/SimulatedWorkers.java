@@ -16,7 +16,10 @@ import java.util.Map;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
-/** The workers of one simulated cluster. They reach every node that is up, whatever the partitions between nodes. */
+/**
+ * The workers of one simulated cluster. They reach every node that is up, whatever the partitions
+ * between nodes.
+ */
 final class SimulatedWorkers implements SimWorker.Environment {
   private static final long LATENCY_NANOS = 100_000;
 
@@ -48,7 +51,8 @@ final class SimulatedWorkers implements SimWorker.Environment {
   }
 
   private void start(Consumer<Worker.Builder> configuration) {
-    Worker.Builder builder = new WorkerBuilder(this::newProcess, envelopes).name("worker-" + (started + 1));
+    Worker.Builder builder =
+        new WorkerBuilder(this::newProcess, envelopes).name("worker-" + (started + 1));
     configuration.accept(builder);
     var _ = builder.start();
   }
@@ -69,8 +73,8 @@ final class SimulatedWorkers implements SimWorker.Environment {
   }
 
   /**
-   * Returns whether a task is leased, or waits for a worker that exists. Workers and leases use the monotonic clock, so
-   * skipping time would fire the timers of workflows too early.
+   * Returns whether a task is leased, or waits for a worker that exists. Workers and leases use the
+   * monotonic clock, so skipping time would fire the timers of workflows too early.
    */
   boolean isBusy() {
     for (int node = 1; node <= nodes(); node++) {
@@ -89,7 +93,12 @@ final class SimulatedWorkers implements SimWorker.Environment {
     return task.running() > 0
         || task.waiting() > 0
             && processes.stream()
-                .anyMatch(each -> each.isAlive() && names.getOrDefault(each, List.of(task.name())).contains(task.name()));
+                .anyMatch(
+                    each ->
+                        each.isAlive()
+                            && names
+                                .getOrDefault(each, List.of(task.name()))
+                                .contains(task.name()));
   }
 
   @Override

@@ -40,9 +40,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A whole Raftoral cluster in one thread and in virtual time, for tests of workflows: production code on a simulated
- * network, disk and clock. {@link SimulatedCluster} is one for each test of JUnit; this class needs none of JUnit's, and is opened by
- * hand:
+ * A whole Raftoral cluster in one thread and in virtual time, for tests of workflows: production
+ * code on a simulated network, disk and clock. {@link SimulatedCluster} is one for each test of
+ * JUnit; this class needs none of JUnit's, and is opened by hand:
  *
  * <pre>{@code
  * try (VirtualCluster cluster = VirtualCluster.of(3).register(ReminderWorkflow.TYPE).open()) {
@@ -53,14 +53,16 @@ import org.jspecify.annotations.Nullable;
  * }
  * }</pre>
  *
- * <p>Nodes are named {@code n1}, {@code n2} and so on. Time passes only inside methods of this class and of {@link
- * SimulatedRun}: while they wait, and in {@link #advance}. Time in which nothing happens is skipped, so a sleep of thirty
- * days takes milliseconds. Side effects take no time. A test does the same each time.
+ * <p>Nodes are named {@code n1}, {@code n2} and so on. Time passes only inside methods of this
+ * class and of {@link SimulatedRun}: while they wait, and in {@link #advance}. Time in which
+ * nothing happens is skipped, so a sleep of thirty days takes milliseconds. Side effects take no
+ * time. A test does the same each time.
  *
- * <p>Workflow code and effects run on this thread or on threads that are scheduled by it; they must not block on
- * anything else, such as {@code Thread.sleep} or a socket, unless the builder has {@link SimulatedCluster.Builder#effectsMayBlock}. A test
- * fails if the cluster broke one of Raftoral's own promises, or if a workflow did something else on one node than on another.
- * That shows at its end at the latest, when followers run what the leader has run.
+ * <p>Workflow code and effects run on this thread or on threads that are scheduled by it; they must
+ * not block on anything else, such as {@code Thread.sleep} or a socket, unless the builder has
+ * {@link SimulatedCluster.Builder#effectsMayBlock}. A test fails if the cluster broke one of
+ * Raftoral's own promises, or if a workflow did something else on one node than on another. That
+ * shows at its end at the latest, when followers run what the leader has run.
  */
 public class VirtualCluster implements AutoCloseable {
   private static final Duration RETRY = Duration.ofMillis(50);
@@ -75,7 +77,8 @@ public class VirtualCluster implements AutoCloseable {
   /** Lets the steps of one rollout deploy the same build. */
   private final List<DeployedClass> deployedClasses = new ArrayList<>();
 
-  private record DeployedClass(Class<?> workflow, List<Object> dependencies, WorkflowType<?, ?> type) {}
+  private record DeployedClass(
+      Class<?> workflow, List<Object> dependencies, WorkflowType<?, ?> type) {}
 
   VirtualCluster(SimulatedCluster.Builder settings) {
     this.settings = settings;
@@ -110,14 +113,22 @@ public class VirtualCluster implements AutoCloseable {
     deployedClasses.clear();
     open =
         new Session(
-            settings.nodes, settings.seed, snapshotEntries, settings.types, settings.interceptors, settings.listener,
-            settings.threads, settings.owners, envelopes());
+            settings.nodes,
+            settings.seed,
+            snapshotEntries,
+            settings.types,
+            settings.interceptors,
+            settings.listener,
+            settings.threads,
+            settings.owners,
+            envelopes());
     settings.workers.forEach(open.workers()::supervise);
   }
 
   /**
-   * Ends the cluster, when followers have done what the leader has done. Throws an {@link AssertionError} if a workflow did
-   * something else on them, if one of Raftoral's promises was broken, or if a leader was to die at an effect that never came.
+   * Ends the cluster, when followers have done what the leader has done. Throws an {@link
+   * AssertionError} if a workflow did something else on them, if one of Raftoral's promises was
+   * broken, or if a leader was to die at an effect that never came.
    */
   @Override
   public void close() {
@@ -126,7 +137,9 @@ public class VirtualCluster implements AutoCloseable {
     if (ending != null) {
       ending.end();
       if (!ending.deaths().left().isEmpty()) {
-        throw new AssertionError("the leader was to die at an effect that no workflow came to: " + ending.deaths().left());
+        throw new AssertionError(
+            "the leader was to die at an effect that no workflow came to: "
+                + ending.deaths().left());
       }
     }
   }
@@ -149,14 +162,20 @@ public class VirtualCluster implements AutoCloseable {
     session().advance(duration);
   }
 
-  // -------------------------------------------------------------------------------------------- workflows
+  // --------------------------------------------------------------------------------------------
+  // workflows
 
   /**
-   * A client as in production, for workflow classes, signals, updates and queries. Its calls let time pass until they are
-   * answered; those that take a timeout mean simulated time. To be used on the test's own thread, and in side effects.
+   * A client as in production, for workflow classes, signals, updates and queries. Its calls let
+   * time pass until they are answered; those that take a timeout mean simulated time. To be used on
+   * the test's own thread, and in side effects.
    */
   public RaftoralClient client() {
-    return new ProtocolClient(new SimulatedRequester(this), SimulatedRequester.PATIENCE, settings.clientInterceptors, settings.valueCodec);
+    return new ProtocolClient(
+        new SimulatedRequester(this),
+        SimulatedRequester.PATIENCE,
+        settings.clientInterceptors,
+        settings.valueCodec);
   }
 
   /**
@@ -164,7 +183,8 @@ public class VirtualCluster implements AutoCloseable {
    *
    * @throws RefusedException if the start is refused for good, as in production
    */
-  public <I, O extends @Nullable Object> SimulatedRun<O> start(WorkflowType<I, O> type, String id, I input) {
+  public <I, O extends @Nullable Object> SimulatedRun<O> start(
+      WorkflowType<I, O> type, String id, I input) {
     Session session = session();
     byte[] json = payloads.encode("the input of " + id, type.inputType(), input);
     boolean[] done = {false};
@@ -172,8 +192,11 @@ public class VirtualCluster implements AutoCloseable {
       session.await("a node that starts " + id, () -> session.control().actsFor(id) != 0);
       int node = session.control().actsFor(id);
       CompletableFuture<Answer> started =
-          engine(node).requests().execute(new Request.Start(type.name(), type.version(), id, json.clone()));
-      session.runFor(Duration.ofSeconds(2), () -> started.isDone() || !session.control().isUp(node));
+          engine(node)
+              .requests()
+              .execute(new Request.Start(type.name(), type.version(), id, json.clone()));
+      session.runFor(
+          Duration.ofSeconds(2), () -> started.isDone() || !session.control().isUp(node));
       done[0] = started.isDone() && !refused(started);
       if (!done[0]) {
         session.runFor(RETRY, () -> false);
@@ -183,56 +206,84 @@ public class VirtualCluster implements AutoCloseable {
   }
 
   /**
-   * Starts a run of a workflow class, by its entry method: {@code start(Checkout::run, "order-42", order)}. See {@link
-   * #start(WorkflowType, String, Object)}.
+   * Starts a run of a workflow class, by its entry method: {@code start(Checkout::run, "order-42",
+   * order)}. See {@link #start(WorkflowType, String, Object)}.
    */
   @SuppressWarnings("overloads") // a method reference says which one is meant
-  public <W, R extends @Nullable Object> SimulatedTypedRun<W, R> start(Entry.None<W, R> entry, String id) {
+  public <W, R extends @Nullable Object> SimulatedTypedRun<W, R> start(
+      Entry.None<W, R> entry, String id) {
     return startOf(entry, id);
   }
 
   /** Starts a run by an entry method with one parameter; see {@link #start(Entry.None, String)}. */
-  public <W, A extends @Nullable Object, R extends @Nullable Object> SimulatedTypedRun<W, R> start(Entry.One<W, A, R> entry, String id, A input) {
+  public <W, A extends @Nullable Object, R extends @Nullable Object> SimulatedTypedRun<W, R> start(
+      Entry.One<W, A, R> entry, String id, A input) {
     return startOf(entry, id, input);
   }
 
-  /** Starts a run by an entry method with two parameters; see {@link #start(Entry.None, String)}. */
+  /**
+   * Starts a run by an entry method with two parameters; see {@link #start(Entry.None, String)}.
+   */
   public <W, A extends @Nullable Object, B extends @Nullable Object, R extends @Nullable Object>
       SimulatedTypedRun<W, R> start(Entry.Two<W, A, B, R> entry, String id, A first, B second) {
     return startOf(entry, id, first, second);
   }
 
-  /** Starts a run by an entry method with three parameters; see {@link #start(Entry.None, String)}. */
-  public <W, A extends @Nullable Object, B extends @Nullable Object, C extends @Nullable Object, R extends @Nullable Object>
-      SimulatedTypedRun<W, R> start(Entry.Three<W, A, B, C, R> entry, String id, A first, B second, C third) {
+  /**
+   * Starts a run by an entry method with three parameters; see {@link #start(Entry.None, String)}.
+   */
+  public <
+          W,
+          A extends @Nullable Object,
+          B extends @Nullable Object,
+          C extends @Nullable Object,
+          R extends @Nullable Object>
+      SimulatedTypedRun<W, R> start(
+          Entry.Three<W, A, B, C, R> entry, String id, A first, B second, C third) {
     return startOf(entry, id, first, second, third);
   }
 
-  /** Starts a run by an entry method without parameters that returns nothing; see {@link #start(Entry.None, String)}. */
+  /**
+   * Starts a run by an entry method without parameters that returns nothing; see {@link
+   * #start(Entry.None, String)}.
+   */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   public <W> SimulatedTypedRun<W, @Nullable Void> start(Entry.NoneVoid<W> entry, String id) {
     return startOf(entry, id);
   }
 
-  /** Starts a run by an entry method with one parameter that returns nothing; see {@link #start(Entry.None, String)}. */
-  public <W, A extends @Nullable Object> SimulatedTypedRun<W, @Nullable Void> start(Entry.OneVoid<W, A> entry, String id, A input) {
+  /**
+   * Starts a run by an entry method with one parameter that returns nothing; see {@link
+   * #start(Entry.None, String)}.
+   */
+  public <W, A extends @Nullable Object> SimulatedTypedRun<W, @Nullable Void> start(
+      Entry.OneVoid<W, A> entry, String id, A input) {
     return startOf(entry, id, input);
   }
 
-  /** Starts a run by an entry method with two parameters that returns nothing; see {@link #start(Entry.None, String)}. */
+  /**
+   * Starts a run by an entry method with two parameters that returns nothing; see {@link
+   * #start(Entry.None, String)}.
+   */
   public <W, A extends @Nullable Object, B extends @Nullable Object>
-      SimulatedTypedRun<W, @Nullable Void> start(Entry.TwoVoid<W, A, B> entry, String id, A first, B second) {
+      SimulatedTypedRun<W, @Nullable Void> start(
+          Entry.TwoVoid<W, A, B> entry, String id, A first, B second) {
     return startOf(entry, id, first, second);
   }
 
-  /** Starts a run by an entry method with three parameters that returns nothing; see {@link #start(Entry.None, String)}. */
+  /**
+   * Starts a run by an entry method with three parameters that returns nothing; see {@link
+   * #start(Entry.None, String)}.
+   */
   public <W, A extends @Nullable Object, B extends @Nullable Object, C extends @Nullable Object>
-      SimulatedTypedRun<W, @Nullable Void> start(Entry.ThreeVoid<W, A, B, C> entry, String id, A first, B second, C third) {
+      SimulatedTypedRun<W, @Nullable Void> start(
+          Entry.ThreeVoid<W, A, B, C> entry, String id, A first, B second, C third) {
     return startOf(entry, id, first, second, third);
   }
 
   @SuppressWarnings("unchecked") // the reference's type says what the entry method returns
-  private <W, R extends @Nullable Object> SimulatedTypedRun<W, R> startOf(Serializable entry, String id, @Nullable Object... input) {
+  private <W, R extends @Nullable Object> SimulatedTypedRun<W, R> startOf(
+      Serializable entry, String id, @Nullable Object... input) {
     AnnotatedClasses.PlainStart start = new Calls().plain(entry, input);
     start(start.type(), id, start.input());
     return new ClassRun<>((WorkflowType<?, R>) start.type(), id);
@@ -308,7 +359,8 @@ public class VirtualCluster implements AutoCloseable {
     }
 
     @Override
-    public <R extends @Nullable Object> R update(String update, Class<R> resultClass, @Nullable Object value) {
+    public <R extends @Nullable Object> R update(
+        String update, Class<R> resultClass, @Nullable Object value) {
       return handle().update(update, resultClass, value);
     }
 
@@ -336,15 +388,22 @@ public class VirtualCluster implements AutoCloseable {
     }
 
     @Override
-    @SuppressWarnings({"unchecked", "NullAway"}) // decode returns what the class says, null if there is none
+    @SuppressWarnings({
+      "unchecked",
+      "NullAway"
+    }) // decode returns what the class says, null if there is none
     public O result() {
       RunEnd over = awaitEnd(id);
       end = over;
       Result outcome = SealedResults.open(envelopes(), "the result of " + id, over.outcome());
       if (outcome instanceof Result.Failure failure) {
-        throw failure.explain(new WorkflowFailedException("workflow \"" + id + "\"", over.status(), failure.type(), failure.message()));
+        throw failure.explain(
+            new WorkflowFailedException(
+                "workflow \"" + id + "\"", over.status(), failure.type(), failure.message()));
       }
-      return (O) payloads.decode("the result of " + id, type.resultType(), ((Result.Value) outcome).json());
+      return (O)
+          payloads.decode(
+              "the result of " + id, type.resultType(), ((Result.Value) outcome).json());
     }
 
     @Override
@@ -385,8 +444,9 @@ public class VirtualCluster implements AutoCloseable {
   }
 
   /**
-   * Rolls out a new release of the service: every node starts anew, one after the other, with these types in place of those of the same
-   * name and version. Runs that are open go on with the new code, and the test fails if that does something else than they have recorded.
+   * Rolls out a new release of the service: every node starts anew, one after the other, with these
+   * types in place of those of the same name and version. Runs that are open go on with the new
+   * code, and the test fails if that does something else than they have recorded.
    *
    * @see Workflow#changed
    */
@@ -395,8 +455,8 @@ public class VirtualCluster implements AutoCloseable {
   }
 
   /**
-   * Rolls out a changed workflow class; see {@link #deploy(WorkflowType...)}. If it is another class than the one before, both need the
-   * same name in {@code @DistributedWorkflow(name = …)}.
+   * Rolls out a changed workflow class; see {@link #deploy(WorkflowType...)}. If it is another
+   * class than the one before, both need the same name in {@code @DistributedWorkflow(name = …)}.
    *
    * @param dependencies the arguments of its constructor
    */
@@ -406,8 +466,8 @@ public class VirtualCluster implements AutoCloseable {
   }
 
   /**
-   * Deploys to some nodes only, as a canary or an unfinished rollout does. The other nodes keep their code. A node
-   * that is down is started. See {@link #deploy(WorkflowType...)}.
+   * Deploys to some nodes only, as a canary or an unfinished rollout does. The other nodes keep
+   * their code. A node that is down is started. See {@link #deploy(WorkflowType...)}.
    *
    * @param nodes the names of the nodes, in the order in which they are restarted
    */
@@ -426,14 +486,18 @@ public class VirtualCluster implements AutoCloseable {
         deployedClasses.stream()
             .filter(each -> each.workflow.equals(workflow) && each.dependencies.equals(arguments))
             .findFirst()
-            .orElseGet(() -> new DeployedClass(workflow, arguments, WorkflowType.of(workflow, dependencies)));
+            .orElseGet(
+                () ->
+                    new DeployedClass(
+                        workflow, arguments, WorkflowType.of(workflow, dependencies)));
     deployedClasses.add(known);
     deployTo(nodes, known.type);
   }
 
   /**
-   * Undoes the most recent {@code deploy} or {@code deployTo}: its nodes are restarted one at a time with exactly the
-   * types that they had before. Calling it again undoes the deployment before that.
+   * Undoes the most recent {@code deploy} or {@code deployTo}: its nodes are restarted one at a
+   * time with exactly the types that they had before. Calling it again undoes the deployment before
+   * that.
    *
    * @throws IllegalStateException if there is no deployment to undo
    */
@@ -441,7 +505,8 @@ public class VirtualCluster implements AutoCloseable {
     session().rollBack();
   }
 
-  // ----------------------------------------------------------------------------------------------- faults
+  // -----------------------------------------------------------------------------------------------
+  // faults
 
   /** The names of all nodes. */
   public List<String> nodes() {
@@ -452,7 +517,10 @@ public class VirtualCluster implements AutoCloseable {
     return names;
   }
 
-  /** The node that leads, and runs workflows actively unless they have {@link #owner owners}; lets time pass until there is one. */
+  /**
+   * The node that leads, and runs workflows actively unless they have {@link #owner owners}; lets
+   * time pass until there is one.
+   */
   public String leader() {
     Session session = session();
     session.await("a leader", () -> session.control().active() != 0);
@@ -460,21 +528,27 @@ public class VirtualCluster implements AutoCloseable {
   }
 
   /**
-   * The node that acts for a workflow, whether one of this id has begun or not: the leader, unless the builder has {@link SimulatedCluster.Builder#owners}.
-   * Lets time pass until there is one.
+   * The node that acts for a workflow, whether one of this id has begun or not: the leader, unless
+   * the builder has {@link SimulatedCluster.Builder#owners}. Lets time pass until there is one.
    */
   public String owner(String id) {
     return "n" + actsFor(id);
   }
 
-  /** Kills the node that acts for a workflow, as {@link #killLeader()} does the leader. Returns its name. */
+  /**
+   * Kills the node that acts for a workflow, as {@link #killLeader()} does the leader. Returns its
+   * name.
+   */
   public String killOwner(String id) {
     String owner = owner(id);
     kill(owner);
     return owner;
   }
 
-  /** Kills the leader: its process dies and its machine loses power. Returns its name. Lets no time pass. */
+  /**
+   * Kills the leader: its process dies and its machine loses power. Returns its name. Lets no time
+   * pass.
+   */
   public String killLeader() {
     String leader = leader();
     kill(leader);
@@ -482,9 +556,10 @@ public class VirtualCluster implements AutoCloseable {
   }
 
   /**
-   * Kills the node that runs a side effect, the next time that one of this name comes, of whichever workflow: the leader or, where there
-   * are {@link SimulatedCluster.Builder#owners}, the workflow's owner. It starts again two seconds later, so
-   * that a test may kill several, one after the other. Lets no time pass. The test fails if the effect never came.
+   * Kills the node that runs a side effect, the next time that one of this name comes, of whichever
+   * workflow: the leader or, where there are {@link SimulatedCluster.Builder#owners}, the
+   * workflow's owner. It starts again two seconds later, so that a test may kill several, one after
+   * the other. Lets no time pass. The test fails if the effect never came.
    *
    * <pre>{@code
    * cluster.killLeader(EffectMoment.DURING, "charge");
@@ -492,7 +567,8 @@ public class VirtualCluster implements AutoCloseable {
    * assertThat(bank.charges()).hasSize(1);       // the body ran twice, with the same operation key
    * }</pre>
    *
-   * @param effect its name; of a method of a workflow class the method's, unless its annotation says another
+   * @param effect its name; of a method of a workflow class the method's, unless its annotation
+   *     says another
    */
   public void killLeader(EffectMoment moment, String effect) {
     session().deaths().add(moment, effect);
@@ -504,8 +580,8 @@ public class VirtualCluster implements AutoCloseable {
   }
 
   /**
-   * Kills all workers, so that their running tasks time out when their leases expire. The workers of
-   * {@link SimulatedCluster.Builder#worker} are replaced immediately. Lets no time pass.
+   * Kills all workers, so that their running tasks time out when their leases expire. The workers
+   * of {@link SimulatedCluster.Builder#worker} are replaced immediately. Lets no time pass.
    */
   public void killWorkers() {
     session().workers().killAll();
@@ -522,7 +598,9 @@ public class VirtualCluster implements AutoCloseable {
     nodes().forEach(this::restart);
   }
 
-  /** Cuts these nodes off from all others; they still reach each other. Adds to earlier partitions. */
+  /**
+   * Cuts these nodes off from all others; they still reach each other. Adds to earlier partitions.
+   */
   public void partition(String... side) {
     TreeSet<Integer> inside = new TreeSet<>();
     for (String node : side) {
@@ -551,25 +629,33 @@ public class VirtualCluster implements AutoCloseable {
     return number;
   }
 
-  // ---------------------------------------------------------------------------------------- at every step
+  // ---------------------------------------------------------------------------------------- at
+  // every step
 
   /**
    * Prepares runs of a workflow, each with a disaster at another step.
    *
    * @param id of the workflow
    */
-  public <I, O extends @Nullable Object> EveryStep<I, O> everyStepOf(WorkflowType<I, O> type, String id, I input) {
-    return new EveryStep<>(this, type, id, input, StartOptions.DEFAULT, client -> {}, LaterRequests.EMPTY, run -> {});
+  public <I, O extends @Nullable Object> EveryStep<I, O> everyStepOf(
+      WorkflowType<I, O> type, String id, I input) {
+    return new EveryStep<>(
+        this, type, id, input, StartOptions.DEFAULT, client -> {}, LaterRequests.EMPTY, run -> {});
   }
 
-  /** Prepares runs of a workflow class, by its entry method; see {@link #everyStepOf(WorkflowType, String, Object)}. */
+  /**
+   * Prepares runs of a workflow class, by its entry method; see {@link #everyStepOf(WorkflowType,
+   * String, Object)}.
+   */
   @SuppressWarnings("overloads") // a method reference says which one is meant
-  public <W, O extends @Nullable Object> EveryStep<?, ?> everyStepOf(Entry.None<W, O> entry, String id) {
+  public <W, O extends @Nullable Object> EveryStep<?, ?> everyStepOf(
+      Entry.None<W, O> entry, String id) {
     return everyStepOfClass(entry, id);
   }
 
   /** The same for an entry method of another form. */
-  public <W, I, O extends @Nullable Object> EveryStep<?, ?> everyStepOf(Entry.One<W, I, O> entry, String id, I input) {
+  public <W, I, O extends @Nullable Object> EveryStep<?, ?> everyStepOf(
+      Entry.One<W, I, O> entry, String id, I input) {
     return everyStepOfClass(entry, id, input);
   }
 
@@ -580,8 +666,14 @@ public class VirtualCluster implements AutoCloseable {
   }
 
   /** The same for an entry method of another form. */
-  public <W, A extends @Nullable Object, B extends @Nullable Object, C extends @Nullable Object, O extends @Nullable Object>
-      EveryStep<?, ?> everyStepOf(Entry.Three<W, A, B, C, O> entry, String id, A first, B second, C third) {
+  public <
+          W,
+          A extends @Nullable Object,
+          B extends @Nullable Object,
+          C extends @Nullable Object,
+          O extends @Nullable Object>
+      EveryStep<?, ?> everyStepOf(
+          Entry.Three<W, A, B, C, O> entry, String id, A first, B second, C third) {
     return everyStepOfClass(entry, id, first, second, third);
   }
 
@@ -592,49 +684,61 @@ public class VirtualCluster implements AutoCloseable {
   }
 
   /** The same for an entry method of another form. */
-  public <W, I extends @Nullable Object> EveryStep<?, ?> everyStepOf(Entry.OneVoid<W, I> entry, String id, I input) {
+  public <W, I extends @Nullable Object> EveryStep<?, ?> everyStepOf(
+      Entry.OneVoid<W, I> entry, String id, I input) {
     return everyStepOfClass(entry, id, input);
   }
 
   /** The same for an entry method of another form. */
-  public <W, A extends @Nullable Object, B extends @Nullable Object>
-      EveryStep<?, ?> everyStepOf(Entry.TwoVoid<W, A, B> entry, String id, A first, B second) {
+  public <W, A extends @Nullable Object, B extends @Nullable Object> EveryStep<?, ?> everyStepOf(
+      Entry.TwoVoid<W, A, B> entry, String id, A first, B second) {
     return everyStepOfClass(entry, id, first, second);
   }
 
   /** The same for an entry method of another form. */
   public <W, A extends @Nullable Object, B extends @Nullable Object, C extends @Nullable Object>
-      EveryStep<?, ?> everyStepOf(Entry.ThreeVoid<W, A, B, C> entry, String id, A first, B second, C third) {
+      EveryStep<?, ?> everyStepOf(
+          Entry.ThreeVoid<W, A, B, C> entry, String id, A first, B second, C third) {
     return everyStepOfClass(entry, id, first, second, third);
   }
 
-  private EveryStep<?, ?> everyStepOfClass(Serializable entry, String id, @Nullable Object... input) {
+  private EveryStep<?, ?> everyStepOfClass(
+      Serializable entry, String id, @Nullable Object... input) {
     AnnotatedClasses.PlainStart start = new Calls().plain(entry, input);
     return everyStepOf(start.type(), id, start.input());
   }
 
   /**
-   * Runs a workflow on a fresh cluster without any fault, then once more for each of its steps and each of three moments,
-   * with the leader dying there: as soon as the step is committed; when it has done what comes next (an effect, say) and no
-   * other node has its outcome; and, where an at-most-once effect comes next, when that was announced and run and no other
-   * node has its outcome. Each run has to end as the first one did. Closes the present cluster. The same as {@code
-   * everyStepOf(…).survives(Disaster.LEADER_CRASH)}; see there for other disasters.
+   * Runs a workflow on a fresh cluster without any fault, then once more for each of its steps and
+   * each of three moments, with the leader dying there: as soon as the step is committed; when it
+   * has done what comes next (an effect, say) and no other node has its outcome; and, where an
+   * at-most-once effect comes next, when that was announced and run and no other node has its
+   * outcome. Each run has to end as the first one did. Closes the present cluster. The same as
+   * {@code everyStepOf(…).survives(Disaster.LEADER_CRASH)}; see there for other disasters.
    *
-   * @throws AssertionError if one does not, naming the position, what was recorded there, and what was different
+   * @throws AssertionError if one does not, naming the position, what was recorded there, and what
+   *     was different
    */
-  public <I, O extends @Nullable Object> void assertSurvivesCrashAtEveryStep(WorkflowType<I, O> type, I input) {
+  public <I, O extends @Nullable Object> void assertSurvivesCrashAtEveryStep(
+      WorkflowType<I, O> type, I input) {
     assertSurvivesCrashAtEveryStep(type, input, run -> {});
   }
 
-  /** Lets the leader die at every step of a workflow class; see {@link #assertSurvivesCrashAtEveryStep(WorkflowType, Object)}. */
-  public <W, I, O extends @Nullable Object> void assertSurvivesCrashAtEveryStep(Entry.One<W, I, O> entry, I input) {
+  /**
+   * Lets the leader die at every step of a workflow class; see {@link
+   * #assertSurvivesCrashAtEveryStep(WorkflowType, Object)}.
+   */
+  public <W, I, O extends @Nullable Object> void assertSurvivesCrashAtEveryStep(
+      Entry.One<W, I, O> entry, I input) {
     everyStepOf(entry, REPLAYED, input).survives(Disaster.LEADER_CRASH);
   }
 
   /**
-   * Lets the leader die at every step, and checks each run; see {@link #assertSurvivesCrashAtEveryStep(WorkflowType, Object)}.
+   * Lets the leader die at every step, and checks each run; see {@link
+   * #assertSurvivesCrashAtEveryStep(WorkflowType, Object)}.
    *
-   * @param check is given each run when it has ended, and throws if the run or its side effects are wrong
+   * @param check is given each run when it has ended, and throws if the run or its side effects are
+   *     wrong
    */
   public <I, O extends @Nullable Object> void assertSurvivesCrashAtEveryStep(
       WorkflowType<I, O> type, I input, Consumer<RunDescription> check) {

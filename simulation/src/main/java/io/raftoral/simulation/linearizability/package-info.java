@@ -1,4 +1,7 @@
-/** A linearizability checker for histories of any model, and histories as Jepsen writes them. Depends on nothing. */
+/**
+ * A linearizability checker for histories of any model, and histories as Jepsen writes them.
+ * Depends on nothing.
+ */
 @ApiStatus.Internal
 @NullMarked
 package io.raftoral.simulation.linearizability;

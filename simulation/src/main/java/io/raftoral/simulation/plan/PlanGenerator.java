@@ -12,11 +12,13 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Draws plans from seeds. What a plan is made of is itself drawn: which faults it knows, how often, how long.
+ * Draws plans from seeds. What a plan is made of is itself drawn: which faults it knows, how often,
+ * how long.
  *
- * <p>Most plans are small: few nodes live for a few seconds, and one thing goes wrong. A fault in the code that shows there
- * shows soon, for such a run costs a twentieth of a large one. Every tenth plan is large: what needs a long history, many nodes
- * or several things that go wrong at once is found there.
+ * <p>Most plans are small: few nodes live for a few seconds, and one thing goes wrong. A fault in
+ * the code that shows there shows soon, for such a run costs a twentieth of a large one. Every
+ * tenth plan is large: what needs a long history, many nodes or several things that go wrong at
+ * once is found there.
  */
 public final class PlanGenerator {
   /** Length of the phase with faults in a large plan. */
@@ -38,12 +40,18 @@ public final class PlanGenerator {
   /** How long it takes until all nodes have said that they know owners, and each has its share. */
   private static final long OWNERS_MS = 1_000;
 
-  /** For how long a node says nothing at most whose side effects stand in line: a late place is kept for two seconds. */
+  /**
+   * For how long a node says nothing at most whose side effects stand in line: a late place is kept
+   * for two seconds.
+   */
   private static final long SILENT_MS = 4_500;
 
   private static final long MAX_OWNERS_JITTER_MICROS = 1_000;
 
-  /** How many election time-outs a small cluster has before something goes wrong, to elect a leader and begin its work. */
+  /**
+   * How many election time-outs a small cluster has before something goes wrong, to elect a leader
+   * and begin its work.
+   */
   private static final long SETTLING_ELECTION_TIMEOUTS = 4;
 
   /** The kinds of faults that a plan may know. */
@@ -102,7 +110,10 @@ public final class PlanGenerator {
           case ELECTION, PARTITION, CRASH, DISK, MEMBERSHIP, OWNERS, QUEUES -> 0;
         };
     int schedules = workflows > 0 && random.chance(0.2) ? 1 : 0;
-    long retentionMs = workflows > 0 && profile != Profile.DEPLOY && random.chance(0.3) ? random.pick(500L, 1_000L, 3_000L) : 0;
+    long retentionMs =
+        workflows > 0 && profile != Profile.DEPLOY && random.chance(0.3)
+            ? random.pick(500L, 1_000L, 3_000L)
+            : 0;
     Knobs knobs = quick(knobs(random, kinds, workflows > 0));
     Workload workload =
         workload(random)
@@ -122,33 +133,45 @@ public final class PlanGenerator {
         atMs += random.between(0, 3 * knobs.electionTimeoutMs());
       }
     }
-    long endMs = faults.stream().mapToLong(fault -> fault.atMs() + fault.durationMs()).max().orElse(atMs);
-    long faultMs = endMs + random.between(0, SETTLING_ELECTION_TIMEOUTS * knobs.electionTimeoutMs());
+    long endMs =
+        faults.stream().mapToLong(fault -> fault.atMs() + fault.durationMs()).max().orElse(atMs);
+    long faultMs =
+        endMs + random.between(0, SETTLING_ELECTION_TIMEOUTS * knobs.electionTimeoutMs());
     if (profile == Profile.UPGRADE || profile == Profile.DEPLOY) {
       faultMs = Math.max(faultMs, UPGRADE_MS);
     }
-    return new SimPlan(SimPlan.FORMAT, seed, profile, voters, spares, knobs, workload, faults, faultMs, HEAL_MS);
+    return new SimPlan(
+        SimPlan.FORMAT, seed, profile, voters, spares, knobs, workload, faults, faultMs, HEAL_MS);
   }
 
-  /** Few nodes whose workflows have owners, on a good network; then one or, now and then, several things go wrong. */
+  /**
+   * Few nodes whose workflows have owners, on a good network; then one or, now and then, several
+   * things go wrong.
+   */
   private static SimPlan owners(long seed, int nodes) {
     SimRandom random = SimRandom.named(seed, "plan.owners");
     int voters = nodes > 0 ? nodes : random.pick(3, 3, 3, 3, 4, 5);
     Knobs knobs = goodNetwork(random);
-    Workload workload = workload(random).withWorkflows((int) random.between(2, 3L * voters)).withQuestions(1);
+    Workload workload =
+        workload(random).withWorkflows((int) random.between(2, 3L * voters)).withQuestions(1);
     List<Fault> faults = new ArrayList<>();
     long endMs = OWNERS_MS + SETTLING_ELECTION_TIMEOUTS * knobs.electionTimeoutMs();
     for (int more = seed % LARGE_EVERY == 0 ? 3 : 1; more > 0; more--) {
-      faults.addAll(OwnerScenarios.draw(random, endMs + random.between(0, 2 * knobs.electionTimeoutMs()), voters, knobs));
+      faults.addAll(
+          OwnerScenarios.draw(
+              random, endMs + random.between(0, 2 * knobs.electionTimeoutMs()), voters, knobs));
       endMs =
-          faults.stream().mapToLong(fault -> fault.atMs() + fault.durationMs()).max().orElse(endMs) + 2 * knobs.electionTimeoutMs();
+          faults.stream().mapToLong(fault -> fault.atMs() + fault.durationMs()).max().orElse(endMs)
+              + 2 * knobs.electionTimeoutMs();
     }
-    return new SimPlan(SimPlan.FORMAT, seed, Profile.OWNERS, voters, 0, knobs, workload, faults, endMs, HEAL_MS);
+    return new SimPlan(
+        SimPlan.FORMAT, seed, Profile.OWNERS, voters, 0, knobs, workload, faults, endMs, HEAL_MS);
   }
 
   /**
-   * Few nodes on a good network whose queues are busy; then one of them says nothing for longer than a late place is kept. No node stands
-   * still and no clock is wrong, so the checks can ask that places are free on time.
+   * Few nodes on a good network whose queues are busy; then one of them says nothing for longer
+   * than a late place is kept. No node stands still and no clock is wrong, so the checks can ask
+   * that places are free on time.
    */
   private static SimPlan queues(long seed, int nodes) {
     SimRandom random = SimRandom.named(seed, "plan.queues");
@@ -160,29 +183,58 @@ public final class PlanGenerator {
             .withQueued((int) random.between(6, 10))
             .withOwners(random.chance(0.9) ? OwnerPolicy.EVERY_NODE : OwnerPolicy.LEADER)
             .withQuestions(1);
-    long atMs = OWNERS_MS + SETTLING_ELECTION_TIMEOUTS * knobs.electionTimeoutMs() + random.between(0, 1_000);
+    long atMs =
+        OWNERS_MS
+            + SETTLING_ELECTION_TIMEOUTS * knobs.electionTimeoutMs()
+            + random.between(0, 1_000);
     Target target = Target.node(random.nextInt(voters) + 1);
     long silentMs = random.between(SILENT_MS / 2, SILENT_MS);
     Fault fault =
         switch (random.nextInt(5)) {
           case 0 -> new Fault.Crash(atMs, target, silentMs, random.chance(0.5));
           // Its next process does not answer for the one before.
-          case 1 -> new Fault.Crash(atMs, target, random.between(1, knobs.electionTimeoutMs()), random.chance(0.5));
+          case 1 ->
+              new Fault.Crash(
+                  atMs, target, random.between(1, knobs.electionTimeoutMs()), random.chance(0.5));
           case 2 -> new Fault.Partition(atMs, silentMs, Fault.Cut.ISOLATE, target, 0);
           // It hears of its late places, and must not use them.
           default -> new Fault.Partition(atMs, silentMs, Fault.Cut.MUTE, target, 0);
         };
-    return new SimPlan(SimPlan.FORMAT, seed, Profile.QUEUES, voters, 0, knobs, workload, List.of(fault), atMs + SILENT_MS, HEAL_MS);
+    return new SimPlan(
+        SimPlan.FORMAT,
+        seed,
+        Profile.QUEUES,
+        voters,
+        0,
+        knobs,
+        workload,
+        List.of(fault),
+        atMs + SILENT_MS,
+        HEAL_MS);
   }
 
   /** With leases, without loss, and with little jitter. */
   private static Knobs goodNetwork(SimRandom random) {
     Knobs drawn = quick(knobs(random, Set.of(), true));
     return new Knobs(
-        drawn.tickMs(), drawn.electionTicks(), drawn.heartbeatTicks(), drawn.preVote(), true, true, false, drawn.latencyMicros(),
-        Math.min(drawn.jitterMicros(), MAX_OWNERS_JITTER_MICROS), 0, true, drawn.writeMicros(),
-        Math.min(drawn.syncMicros(), MAX_OWNERS_JITTER_MICROS), drawn.snapshotEntries(), drawn.maxInFlightMessages(),
-        drawn.maxBytesPerMessage(), drawn.applyMicros(), 1);
+        drawn.tickMs(),
+        drawn.electionTicks(),
+        drawn.heartbeatTicks(),
+        drawn.preVote(),
+        true,
+        true,
+        false,
+        drawn.latencyMicros(),
+        Math.min(drawn.jitterMicros(), MAX_OWNERS_JITTER_MICROS),
+        0,
+        true,
+        drawn.writeMicros(),
+        Math.min(drawn.syncMicros(), MAX_OWNERS_JITTER_MICROS),
+        drawn.snapshotEntries(),
+        drawn.maxInFlightMessages(),
+        drawn.maxBytesPerMessage(),
+        drawn.applyMicros(),
+        1);
   }
 
   private static SimPlan large(long seed, Profile profile, int nodes) {
@@ -196,7 +248,10 @@ public final class PlanGenerator {
     int schedules = workflows > 0 && timetable.chance(0.4) ? (int) timetable.between(1, 2) : 0;
     Knobs knobs = knobs(random, kinds, workflows > 0);
     SimRandom tidiness = SimRandom.named(seed, "plan.retention");
-    long retentionMs = workflows > 0 && profile != Profile.DEPLOY && tidiness.chance(0.4) ? tidiness.pick(1_000L, 3_000L, 8_000L) : 0;
+    long retentionMs =
+        workflows > 0 && profile != Profile.DEPLOY && tidiness.chance(0.4)
+            ? tidiness.pick(1_000L, 3_000L, 8_000L)
+            : 0;
     Workload workload =
         workload(random)
             .withWorkflows(workflows)
@@ -208,10 +263,15 @@ public final class PlanGenerator {
         SimPlan.FORMAT, seed, profile, voters, spares, knobs, workload, faults, FAULT_MS, HEAL_MS);
   }
 
-  /** How many workflows wait in a queue. Not where ids are used again: the world tells runs apart by them. */
+  /**
+   * How many workflows wait in a queue. Not where ids are used again: the world tells runs apart by
+   * them.
+   */
   private static int queued(long seed, int workflows, long retentionMs) {
     SimRandom random = SimRandom.named(seed, "plan.queue");
-    return workflows > 0 && retentionMs == 0 && random.chance(0.25) ? (int) random.between(4, 10) : 0;
+    return workflows > 0 && retentionMs == 0 && random.chance(0.25)
+        ? (int) random.between(4, 10)
+        : 0;
   }
 
   /** Three and five are what people run; one or two can hardly disagree. */
@@ -233,12 +293,30 @@ public final class PlanGenerator {
       case ELECTION -> kinds.addAll(List.of(Kind.LINKS, Kind.TRANSFER, Kind.PAUSE, Kind.CRASH));
       case PARTITION -> kinds.addAll(List.of(Kind.PARTITION, Kind.LINKS, Kind.CONGESTION));
       case CRASH -> kinds.addAll(List.of(Kind.CRASH, Kind.CRASH_AT_DISK, Kind.POWER_CUT));
-      case DISK -> kinds.addAll(List.of(Kind.DISK_SLOW, Kind.DISK_ERROR, Kind.CRASH_AT_DISK, Kind.BIT_FLIP, Kind.WIPE, Kind.NEW_DISK));
-      case MEMBERSHIP -> kinds.addAll(List.of(Kind.MEMBERSHIP, Kind.CRASH, Kind.PARTITION, Kind.TRANSFER));
+      case DISK ->
+          kinds.addAll(
+              List.of(
+                  Kind.DISK_SLOW,
+                  Kind.DISK_ERROR,
+                  Kind.CRASH_AT_DISK,
+                  Kind.BIT_FLIP,
+                  Kind.WIPE,
+                  Kind.NEW_DISK));
+      case MEMBERSHIP ->
+          kinds.addAll(List.of(Kind.MEMBERSHIP, Kind.CRASH, Kind.PARTITION, Kind.TRANSFER));
       case WORKFLOW ->
           kinds.addAll(
-              List.of(Kind.CRASH, Kind.PARTITION, Kind.TRANSFER, Kind.PAUSE, Kind.SUSPEND, Kind.CRASH_AT_DISK, Kind.SLOW_APPLY));
-      case DEPLOY -> kinds.addAll(List.of(Kind.CRASH, Kind.PARTITION, Kind.TRANSFER, Kind.PAUSE, Kind.SLOW_APPLY));
+              List.of(
+                  Kind.CRASH,
+                  Kind.PARTITION,
+                  Kind.TRANSFER,
+                  Kind.PAUSE,
+                  Kind.SUSPEND,
+                  Kind.CRASH_AT_DISK,
+                  Kind.SLOW_APPLY));
+      case DEPLOY ->
+          kinds.addAll(
+              List.of(Kind.CRASH, Kind.PARTITION, Kind.TRANSFER, Kind.PAUSE, Kind.SLOW_APPLY));
       case UPGRADE -> kinds.addAll(List.of(Kind.CRASH, Kind.TRANSFER, Kind.RECONFIGURE));
       case OWNERS, QUEUES -> throw new IllegalArgumentException("these plans have scenarios alone");
     }
@@ -281,7 +359,10 @@ public final class PlanGenerator {
         random.chance(0.25) ? (int) random.between(2, 3) : 1);
   }
 
-  /** With shorter election time-outs, unless those are short already because a lease depends on them, and smaller logs. */
+  /**
+   * With shorter election time-outs, unless those are short already because a lease depends on
+   * them, and smaller logs.
+   */
   private static Knobs quick(Knobs knobs) {
     long tickMs = knobs.leaderLease() ? knobs.tickMs() : knobs.tickMs() / 2;
     return knobs.with(tickMs, Math.min(knobs.snapshotEntries(), MAX_SMALL_LOG));
@@ -291,7 +372,8 @@ public final class PlanGenerator {
     return new Workload(
         (int) random.between(2, 6),
         2_000,
-        // Clients that hardly ever write leave logs equal, so that almost any node can win an election.
+        // Clients that hardly ever write leave logs equal, so that almost any node can win an
+        // election.
         random.chance(0.75) ? random.between(5, 150) : random.between(300, 3_000),
         (int) random.between(1, 5),
         random.chance(0.85) ? (int) random.between(20, 60) : (int) random.between(85, 98),
@@ -300,7 +382,8 @@ public final class PlanGenerator {
         0);
   }
 
-  private static List<Fault> faults(SimRandom random, Set<Kind> kinds, int voters, int spares, Knobs knobs) {
+  private static List<Fault> faults(
+      SimRandom random, Set<Kind> kinds, int voters, int spares, Knobs knobs) {
     List<Fault> faults = new ArrayList<>();
     if (kinds.isEmpty()) {
       return faults;
@@ -313,14 +396,17 @@ public final class PlanGenerator {
       Kind kind = known.get(random.nextInt(known.size()));
       faults.add(fault(random, kind, atMs, voters, spares, knobs));
       if (random.chance(scenarios)) {
-        faults.addAll(Scenarios.draw(random, atMs + random.between(0, 1_000), voters + spares, knobs));
+        faults.addAll(
+            Scenarios.draw(random, atMs + random.between(0, 1_000), voters + spares, knobs));
       }
       // Much of what goes wrong needs two faults within one election.
       if (random.chance(0.25)) {
         long soon = atMs + random.between(0, random.chance(0.5) ? 20 : knobs.electionTimeoutMs());
-        faults.add(fault(random, known.get(random.nextInt(known.size())), soon, voters, spares, knobs));
+        faults.add(
+            fault(random, known.get(random.nextInt(known.size())), soon, voters, spares, knobs));
       }
-      if (faults.getLast() instanceof Fault.Membership change && change.passage() == Fault.Passage.JOINT_EXPLICIT) {
+      if (faults.getLast() instanceof Fault.Membership change
+          && change.passage() == Fault.Passage.JOINT_EXPLICIT) {
         long leaveMs = change.atMs() + random.between(1, 6 * knobs.electionTimeoutMs());
         faults.add(new Fault.Membership(leaveMs, List.of(), Fault.Passage.AUTO));
       }
@@ -329,16 +415,22 @@ public final class PlanGenerator {
     return faults;
   }
 
-  private static Fault fault(SimRandom random, Kind kind, long atMs, int voters, int spares, Knobs knobs) {
+  private static Fault fault(
+      SimRandom random, Kind kind, long atMs, int voters, int spares, Knobs knobs) {
     Target target = target(random, voters + spares);
     long timeout = knobs.electionTimeoutMs();
     long shortMs = random.between(1, 2 * timeout);
     long longMs = random.between(1, 12 * timeout);
     return switch (kind) {
-      case CRASH -> new Fault.Crash(atMs, target, random.chance(0.5) ? shortMs : longMs, random.chance(0.5));
+      case CRASH ->
+          new Fault.Crash(atMs, target, random.chance(0.5) ? shortMs : longMs, random.chance(0.5));
       case CRASH_AT_DISK ->
           new Fault.CrashAtDisk(
-              atMs, target, shortMs, random.pick(Fault.DiskPoint.values()), (int) random.between(1, 20));
+              atMs,
+              target,
+              shortMs,
+              random.pick(Fault.DiskPoint.values()),
+              (int) random.between(1, 20));
       case POWER_CUT -> new Fault.PowerCut(atMs, shortMs);
       case PARTITION ->
           new Fault.Partition(
@@ -360,8 +452,12 @@ public final class PlanGenerator {
       case SUSPEND -> new Fault.Suspend(atMs, target, random.chance(0.5) ? shortMs : longMs);
       case CLOCK_RATE ->
           new Fault.ClockRate(
-              atMs, target, longMs, knobs.leaderLease() ? 0.96 + random.unit() * 0.08 : 0.5 + random.unit() * 1.5);
-      case CLOCK_JUMP -> new Fault.ClockJump(atMs, target, random.pick(86_400_000L, -3_600_000L, 5_000L, -5_000L));
+              atMs,
+              target,
+              longMs,
+              knobs.leaderLease() ? 0.96 + random.unit() * 0.08 : 0.5 + random.unit() * 1.5);
+      case CLOCK_JUMP ->
+          new Fault.ClockJump(atMs, target, random.pick(86_400_000L, -3_600_000L, 5_000L, -5_000L));
       case DISK_SLOW -> new Fault.DiskSlow(atMs, target, longMs, random.between(10, 2 * timeout));
       case DISK_ERROR -> new Fault.DiskError(atMs, target, shortMs, random.chance(0.5));
       case SLOW_APPLY -> new Fault.SlowApply(atMs, target, longMs, random.between(1, 2 * timeout));
@@ -371,7 +467,8 @@ public final class PlanGenerator {
         boolean preVote = random.chance(0.5);
         // Leases rest on followers that refuse to vote: there the flag stays.
         boolean checkQuorum = knobs.leaderLease() || random.chance(0.5);
-        yield new Fault.Reconfigure(atMs, target, shortMs, preVote, checkQuorum, (int) random.between(1, 64));
+        yield new Fault.Reconfigure(
+            atMs, target, shortMs, preVote, checkQuorum, (int) random.between(1, 64));
       }
       case BIT_FLIP -> new Fault.BitFlip(atMs, target);
       case TRANSFER -> new Fault.Transfer(atMs, target);
@@ -385,10 +482,15 @@ public final class PlanGenerator {
     List<Fault.MemberChange> changes = new ArrayList<>();
     int first = random.nextInt(all);
     for (int i = 0; i < size; i++) {
-      changes.add(new Fault.MemberChange(random.pick(Fault.Change.values()), (first + i) % all + 1));
+      changes.add(
+          new Fault.MemberChange(random.pick(Fault.Change.values()), (first + i) % all + 1));
     }
     Fault.Passage passage =
-        random.pick(Fault.Passage.AUTO, Fault.Passage.AUTO, Fault.Passage.JOINT, Fault.Passage.JOINT_EXPLICIT);
+        random.pick(
+            Fault.Passage.AUTO,
+            Fault.Passage.AUTO,
+            Fault.Passage.JOINT,
+            Fault.Passage.JOINT_EXPLICIT);
     return new Fault.Membership(atMs, changes, passage);
   }
 

@@ -10,7 +10,8 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Everything that determines a run. The same plan gives the same run, bit for bit, on every machine.
+ * Everything that determines a run. The same plan gives the same run, bit for bit, on every
+ * machine.
  *
  * @param format version of this format
  * @param seed of all randomness that the plan does not spell out
@@ -44,10 +45,12 @@ public record SimPlan(
   /** Checks ranges, sorts the faults. */
   public SimPlan {
     if (format != FORMAT) {
-      throw new IllegalArgumentException("plan format " + format + " is not known; this simulator reads format " + FORMAT);
+      throw new IllegalArgumentException(
+          "plan format " + format + " is not known; this simulator reads format " + FORMAT);
     }
     if (nodes < 1 || spares < 0 || nodes + spares > MAX_NODES) {
-      throw new IllegalArgumentException("a plan has 1 to " + MAX_NODES + " nodes, but this one " + nodes + "+" + spares);
+      throw new IllegalArgumentException(
+          "a plan has 1 to " + MAX_NODES + " nodes, but this one " + nodes + "+" + spares);
     }
     if (faultMs < 0 || healMs < 0) {
       throw new IllegalArgumentException("negative times in a plan: " + faultMs + ", " + healMs);
@@ -58,7 +61,16 @@ public record SimPlan(
   /** A run without faults. */
   public static SimPlan calm(long seed, int nodes, long forMs) {
     return new SimPlan(
-        FORMAT, seed, Profile.SWARM, nodes, 0, Knobs.DEFAULT, Workload.DEFAULT, List.of(), forMs, 10_000);
+        FORMAT,
+        seed,
+        Profile.SWARM,
+        nodes,
+        0,
+        Knobs.DEFAULT,
+        Workload.DEFAULT,
+        List.of(),
+        forMs,
+        10_000);
   }
 
   /** Nodes that exist, voting or not. */
@@ -69,27 +81,32 @@ public record SimPlan(
 
   /** The same with other faults. */
   public SimPlan withFaults(List<Fault> newFaults) {
-    return new SimPlan(format, seed, profile, nodes, spares, knobs, workload, newFaults, faultMs, healMs);
+    return new SimPlan(
+        format, seed, profile, nodes, spares, knobs, workload, newFaults, faultMs, healMs);
   }
 
   /** The same with another workload. */
   public SimPlan withWorkload(Workload newWorkload) {
-    return new SimPlan(format, seed, profile, nodes, spares, knobs, newWorkload, faults, faultMs, healMs);
+    return new SimPlan(
+        format, seed, profile, nodes, spares, knobs, newWorkload, faults, faultMs, healMs);
   }
 
   /** The same with other knobs. */
   public SimPlan withKnobs(Knobs newKnobs) {
-    return new SimPlan(format, seed, profile, nodes, spares, newKnobs, workload, faults, faultMs, healMs);
+    return new SimPlan(
+        format, seed, profile, nodes, spares, newKnobs, workload, faults, faultMs, healMs);
   }
 
   /** The same with another number of nodes. */
   public SimPlan withNodes(int newNodes, int newSpares) {
-    return new SimPlan(format, seed, profile, newNodes, newSpares, knobs, workload, faults, faultMs, healMs);
+    return new SimPlan(
+        format, seed, profile, newNodes, newSpares, knobs, workload, faults, faultMs, healMs);
   }
 
   /** The same with other phases. */
   public SimPlan withTimes(long newFaultMs, long newHealMs) {
-    return new SimPlan(format, seed, profile, nodes, spares, knobs, workload, faults, newFaultMs, newHealMs);
+    return new SimPlan(
+        format, seed, profile, nodes, spares, knobs, workload, faults, newFaultMs, newHealMs);
   }
 
   /**
@@ -100,8 +117,10 @@ public record SimPlan(
    * @param heartbeatTicks ticks between two heartbeats
    * @param preVote whether a candidate asks first
    * @param checkQuorum whether a leader steps down that a quorum does not answer
-   * @param leaderLease whether leaders hold a lease; then clocks drift only as far as the lease allows for
-   * @param leaseReads whether reads trust the lease; then no process is paused either, for the core counts ticks
+   * @param leaderLease whether leaders hold a lease; then clocks drift only as far as the lease
+   *     allows for
+   * @param leaseReads whether reads trust the lease; then no process is paused either, for the core
+   *     counts ticks
    * @param latencyMicros shortest time on the network
    * @param jitterMicros mean of what comes on top
    * @param loss probability that a message is lost
@@ -112,7 +131,8 @@ public record SimPlan(
    * @param maxInFlightMessages appends under way to one follower
    * @param maxBytesPerMessage size of an append
    * @param applyMicros mean time of a step of the state machine
-   * @param groups Raft groups on these nodes, which share driver, disk and network; registers are spread over them
+   * @param groups Raft groups on these nodes, which share driver, disk and network; registers are
+   *     spread over them
    */
   public record Knobs(
       long tickMs,
@@ -136,22 +156,46 @@ public record SimPlan(
 
     /** A small cluster on a good network. */
     public static final Knobs DEFAULT =
-        new Knobs(50, 10, 2, true, true, false, false, 200, 300, 0, true, 20, 200, 400, 64, 16 * 1024, 20, 1);
+        new Knobs(
+            50, 10, 2, true, true, false, false, 200, 300, 0, true, 20, 200, 400, 64, 16 * 1024, 20,
+            1);
 
     /** Refuses what cannot run. */
     public Knobs {
       if (tickMs < 1 || electionTicks < 2 || heartbeatTicks < 1 || groups < 1) {
-        throw new IllegalArgumentException("ticks and groups must be positive: " + tickMs + ", " + electionTicks + ", "
-            + heartbeatTicks + ", " + groups);
+        throw new IllegalArgumentException(
+            "ticks and groups must be positive: "
+                + tickMs
+                + ", "
+                + electionTicks
+                + ", "
+                + heartbeatTicks
+                + ", "
+                + groups);
       }
     }
 
     /** The same with ticks of another length, and another length of the log. */
     public Knobs with(long newTickMs, int newSnapshotEntries) {
       return new Knobs(
-          newTickMs, electionTicks, heartbeatTicks, preVote, checkQuorum, leaderLease, leaseReads, latencyMicros,
-          jitterMicros, loss, ordered, writeMicros, syncMicros, newSnapshotEntries, maxInFlightMessages,
-          maxBytesPerMessage, applyMicros, groups);
+          newTickMs,
+          electionTicks,
+          heartbeatTicks,
+          preVote,
+          checkQuorum,
+          leaderLease,
+          leaseReads,
+          latencyMicros,
+          jitterMicros,
+          loss,
+          ordered,
+          writeMicros,
+          syncMicros,
+          newSnapshotEntries,
+          maxInFlightMessages,
+          maxBytesPerMessage,
+          applyMicros,
+          groups);
     }
 
     /** The shortest time after which a follower campaigns. */
@@ -171,8 +215,10 @@ public record SimPlan(
    * @param valueBytes padding of each command, so that size limits are met
    * @param workflows how many workflows are started; 0 without the workflow engine
    * @param schedules how many schedules start workflows beside them
-   * @param retentionMs how long workflows are kept that are over, after which their ids are used again; 0 for ever
-   * @param questions how much of what it must be capable of the healed cluster is asked to show; 0 for everything
+   * @param retentionMs how long workflows are kept that are over, after which their ids are used
+   *     again; 0 for ever
+   * @param questions how much of what it must be capable of the healed cluster is asked to show; 0
+   *     for everything
    * @param queued how many workflows wait in a queue, beside the others; 0 without one
    * @param owners which nodes act for workflows; null if the seed decides
    */
@@ -203,49 +249,138 @@ public record SimPlan(
         int valueBytes,
         int workflows,
         int schedules) {
-      this(clients, operations, thinkMs, keys, readPercent, valueBytes, workflows, schedules, 0, 0, 0, null);
+      this(
+          clients,
+          operations,
+          thinkMs,
+          keys,
+          readPercent,
+          valueBytes,
+          workflows,
+          schedules,
+          0,
+          0,
+          0,
+          null);
     }
 
     /** The same with other numbers of clients and operations. */
     public Workload limited(int newClients, int newOperations) {
       return new Workload(
-          newClients, newOperations, thinkMs, keys, readPercent, valueBytes, workflows, schedules, retentionMs, questions, queued, owners);
+          newClients,
+          newOperations,
+          thinkMs,
+          keys,
+          readPercent,
+          valueBytes,
+          workflows,
+          schedules,
+          retentionMs,
+          questions,
+          queued,
+          owners);
     }
 
     /** The same with another number of workflows. */
     public Workload withWorkflows(int newWorkflows) {
       return new Workload(
-          clients, operations, thinkMs, keys, readPercent, valueBytes, newWorkflows, schedules, retentionMs, questions, queued, owners);
+          clients,
+          operations,
+          thinkMs,
+          keys,
+          readPercent,
+          valueBytes,
+          newWorkflows,
+          schedules,
+          retentionMs,
+          questions,
+          queued,
+          owners);
     }
 
     /** The same with another number of schedules. */
     public Workload withSchedules(int newSchedules) {
       return new Workload(
-          clients, operations, thinkMs, keys, readPercent, valueBytes, workflows, newSchedules, retentionMs, questions, queued, owners);
+          clients,
+          operations,
+          thinkMs,
+          keys,
+          readPercent,
+          valueBytes,
+          workflows,
+          newSchedules,
+          retentionMs,
+          questions,
+          queued,
+          owners);
     }
 
     /** The same with another time for which workflows are kept that are over; 0 for ever. */
     public Workload withRetentionMs(long newRetentionMs) {
       return new Workload(
-          clients, operations, thinkMs, keys, readPercent, valueBytes, workflows, schedules, newRetentionMs, questions, queued, owners);
+          clients,
+          operations,
+          thinkMs,
+          keys,
+          readPercent,
+          valueBytes,
+          workflows,
+          schedules,
+          newRetentionMs,
+          questions,
+          queued,
+          owners);
     }
 
     /** The same with another number of questions at the end; 0 for all. */
     public Workload withQuestions(int newQuestions) {
       return new Workload(
-          clients, operations, thinkMs, keys, readPercent, valueBytes, workflows, schedules, retentionMs, newQuestions, queued, owners);
+          clients,
+          operations,
+          thinkMs,
+          keys,
+          readPercent,
+          valueBytes,
+          workflows,
+          schedules,
+          retentionMs,
+          newQuestions,
+          queued,
+          owners);
     }
 
     /** The same with another number of workflows that wait in a queue. */
     public Workload withQueued(int newQueued) {
       return new Workload(
-          clients, operations, thinkMs, keys, readPercent, valueBytes, workflows, schedules, retentionMs, questions, newQueued, owners);
+          clients,
+          operations,
+          thinkMs,
+          keys,
+          readPercent,
+          valueBytes,
+          workflows,
+          schedules,
+          retentionMs,
+          questions,
+          newQueued,
+          owners);
     }
 
     /** The same with a policy that the seed does not decide. */
     public Workload withOwners(OwnerPolicy newOwners) {
       return new Workload(
-          clients, operations, thinkMs, keys, readPercent, valueBytes, workflows, schedules, retentionMs, questions, queued, newOwners);
+          clients,
+          operations,
+          thinkMs,
+          keys,
+          readPercent,
+          valueBytes,
+          workflows,
+          schedules,
+          retentionMs,
+          questions,
+          queued,
+          newOwners);
     }
   }
 
@@ -264,7 +399,10 @@ public record SimPlan(
 
   /** Which kinds of faults a plan draws from. */
   public enum Profile {
-    /** Everything, each kind present or absent at random (Groce et al., "Swarm testing", ISSTA 2012). */
+    /**
+     * Everything, each kind present or absent at random (Groce et al., "Swarm testing", ISSTA
+     * 2012).
+     */
     SWARM,
     /** Lost messages, transfers, pauses and leaders that die: many elections. */
     ELECTION,
@@ -282,9 +420,15 @@ public record SimPlan(
     UPGRADE,
     /** Partial rollouts and rollbacks of workflow code, with crashes and partitions. */
     DEPLOY,
-    /** Workflows that all have owners and are busy with side effects, and one thing that their rules are there for. */
+    /**
+     * Workflows that all have owners and are busy with side effects, and one thing that their rules
+     * are there for.
+     */
     OWNERS,
-    /** Queues that are always busy, and a node that dies or is cut off while its side effects stand in line. */
+    /**
+     * Queues that are always busy, and a node that dies or is cut off while its side effects stand
+     * in line.
+     */
     QUEUES;
 
     /** Reads a profile's name in lower case. */

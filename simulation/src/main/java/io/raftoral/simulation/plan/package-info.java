@@ -1,6 +1,6 @@
 /**
- * Simulation plans: what a run is made of, as values; their JSON, how they are drawn from a seed and how they shrink. Runs
- * nothing itself.
+ * Simulation plans: what a run is made of, as values; their JSON, how they are drawn from a seed
+ * and how they shrink. Runs nothing itself.
  */
 @ApiStatus.Internal
 @NullMarked

@@ -21,8 +21,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How every run has ended, as the first node had it that applied the end: under retention a run may be gone before its
- * client asks. Knows too which runs were removed, and that none was removed before its time.
+ * How every run has ended, as the first node had it that applied the end: under retention a run may
+ * be gone before its client asks. Knows too which runs were removed, and that none was removed
+ * before its time.
  *
  * <p>Read from what nodes write to their state stores.
  */
@@ -57,7 +58,8 @@ final class Chronicle {
     return retentionMs > 0;
   }
 
-  // ------------------------------------------------------------------------------------- what nodes write
+  // ------------------------------------------------------------------------------------- what
+  // nodes write
 
   /** A node is about to apply entries. */
   void applying(List<Committed> entries) {
@@ -76,7 +78,8 @@ final class Chronicle {
       if (value != null) {
         ids.put(run(value), key.workflowId());
         begun.merge(key.workflowId(), run(value), Math::max);
-      } else if (before != null && endedMs.getOrDefault(run(before), Long.MAX_VALUE) > clockMs - retentionMs) {
+      } else if (before != null
+          && endedMs.getOrDefault(run(before), Long.MAX_VALUE) > clockMs - retentionMs) {
         early(node, "the id " + key.workflowId() + " of run " + run(before));
       }
     } else if (key.isEnded()) {
@@ -84,7 +87,8 @@ final class Chronicle {
         if (endedMs.putIfAbsent(key.endedRun(), key.endedMs()) == null) {
           fresh.add(key.endedRun());
         }
-      } else if (removed.putIfAbsent(key.endedRun(), true) == null && key.endedMs() > clockMs - retentionMs) {
+      } else if (removed.putIfAbsent(key.endedRun(), true) == null
+          && key.endedMs() > clockMs - retentionMs) {
         early(node, "run " + key.endedRun() + ", which ended at " + key.endedMs());
       }
     }
@@ -95,8 +99,11 @@ final class Chronicle {
   }
 
   private void early(int node, String what) {
-    report.violated(Invariant.I9_JOURNAL, node,
-        "runs to be kept until " + retentionMs + " ms after their end", "removed at " + clockMs + ": " + what);
+    report.violated(
+        Invariant.I9_JOURNAL,
+        node,
+        "runs to be kept until " + retentionMs + " ms after their end",
+        "removed at " + clockMs + ": " + what);
   }
 
   /** A node has applied entries: if it is the first, what has ended is looked at. */
@@ -129,7 +136,8 @@ final class Chronicle {
     return new Finished(run.summary(), run.input().substring(1, run.input().length() - 1), journal);
   }
 
-  // --------------------------------------------------------------------------------------- what is known
+  // --------------------------------------------------------------------------------------- what is
+  // known
 
   /** How the newest workflow of an id has ended that has, null if none has. */
   @Nullable Ending newest(String id) {
@@ -142,9 +150,14 @@ final class Chronicle {
     return begun.getOrDefault(id, 0L);
   }
 
-  /** Whether a run that has ended was begun by a start, and not by a restart or by the run before it. */
+  /**
+   * Whether a run that has ended was begun by a start, and not by a restart or by the run before
+   * it.
+   */
   boolean wasStarted(String id, long run) {
-    return !continuing.contains(run) && endings.getOrDefault(id, List.of()).stream().anyMatch(ending -> ending.end().run() == run);
+    return !continuing.contains(run)
+        && endings.getOrDefault(id, List.of()).stream()
+            .anyMatch(ending -> ending.end().run() == run);
   }
 
   /** Whether a run was removed from any node. */
@@ -154,6 +167,8 @@ final class Chronicle {
 
   /** The ends of all workflows whose ids begin so. */
   List<Ending> beginningWith(String prefix) {
-    return endings.subMap(prefix, prefix + Character.MAX_VALUE).values().stream().flatMap(List::stream).toList();
+    return endings.subMap(prefix, prefix + Character.MAX_VALUE).values().stream()
+        .flatMap(List::stream)
+        .toList();
   }
 }

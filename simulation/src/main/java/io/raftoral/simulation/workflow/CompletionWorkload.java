@@ -22,12 +22,14 @@ import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A workflow that opens completions with one name, and an external system that responds early, late and repeatedly.
- * Each response is its own token, so the workflow fails if it receives the response to another completion. The last
- * wait has no timeout, so a lost response keeps the workflow open.
+ * A workflow that opens completions with one name, and an external system that responds early, late
+ * and repeatedly. Each response is its own token, so the workflow fails if it receives the response
+ * to another completion. The last wait has no timeout, so a lost response keeps the workflow open.
  */
 final class CompletionWorkload {
-  /** Starts the input of this workflow, followed by the number of times that it continues as new. */
+  /**
+   * Starts the input of this workflow, followed by the number of times that it continues as new.
+   */
   static final String PROGRAM = "?";
 
   private static final String ID = "completions";
@@ -61,12 +63,16 @@ final class CompletionWorkload {
         context.sleep(Program.PATIENCE);
       }
       boolean last = round == ROUNDS && continuations == 0;
-      Optional<String> result = last ? Optional.of(completion.await()) : completion.await(Program.PATIENCE);
+      Optional<String> result =
+          last ? Optional.of(completion.await()) : completion.await(Program.PATIENCE);
       if (result.isPresent() && !result.get().equals(completion.token())) {
-        throw new IllegalStateException("round " + round + " received the response to another completion");
+        throw new IllegalStateException(
+            "round " + round + " received the response to another completion");
       }
     }
-    return continuations == 0 ? Long.valueOf(0) : context.<Long>continueAsNew(PROGRAM + (continuations - 1));
+    return continuations == 0
+        ? Long.valueOf(0)
+        : context.<Long>continueAsNew(PROGRAM + (continuations - 1));
   }
 
   /** Returns what is still open, or null. */
@@ -75,30 +81,50 @@ final class CompletionWorkload {
   }
 
   private void poll() {
-    world.after(random.exponential(POLL_NANOS), World.NOBODY, EventKind.CLIENT, () -> {
-      if (!finished) {
-        onAnyNode(this::inspect);
-        poll();
-      }
-    });
+    world.after(
+        random.exponential(POLL_NANOS),
+        World.NOBODY,
+        EventKind.CLIENT,
+        () -> {
+          if (!finished) {
+            onAnyNode(this::inspect);
+            poll();
+          }
+        });
   }
 
   private void inspect(WorkflowEngine engine) {
     RunDescription run = engine.views().describe(ID);
     if (run == null) {
       byte[] input = bytes("\"" + PROGRAM + "1\"");
-      var _ = engine.requests().execute(
-          new Request.Start(Program.TYPE, version.getAsInt(), ID, input, Request.Start.NO_TIMEOUT, Map.of()));
+      var _ =
+          engine
+              .requests()
+              .execute(
+                  new Request.Start(
+                      Program.TYPE,
+                      version.getAsInt(),
+                      ID,
+                      input,
+                      Request.Start.NO_TIMEOUT,
+                      Map.of()));
     } else if (run.summary().status().ended()) {
       finished = true;
       if (run.summary().status() != RunStatus.COMPLETED) {
         cluster.violated(
-            Invariant.I9_JOURNAL, 0, "each completion to receive only its own response", "" + run.failureMessage());
+            Invariant.I9_JOURNAL,
+            0,
+            "each completion to receive only its own response",
+            "" + run.failureMessage());
       }
     } else {
       String json = run.variables().getOrDefault(TOKEN, "\"\"");
       if (json.length() > 2) {
-        world.after(random.exponential(RESPONSE_NANOS), World.NOBODY, EventKind.CLIENT, () -> respond(json));
+        world.after(
+            random.exponential(RESPONSE_NANOS),
+            World.NOBODY,
+            EventKind.CLIENT,
+            () -> respond(json));
       }
     }
   }
@@ -106,10 +132,22 @@ final class CompletionWorkload {
   private void respond(String tokenJson) {
     CompletionToken token = CompletionToken.parse(tokenJson.substring(1, tokenJson.length() - 1));
     byte[] response = bytes(CompletionResponse.ofResult(tokenJson));
-    onAnyNode(engine -> {
-      var _ = engine.requests().execute(
-          new Request.Signal(ID, token.requestId(), token.signal(), response, false, Request.Command.ANY_RUN, false, ""));
-    });
+    onAnyNode(
+        engine -> {
+          var _ =
+              engine
+                  .requests()
+                  .execute(
+                      new Request.Signal(
+                          ID,
+                          token.requestId(),
+                          token.signal(),
+                          response,
+                          false,
+                          Request.Command.ANY_RUN,
+                          false,
+                          ""));
+        });
   }
 
   private void onAnyNode(Consumer<WorkflowEngine> action) {

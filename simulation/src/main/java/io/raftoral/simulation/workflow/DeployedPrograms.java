@@ -7,8 +7,8 @@ import io.raftoral.workflow.WorkflowType;
 import java.util.List;
 
 /**
- * The two builds that {@link DeploymentWorkload} switches between. The new one adds a marked step to orders, a second
- * version of orders, and the type of the child that parents start.
+ * The two builds that {@link DeploymentWorkload} switches between. The new one adds a marked step
+ * to orders, a second version of orders, and the type of the child that parents start.
  */
 final class DeployedPrograms {
   static final String ORDER = "order";
@@ -18,7 +18,8 @@ final class DeployedPrograms {
   static final String NO_FEE = "no fee";
   static final String REFUSED = "refused";
 
-  private static final WorkflowType<String, String> CHILD = type("report", 1, (context, input) -> "reported");
+  private static final WorkflowType<String, String> CHILD =
+      type("report", 1, (context, input) -> "reported");
 
   /** Observes the programs, and performs their side effects. */
   interface Observer {
@@ -34,11 +35,16 @@ final class DeployedPrograms {
   static List<WorkflowType<?, ?>> build(boolean isNew, Observer observer) {
     WorkflowType<String, String> parent = type(PARENT, 1, DeployedPrograms::parent);
     return isNew
-        ? List.of(parent, CHILD, type(ORDER, 1, new MarkedOrder(observer)), type(ORDER, 2, new MarkedOrder(observer)))
+        ? List.of(
+            parent,
+            CHILD,
+            type(ORDER, 1, new MarkedOrder(observer)),
+            type(ORDER, 2, new MarkedOrder(observer)))
         : List.of(parent, type(ORDER, 1, new UnmarkedOrder(observer)));
   }
 
-  private static WorkflowType<String, String> type(String name, int version, WorkflowCode<String, String> code) {
+  private static WorkflowType<String, String> type(
+      String name, int version, WorkflowCode<String, String> code) {
     return WorkflowType.of(name, version, String.class, String.class, code);
   }
 
@@ -65,8 +71,12 @@ final class DeployedPrograms {
     }
   }
 
-  /** The steps after the marker: {@code s} for a side effect, then a wait that records nothing until it ends. */
-  private static String finish(WorkflowContext context, String steps, Observer observer, boolean fee) {
+  /**
+   * The steps after the marker: {@code s} for a side effect, then a wait that records nothing until
+   * it ends.
+   */
+  private static String finish(
+      WorkflowContext context, String steps, Observer observer, boolean fee) {
     if (fee) {
       call(context, FEE, observer);
     } else {

@@ -23,15 +23,16 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Rolls a new build of {@link DeployedPrograms} out and back at random, node by node, while their runs are open. Once
- * the cluster is healed, it rolls forward. Which builds the members have announced is read from the log, independently
- * of the engine. The invariants are:
+ * Rolls a new build of {@link DeployedPrograms} out and back at random, node by node, while their
+ * runs are open. Once the cluster is healed, it rolls forward. Which builds the members have
+ * announced is read from the log, independently of the engine. The invariants are:
  *
  * <ul>
  *   <li>A run that continued without the marked step never executes it.
- *   <li>A run executes the marked step only if a rollout was complete at some time during the run, and always if one
- *       was complete throughout.
- *   <li>A parent is refused its child only if all members had the old build at some time during the run.
+ *   <li>A run executes the marked step only if a rollout was complete at some time during the run,
+ *       and always if one was complete throughout.
+ *   <li>A parent is refused its child only if all members had the old build at some time during the
+ *       run.
  *   <li>No run fails, and a replica blocks only when a complete rollout is rolled back.
  * </ul>
  */
@@ -98,10 +99,14 @@ final class DeploymentWorkload {
     world.after(nanos, World.NOBODY, EventKind.CLIENT, action);
   }
 
-  // ------------------------------------------------------------------------------------------ deployments
+  // ------------------------------------------------------------------------------------------
+  // deployments
 
   private List<Integer> nodesToRestart() {
-    return IntStream.rangeClosed(1, cluster.nodes()).filter(node -> deployed.contains(node) != rollingForward).boxed().toList();
+    return IntStream.rangeClosed(1, cluster.nodes())
+        .filter(node -> deployed.contains(node) != rollingForward)
+        .boxed()
+        .toList();
   }
 
   private void step() {
@@ -154,7 +159,8 @@ final class DeploymentWorkload {
           @Override
           public void skippedFee(String workflowId) {
             Run run = runs.get(workflowId);
-            // After a complete rollout, this may be a rolled-back shadow that has yet to read the recorded marker.
+            // After a complete rollout, this may be a rolled-back shadow that has yet to read the
+            // recorded marker.
             if (run != null && !run.phases.contains(Phase.NEW)) {
               run.skippedFee = true;
             }
@@ -183,20 +189,28 @@ final class DeploymentWorkload {
       announced.put(
           command.getAnnounce().getNode(),
           command.getAnnounce().getTypesList().stream()
-              .anyMatch(type -> type.getType().equals(DeployedPrograms.ORDER) && type.getVersion() == 2));
+              .anyMatch(
+                  type -> type.getType().equals(DeployedPrograms.ORDER) && type.getVersion() == 2));
       updatePhase();
     }
   }
 
   private void updatePhase() {
-    List<Boolean> builds = announced.keySet().stream().filter(node -> !removed.contains(node)).map(announced::get).toList();
+    List<Boolean> builds =
+        announced.keySet().stream()
+            .filter(node -> !removed.contains(node))
+            .map(announced::get)
+            .toList();
     phase = !builds.contains(true) ? Phase.OLD : builds.contains(false) ? Phase.MIXED : Phase.NEW;
     runs.values().forEach(run -> run.phases.add(phase));
   }
 
   // ------------------------------------------------------------------------------------------------- runs
 
-  /** Whether a replica is expected to block: its run used the new build, and the node was rolled back. */
+  /**
+   * Whether a replica is expected to block: its run used the new build, and the node was rolled
+   * back.
+   */
   boolean mayBlock(String workflowId, String problem) {
     Run run = runs.get(workflowId.replace("/child", ""));
     return run != null
@@ -206,7 +220,11 @@ final class DeploymentWorkload {
 
   /** Which run has not ended; null if all have. */
   @Nullable String waitsFor() {
-    return runs.values().stream().filter(run -> !run.ended).map(run -> run.id + " has not ended").findFirst().orElse(null);
+    return runs.values().stream()
+        .filter(run -> !run.ended)
+        .map(run -> run.id + " has not ended")
+        .findFirst()
+        .orElse(null);
   }
 
   private void submit(String id) {
@@ -247,24 +265,43 @@ final class DeploymentWorkload {
       byte[] json = ("\"" + steps + "\"").getBytes(StandardCharsets.UTF_8);
       if (run == null) {
         String type = isParent ? DeployedPrograms.PARENT : DeployedPrograms.ORDER;
-        var _ = engine.requests().execute(new Request.Start(type, wantsSecondVersion && phase != Phase.OLD ? 2 : 1, id, json));
+        var _ =
+            engine
+                .requests()
+                .execute(
+                    new Request.Start(
+                        type, wantsSecondVersion && phase != Phase.OLD ? 2 : 1, id, json));
       } else if (run.summary().status().ended()) {
         ended = true;
         checkEnd(run);
       } else if (!isParent && (healed || world.nowNanos() > paymentNanos)) {
-        var _ = engine.requests().execute(new Request.Signal(id, "payment", DeployedPrograms.PAID, json, false));
+        var _ =
+            engine
+                .requests()
+                .execute(new Request.Signal(id, "payment", DeployedPrograms.PAID, json, false));
       }
     }
 
     void onFee(int node) {
       if (skippedFee || !phases.contains(Phase.NEW)) {
-        violated(node, "to keep the old path", "it executes the marked step" + (skippedFee ? " that it had skipped" : ""));
+        violated(
+            node,
+            "to keep the old path",
+            "it executes the marked step" + (skippedFee ? " that it had skipped" : ""));
       }
     }
 
     private void checkEnd(RunDescription run) {
       String result = run.journal().getLast().value().replace("\"", "");
-      cluster.traceWorkflow(0, id + " ends in version " + run.summary().version() + " with " + result + " after " + phases);
+      cluster.traceWorkflow(
+          0,
+          id
+              + " ends in version "
+              + run.summary().version()
+              + " with "
+              + result
+              + " after "
+              + phases);
       if (run.summary().status() != RunStatus.COMPLETED) {
         violated(0, "to complete", run.summary().status() + ": " + result);
       } else if (result.equals(DeployedPrograms.REFUSED) && !phases.contains(Phase.OLD)) {
@@ -277,7 +314,11 @@ final class DeploymentWorkload {
     }
 
     private void violated(int node, String expected, String actual) {
-      cluster.violated(Invariant.DEPLOYMENTS, node, id + ", which saw the builds " + phases + ", " + expected, actual);
+      cluster.violated(
+          Invariant.DEPLOYMENTS,
+          node,
+          id + ", which saw the builds " + phases + ", " + expected,
+          actual);
     }
   }
 }

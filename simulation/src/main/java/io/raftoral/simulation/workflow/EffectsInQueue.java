@@ -24,10 +24,12 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells a {@link QueueModel}, and a {@link HolderModel} of each process, what commands do to the side effects of their queue.
+ * Tells a {@link QueueModel}, and a {@link HolderModel} of each process, what commands do to the
+ * side effects of their queue.
  *
- * <p>A question passes from its process to its run when that falls asleep, and back to the process that asks for the same effect when the
- * run is awake. To the model it is the same one all the while: so it has to keep its place in line.
+ * <p>A question passes from its process to its run when that falls asleep, and back to the process
+ * that asks for the same effect when the run is awake. To the model it is the same one all the
+ * while: so it has to keep its place in line.
  */
 final class EffectsInQueue {
   /** How long a place waits for the code of a run that it has woken. */
@@ -94,19 +96,24 @@ final class EffectsInQueue {
     request(command, events, now.groupMs());
     for (Applied event : events) {
       switch (event) {
-        case Applied.HolderHeartbeat seen -> process(seen.holder()).heard(new Moment(seen.lastHeartbeatMs(), now.appliedMs()));
+        case Applied.HolderHeartbeat seen ->
+            process(seen.holder()).heard(new Moment(seen.lastHeartbeatMs(), now.appliedMs()));
         case Applied.PermitDecision answer -> answered(answer, now);
-        case Applied.PermitReuseChanged changed when changed.queue().equals(QueuedWork.PLACES) -> model.lends(changed.reuse());
-        case Applied.FellAsleep rested when command.hasRest() -> sleeps(rested.info(), command.getRest());
+        case Applied.PermitReuseChanged changed when changed.queue().equals(QueuedWork.PLACES) ->
+            model.lends(changed.reuse());
+        case Applied.FellAsleep rested when command.hasRest() ->
+            sleeps(rested.info(), command.getRest());
         case Applied.Woken woken -> asleep.remove(woken.info().run());
         case Applied.Ended ended -> giveUp(turn -> turn.run == ended.info().run());
-        case Applied.Advanced step when hearsOfCancellation(step) -> giveUp(turn -> turn.run == step.info().run());
+        case Applied.Advanced step when hearsOfCancellation(step) ->
+            giveUp(turn -> turn.run == step.info().run());
         default -> {}
       }
     }
   }
 
-  // ---------------------------------------------------------------------------------------------- commands
+  // ----------------------------------------------------------------------------------------------
+  // commands
 
   /** Nothing else here knows how commands for places are encoded. */
   private void request(WorkflowProto.Command command, List<Applied> events, long nowMs) {
@@ -114,15 +121,25 @@ final class EffectsInQueue {
       WorkflowProto.AskPlace ask = command.getAskPlace();
       Holder holder = Holder.decode(ask.getHolder());
       returns(holder, ask.getReturnedList());
-      Question question = new Question(ask.getEffect() + "#" + ++asked, QueueCodec.decode(ask.getEntry()), ask.getEffect());
+      Question question =
+          new Question(
+              ask.getEffect() + "#" + ++asked, QueueCodec.decode(ask.getEntry()), ask.getEffect());
       asks(holder, ask.getNumber(), ask.getRun().getRun(), question, events);
     } else if (command.hasReturnPlace()) {
-      returns(Holder.decode(command.getReturnPlace().getHolder()), command.getReturnPlace().getNumbersList());
+      returns(
+          Holder.decode(command.getReturnPlace().getHolder()),
+          command.getReturnPlace().getNumbersList());
     } else if (command.hasPassPlace()) {
       WorkflowProto.PassPlace pass = command.getPassPlace();
-      passed(of(Holder.decode(pass.getHolder())).get(pass.getNumber()), pass.getEffect(), pass.getPasses());
+      passed(
+          of(Holder.decode(pass.getHolder())).get(pass.getNumber()),
+          pass.getEffect(),
+          pass.getPasses());
     } else if (command.hasLosePlaces()) {
-      command.getLosePlaces().getHoldersList().forEach(holder -> loses(Holder.decode(holder), events, nowMs));
+      command
+          .getLosePlaces()
+          .getHoldersList()
+          .forEach(holder -> loses(Holder.decode(holder), events, nowMs));
     }
   }
 
@@ -131,7 +148,13 @@ final class EffectsInQueue {
       return;
     }
     Question kept = claim(run, question);
-    if (kept == null && events.stream().anyMatch(event -> event instanceof Applied.PermitDecision place && !place.granted() && place.number() == number)) {
+    if (kept == null
+        && events.stream()
+            .anyMatch(
+                event ->
+                    event instanceof Applied.PermitDecision place
+                        && !place.granted()
+                        && place.number() == number)) {
       model.refuses(question.id);
       return;
     }
@@ -195,11 +218,16 @@ final class EffectsInQueue {
     if (!answer.holder().equals(Holder.NOBODY)) {
       process(answer.holder()).gets(answer.number(), now);
     } else if (asleep.contains(question.run)) {
-      report.violated(Invariant.QUEUES, 0, "the place of a side effect to wake its run", "run " + question.run + " sleeps on");
+      report.violated(
+          Invariant.QUEUES,
+          0,
+          "the place of a side effect to wake its run",
+          "run " + question.run + " sleeps on");
     }
   }
 
-  // --------------------------------------------------------------------------------- turns that runs keep
+  // --------------------------------------------------------------------------------- turns that
+  // runs keep
 
   private void sleeps(RunInfo run, WorkflowProto.Rest rest) {
     asleep.add(run.run());
@@ -209,7 +237,11 @@ final class EffectsInQueue {
     for (int i = 0; i < rest.getPlacesCount(); i++) {
       Question question = of(holder).remove(rest.getPlaces(i));
       if (question == null || question.givenMs != NOT_GIVEN || i >= turns.size()) {
-        report.violated(Invariant.QUEUES, 0, "a run that falls asleep to keep the turns of its side effects", run + " keeps " + turns + " of " + rest);
+        report.violated(
+            Invariant.QUEUES,
+            0,
+            "a run that falls asleep to keep the turns of its side effects",
+            run + " keeps " + turns + " of " + rest);
         return;
       }
       process(holder).returns(rest.getPlaces(i));
@@ -219,13 +251,23 @@ final class EffectsInQueue {
   }
 
   private static boolean hearsOfCancellation(Applied.Advanced step) {
-    return step.branch().equals(BranchPath.MAIN) && step.entries().stream().anyMatch(entry -> entry.outcome() instanceof Outcome.Cancelled);
+    return step.branch().equals(BranchPath.MAIN)
+        && step.entries().stream().anyMatch(entry -> entry.outcome() instanceof Outcome.Cancelled);
   }
 
-  /** Takes the turn from a run that it has kept for such a question; null if it has none, or sleeps. */
+  /**
+   * Takes the turn from a run that it has kept for such a question; null if it has none, or sleeps.
+   */
   private @Nullable Question claim(long run, Question question) {
-    List<Long> fitting = kept(turn -> turn.run == run && turn.entry.equals(question.entry) && turn.effect.equals(question.effect));
-    return fitting.isEmpty() || asleep.contains(run) ? null : of(Holder.NOBODY).remove(fitting.getFirst());
+    List<Long> fitting =
+        kept(
+            turn ->
+                turn.run == run
+                    && turn.entry.equals(question.entry)
+                    && turn.effect.equals(question.effect));
+    return fitting.isEmpty() || asleep.contains(run)
+        ? null
+        : of(Holder.NOBODY).remove(fitting.getFirst());
   }
 
   private void giveUp(Predicate<Question> which) {
@@ -233,7 +275,10 @@ final class EffectsInQueue {
   }
 
   private List<Long> kept(Predicate<Question> which) {
-    return of(Holder.NOBODY).entrySet().stream().filter(turn -> which.test(turn.getValue())).map(Map.Entry::getKey).toList();
+    return of(Holder.NOBODY).entrySet().stream()
+        .filter(turn -> which.test(turn.getValue()))
+        .map(Map.Entry::getKey)
+        .toList();
   }
 
   private Map<Long, Question> of(Holder holder) {

@@ -16,8 +16,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an engine says of itself when all workflows have ended: its counters, its lists and its digest have to fit to each
- * other, to what the other nodes say, and to what clients were told.
+ * What an engine says of itself when all workflows have ended: its counters, its lists and its
+ * digest have to fit to each other, to what the other nodes say, and to what clients were told.
  */
 final class EngineAudit {
   private static final int PAGE_SIZE = 7;
@@ -50,10 +50,18 @@ final class EngineAudit {
     runs.forEach(run -> last.put(run.workflowId(), run.status()));
     ends.forEach((id, end) -> expect(node, "the end of " + id, end, last.get(id)));
     List<RunSummary> failed = list(engine, RunStatus.FAILED);
-    expect(node, "failed runs", runs.stream().filter(run -> run.status() == RunStatus.FAILED).toList(), failed);
+    expect(
+        node,
+        "failed runs",
+        runs.stream().filter(run -> run.status() == RunStatus.FAILED).toList(),
+        failed);
     StateImage.Digest digest = engine.stateDigest();
     String known = digests.putIfAbsent(digest.index(), digest.toString());
-    expect(node, "the digest at " + digest.index(), known == null ? digest.toString() : known, digest.toString());
+    expect(
+        node,
+        "the digest at " + digest.index(),
+        known == null ? digest.toString() : known,
+        digest.toString());
   }
 
   static List<RunSummary> list(WorkflowEngine engine, @Nullable RunStatus status) {

@@ -15,8 +15,9 @@ import io.raftoral.workflow.engine.quarantine.CrashStore;
 import java.util.List;
 
 /**
- * The production engine of one life of a process, on a simulated state store. Batches of entries are handed to it
- * whole or in pieces, as the seed decides: how they are cut must make no difference.
+ * The production engine of one life of a process, on a simulated state store. Batches of entries
+ * are handed to it whole or in pieces, as the seed decides: how they are cut must make no
+ * difference.
  */
 public final class EngineMachine implements StateMachine {
   private static final double CUT_CHANCE = 0.3;
@@ -54,14 +55,23 @@ public final class EngineMachine implements StateMachine {
 
   /** An engine on what the disk has. */
   public EngineMachine(
-      int node, EngineSetup setup, StateMedia media, SimRuntime runtime, SimRandom random, Observer observer) {
+      int node,
+      EngineSetup setup,
+      StateMedia media,
+      SimRuntime runtime,
+      SimRandom random,
+      Observer observer) {
     this.node = node;
     this.setup = setup;
     this.runtime = runtime;
     this.random = random;
     this.observer = observer;
     this.state =
-        new ObservedState(media, (key, before, value) -> setup.recordWritten(node, key, before, value), this::looked, runtime::flushing);
+        new ObservedState(
+            media,
+            (key, before, value) -> setup.recordWritten(node, key, before, value),
+            this::looked,
+            runtime::flushing);
     this.store = new TableStateStore(state, "state store in memory");
     runtime.overtaken(setup.overtaken(random));
     if (!setup.clocksAreSet()) {
@@ -70,14 +80,22 @@ public final class EngineMachine implements StateMachine {
     runtime.watchEffects((effect, returned) -> setup.atEffect(node, runtime, effect, returned));
     this.engine =
         new WorkflowEngine(
-            setup.config(node, random), setup.types(node, runtime), store, runtime, setup.listener(node), type -> setup.fingerprint(node, type));
+            setup.config(node, random),
+            setup.types(node, runtime),
+            store,
+            runtime,
+            setup.listener(node),
+            type -> setup.fingerprint(node, type));
     CrashStore crashes = setup.crashStore(node);
     if (crashes != null) {
       engine.guardAgainstCrashes(crashes, false);
     }
   }
 
-  /** Others may have a turn after a read, unless it is the applier's: no thread waits for a lock here. */
+  /**
+   * Others may have a turn after a read, unless it is the applier's: no thread waits for a lock
+   * here.
+   */
   @SuppressWarnings("NullAway") // the engine reads while it is made
   private void looked(byte[] key) {
     if (engine == null || !engine.isCurrentThreadApplying()) {

@@ -19,7 +19,10 @@ public interface EngineSetup {
   /** What it can run. */
   List<WorkflowType<?, ?>> types(int node, SimRuntime runtime);
 
-  /** The fingerprint that a node announces for one of its types. Builds in one JVM may share their class files. */
+  /**
+   * The fingerprint that a node announces for one of its types. Builds in one JVM may share their
+   * class files.
+   */
   default int fingerprint(int node, WorkflowType<?, ?> type) {
     return 1;
   }
@@ -35,7 +38,10 @@ public interface EngineSetup {
   /** Which threads it runs on. */
   EngineThreads.Kind threads();
 
-  /** How likely others have their turn where a thread of a node has looked at applied state, in this life of its process. */
+  /**
+   * How likely others have their turn where a thread of a node has looked at applied state, in this
+   * life of its process.
+   */
   default double overtaken(SimRandom random) {
     return 0;
   }
@@ -48,7 +54,10 @@ public interface EngineSetup {
   /** A node is about to apply these entries together. */
   default void applying(int node, List<Committed> entries) {}
 
-  /** Whether their records have to be {@linkplain #recordWritten written} before anything else follows from them. */
+  /**
+   * Whether their records have to be {@linkplain #recordWritten written} before anything else
+   * follows from them.
+   */
   default boolean watchesWrites(List<Committed> entries) {
     return true;
   }
@@ -57,10 +66,11 @@ public interface EngineSetup {
   default void applied(int node, List<Committed> entries, WorkflowEngine engine) {}
 
   /**
-   * A thread of a node is about to run the body of a side effect, or has run it. To let the node die there, {@linkplain
-   * SimRuntime#hold() hold} the thread until then.
+   * A thread of a node is about to run the body of a side effect, or has run it. To let the node
+   * die there, {@linkplain SimRuntime#hold() hold} the thread until then.
    */
-  default void atEffect(int node, SimRuntime runtime, EngineRuntime.EffectRun effect, boolean returned) {}
+  default void atEffect(
+      int node, SimRuntime runtime, EngineRuntime.EffectRun effect, boolean returned) {}
 
   /** The leader of a term asks another node to take over. */
   default void handsOver(int node, long term) {}
@@ -71,7 +81,8 @@ public interface EngineSetup {
    * @param before what it had there, null if nothing
    * @param value what it has there, null if nothing
    */
-  default void recordWritten(int node, StateKey key, byte @Nullable [] before, byte @Nullable [] value) {}
+  default void recordWritten(
+      int node, StateKey key, byte @Nullable [] before, byte @Nullable [] value) {}
 
   /** The process of a node is gone, and every effect that it was running. */
   default void died(int node) {}

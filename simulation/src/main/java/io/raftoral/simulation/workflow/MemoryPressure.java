@@ -7,7 +7,9 @@ import io.raftoral.simulation.world.World;
 import io.raftoral.workflow.engine.WorkflowEngine;
 import io.raftoral.workflow.engine.replica.RunMemory;
 
-/** Gives the nodes of some plans a memory budget for only a few runs, and checks that they keep it. */
+/**
+ * Gives the nodes of some plans a memory budget for only a few runs, and checks that they keep it.
+ */
 final class MemoryPressure {
   /** Never reached, and independent of the simulator's own heap. */
   private static final long AMPLE_BYTES = 1L << 30;
@@ -44,7 +46,8 @@ final class MemoryPressure {
     RunMemory.Usage usage = engine.status().memory();
     long mostRuns = usage.budgetBytes() / MIN_RUN_BYTES + EXTRA_RUNS;
     if (usage.loadedRuns() > mostRuns) {
-      report.violated(Invariant.I12_BOUNDS, node, "at most " + mostRuns + " loaded runs", usage.toString());
+      report.violated(
+          Invariant.I12_BOUNDS, node, "at most " + mostRuns + " loaded runs", usage.toString());
     }
     hitIf(usage.evictedShadows() > 0, Mark.SHADOW_EVICTED);
     hitIf(usage.suspendedRuns() > 0, Mark.RUN_SUSPENDED_FOR_MEMORY);

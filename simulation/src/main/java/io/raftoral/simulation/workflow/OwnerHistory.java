@@ -14,12 +14,16 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Who owned which workflows at which place of the log: the table of owners, found out a second time from the bytes of commands. Read
- * in the order of the log.
+ * Who owned which workflows at which place of the log: the table of owners, found out a second time
+ * from the bytes of commands. Read in the order of the log.
  */
 final class OwnerHistory {
   private static final Table NONE =
-      new Table(new long[OwnerTable.SLOTS], new long[OwnerTable.SLOTS], new long[OwnerTable.SLOTS], List.of());
+      new Table(
+          new long[OwnerTable.SLOTS],
+          new long[OwnerTable.SLOTS],
+          new long[OwnerTable.SLOTS],
+          List.of());
 
   /** By version. */
   private final TreeMap<Long, Table> tables = new TreeMap<>();
@@ -38,13 +42,16 @@ final class OwnerHistory {
    * @param types that have slots of their own, behind the others
    */
   @SuppressWarnings("ArrayRecordComponent") // never compared
-  private record Table(long[] nodes, long[] lives, long[] epochs, List<WorkflowProto.TypeVersion> types) {}
+  private record Table(
+      long[] nodes, long[] lives, long[] epochs, List<WorkflowProto.TypeVersion> types) {}
 
   /** A run is written to the state of a node. */
   void begins(long run, byte[] info) {
     try {
       WorkflowProto.RunInfo known = WorkflowProto.RunInfo.parseFrom(info);
-      slots.put(run, known.getOwnerSlot() == 0 ? KeyLayout.slot(known.getWorkflowId()) : known.getOwnerSlot());
+      slots.put(
+          run,
+          known.getOwnerSlot() == 0 ? KeyLayout.slot(known.getWorkflowId()) : known.getOwnerSlot());
     } catch (InvalidProtocolBufferException malformed) {
       throw new IllegalStateException("a run's record cannot be read", malformed);
     }
@@ -77,13 +84,16 @@ final class OwnerHistory {
   private void assign(long term, WorkflowProto.Assign assign) {
     Table before = present();
     long version = next(term);
-    Table after = new Table(before.nodes.clone(), before.lives.clone(), before.epochs.clone(), before.types);
+    Table after =
+        new Table(before.nodes.clone(), before.lives.clone(), before.epochs.clone(), before.types);
     boolean changed = false;
     for (WorkflowProto.Assign.Part part : assign.getPartsList()) {
       BitSet given = BitSet.valueOf(part.getSlots().toByteArray());
       for (int slot = 0; slot < before.nodes.length; slot++) {
         boolean meant = given.isEmpty() || given.get(slot);
-        boolean same = after.nodes[slot] == part.getTo().getNode() && after.lives[slot] == part.getTo().getLife();
+        boolean same =
+            after.nodes[slot] == part.getTo().getNode()
+                && after.lives[slot] == part.getTo().getLife();
         if (meant && after.epochs[slot] <= assign.getFrom() && !same) {
           after.nodes[slot] = part.getTo().getNode();
           after.lives[slot] = part.getTo().getLife();
@@ -107,7 +117,13 @@ final class OwnerHistory {
       int length = OwnerTable.SLOTS + types.size() * OwnerTable.SLOTS_PER_TYPE;
       long[] epochs = Arrays.copyOf(before.epochs, length);
       Arrays.fill(epochs, before.epochs.length, length, version);
-      tables.put(version, new Table(Arrays.copyOf(before.nodes, length), Arrays.copyOf(before.lives, length), epochs, types));
+      tables.put(
+          version,
+          new Table(
+              Arrays.copyOf(before.nodes, length),
+              Arrays.copyOf(before.lives, length),
+              epochs,
+              types));
     }
   }
 
@@ -126,7 +142,10 @@ final class OwnerHistory {
     return !tables.isEmpty();
   }
 
-  /** The version that a node has that has applied the log up to {@code index}; 0 if there is no table. */
+  /**
+   * The version that a node has that has applied the log up to {@code index}; 0 if there is no
+   * table.
+   */
   long version(long index) {
     Map.Entry<Long, Long> last = versions.floorEntry(index);
     return last == null ? 0 : last.getValue();
@@ -141,6 +160,8 @@ final class OwnerHistory {
   long owner(long version, long run) {
     Table table = tables.get(version);
     int slot = slots.getOrDefault(run, 0);
-    return table == null ? 0 : slot >= table.nodes.length || table.nodes[slot] == 0 ? -1 : table.nodes[slot];
+    return table == null
+        ? 0
+        : slot >= table.nodes.length || table.nodes[slot] == 0 ? -1 : table.nodes[slot];
   }
 }

@@ -16,17 +16,24 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * In some plans, one side effect kills every process that executes it. It must be quarantined after a few crashes of each node. An
- * operator then fixes it and releases every quarantined run, and these runs must finish like all others.
+ * In some plans, one side effect kills every process that executes it. It must be quarantined after
+ * a few crashes of each node. An operator then fixes it and releases every quarantined run, and
+ * these runs must finish like all others.
  */
 final class PoisonEffects {
   private static final double PLAN_CHANCE = 0.15;
   private static final double EFFECT_CHANCE = 0.3;
 
-  /** Three or four are usual. Other suspects and other branches of the run can make a crash inconclusive. */
+  /**
+   * Three or four are usual. Other suspects and other branches of the run can make a crash
+   * inconclusive.
+   */
   private static final int MAX_CRASHES_PER_NODE = 8;
 
-  /** An effect that does not come back for so long runs at most once, or its run has ended. Another one takes its place. */
+  /**
+   * An effect that does not come back for so long runs at most once, or its run has ended. Another
+   * one takes its place.
+   */
   private static final int GONE_ELECTION_TIMEOUTS = 10;
 
   private static final long NANOS_PER_MS = 1_000_000;
@@ -88,7 +95,10 @@ final class PoisonEffects {
     if (!enabled || fixed) {
       return;
     }
-    boolean gone = poison == null || world.nowNanos() - crashedNanos > GONE_ELECTION_TIMEOUTS * cluster.electionTimeoutMs() * NANOS_PER_MS;
+    boolean gone =
+        poison == null
+            || world.nowNanos() - crashedNanos
+                > GONE_ELECTION_TIMEOUTS * cluster.electionTimeoutMs() * NANOS_PER_MS;
     if (gone && !effect.equals(poison) && random.chance(EFFECT_CHANCE)) {
       poison = effect;
       crashes.clear();
@@ -97,19 +107,31 @@ final class PoisonEffects {
       crashedNanos = world.nowNanos();
       cluster.traceWorkflow(node, effect + " kills the process");
       if (crashes.merge(node, 1, Integer::sum) > MAX_CRASHES_PER_NODE) {
-        cluster.violated(Invariant.I12_BOUNDS, node,
-            "a run to be quarantined after at most " + MAX_CRASHES_PER_NODE + " crashes", effect + " kills the process again");
+        cluster.violated(
+            Invariant.I12_BOUNDS,
+            node,
+            "a run to be quarantined after at most " + MAX_CRASHES_PER_NODE + " crashes",
+            effect + " kills the process again");
       }
-      world.after(0, World.NOBODY, EventKind.FAULT, () -> cluster.restartNode(node, random.between(1, cluster.electionTimeoutMs())));
+      world.after(
+          0,
+          World.NOBODY,
+          EventKind.FAULT,
+          () -> cluster.restartNode(node, random.between(1, cluster.electionTimeoutMs())));
       runtime.hold();
     }
   }
 
-  /** A node reports a quarantined run. It does so again after each restart, until the run is released. */
+  /**
+   * A node reports a quarantined run. It does so again after each restart, until the run is
+   * released.
+   */
   void quarantined(int node, String workflowId) {
     marks.hit(Mark.RUN_QUARANTINED);
     world.after(
-        random.between(1, 4 * cluster.electionTimeoutMs()) * NANOS_PER_MS, World.NOBODY, EventKind.CLIENT,
+        random.between(1, 4 * cluster.electionTimeoutMs()) * NANOS_PER_MS,
+        World.NOBODY,
+        EventKind.CLIENT,
         () -> {
           fix();
           cluster.onNode(node, engine -> release(node, engine, workflowId));
@@ -119,7 +141,11 @@ final class PoisonEffects {
   private void release(int node, WorkflowEngine engine, String workflowId) {
     RunProblem problem = engine.views().resolveBlocked(workflowId, true).problem();
     if (problem != null && isQuarantine(problem.message())) {
-      cluster.violated(Invariant.I9_JOURNAL, node, workflowId + " to be released from quarantine", problem.message());
+      cluster.violated(
+          Invariant.I9_JOURNAL,
+          node,
+          workflowId + " to be released from quarantine",
+          problem.message());
     }
   }
 

@@ -20,11 +20,14 @@ import java.util.concurrent.Callable;
 /** The workflow code that carries out a {@link Program}: one object for each branch. */
 final class ProgramRun {
   /** In the order of the letters with which {@linkplain Program#childId ids of children} end. */
-  private static final List<ParentClosePolicy> ON_CLOSE = List.of(ParentClosePolicy.TERMINATE, ParentClosePolicy.REQUEST_CANCEL, ParentClosePolicy.ABANDON);
+  private static final List<ParentClosePolicy> ON_CLOSE =
+      List.of(
+          ParentClosePolicy.TERMINATE, ParentClosePolicy.REQUEST_CANCEL, ParentClosePolicy.ABANDON);
 
   private final WorkflowContext context;
   private final Program.Outside outside;
   private final int version;
+
   /** Where the branch was forked; what it names has to be its own. */
   private final String path;
 
@@ -33,10 +36,12 @@ final class ProgramRun {
 
   private long seen;
   private long updates;
+
   /** How many operations have begun: what is named after them is named once. */
   private int step;
 
-  private ProgramRun(WorkflowContext context, Program.Outside outside, int version, String path, long seen) {
+  private ProgramRun(
+      WorkflowContext context, Program.Outside outside, int version, String path, long seen) {
     this.context = context;
     this.outside = outside;
     this.version = version;
@@ -49,7 +54,8 @@ final class ProgramRun {
   static Long main(WorkflowContext context, String program, int version, Program.Outside outside) {
     ProgramRun run = new ProgramRun(context, outside, version, "", Program.seenAtFirst(version));
     if (!context.workflowType().equals(Program.TYPE) || context.workflowVersion() != version) {
-      throw new IllegalStateException("code of version " + version + " runs for " + context.workflowVersion());
+      throw new IllegalStateException(
+          "code of version " + version + " runs for " + context.workflowVersion());
     }
     outside.begins(context.workflowId(), context.headers());
     if (program.startsWith(TaskProgram.PREFIX)) {
@@ -115,30 +121,46 @@ final class ProgramRun {
         case 'k' -> context.commit();
         case 'l' -> see(outcome(effect("again", false).withNoOp(outside::takenOver)));
         case 'e' ->
-            see(outcome(
-                effect(Program.HURRIED, true).withRetry(Program.RETRY).withTotalTimeout(Program.TOTAL_TIMEOUT)));
+            see(
+                outcome(
+                    effect(Program.HURRIED, true)
+                        .withRetry(Program.RETRY)
+                        .withTotalTimeout(Program.TOTAL_TIMEOUT)));
         case 'h' ->
-            see(outcome(
-                effect(Program.IN_STEPS, true).withRetry(Program.RETRY).withHeartbeatTimeout(Program.SILENCE)));
+            see(
+                outcome(
+                    effect(Program.IN_STEPS, true)
+                        .withRetry(Program.RETRY)
+                        .withHeartbeatTimeout(Program.SILENCE)));
         case 'm' -> see(outcome(effect("once", false).withDelivery(Delivery.AT_MOST_ONCE)));
         case 'r' -> see(outcome(effect("again", true).withRetry(Program.RETRY)));
         case 'R' ->
-            see(outcome(
-                effect("once", true).withDelivery(Delivery.AT_MOST_ONCE).withRetry(Program.RETRY_NOT_EXECUTED)));
+            see(
+                outcome(
+                    effect("once", true)
+                        .withDelivery(Delivery.AT_MOST_ONCE)
+                        .withRetry(Program.RETRY_NOT_EXECUTED)));
         case 'V' ->
-            see(outcome(effect("once", false)
-                .withDelivery(Delivery.AT_MOST_ONCE)
-                .withRetry(Program.RETRY_NOT_EXECUTED)
-                .withVerify(outside::verify)));
+            see(
+                outcome(
+                    effect("once", false)
+                        .withDelivery(Delivery.AT_MOST_ONCE)
+                        .withRetry(Program.RETRY_NOT_EXECUTED)
+                        .withVerify(outside::verify)));
         case 'x' -> see(outcome(effect(Program.TIMED, false).withTimeout(Program.TIMEOUT)));
         case 's' ->
-            see(context
-                .receive(Program.SIGNAL, Long.class, Program.PATIENCE)
-                .map(String::valueOf)
-                .orElse(Program.NOTHING));
+            see(
+                context
+                    .receive(Program.SIGNAL, Long.class, Program.PATIENCE)
+                    .map(String::valueOf)
+                    .orElse(Program.NOTHING));
         case 'S' -> see(context.receive(Program.SIGNAL, Long.class));
         case 'p' ->
-            see(context.poll(Program.SIGNAL, Long.class).map(String::valueOf).orElse(Program.NOTHING));
+            see(
+                context
+                    .poll(Program.SIGNAL, Long.class)
+                    .map(String::valueOf)
+                    .orElse(Program.NOTHING));
         case 'w' -> {
           long known = updates;
           see(context.await(() -> updates > known, Program.PATIENCE));
@@ -152,7 +174,9 @@ final class ProgramRun {
         case '!' -> throw new Program.Declined();
         case '~' -> {
           String rest = program.substring(i + 1);
-          return step % 2 == 0 ? context.continueAsNew(rest) : context.continueAsNew(rest, ContinueOptions.DEFAULT);
+          return step % 2 == 0
+              ? context.continueAsNew(rest)
+              : context.continueAsNew(rest, ContinueOptions.DEFAULT);
         }
         default -> i = block(program, i);
       }
@@ -231,7 +255,9 @@ final class ProgramRun {
 
   private Effect<Long> effect(String name, boolean mayFail) {
     long shown = seen;
-    Effect<Long> effect = context.sideEffect(name, Long.class, call -> outside.call(call, name.equals("once"), mayFail, shown));
+    Effect<Long> effect =
+        context.sideEffect(
+            name, Long.class, call -> outside.call(call, name.equals("once"), mayFail, shown));
     if (QueuedWork.isQueued(context.workflowId())) {
       effect = effect.withLimit(QueuedWork.ofEffect(context.workflowId(), name));
     }

@@ -17,15 +17,18 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The promises of {@code docs/queues.md} for one queue, written down a second time. The model is told in the order of the
- * log what operators have asked for and what the applier did, and reports each step that the queue was not allowed to take.
+ * The promises of {@code docs/queues.md} for one queue, written down a second time. The model is
+ * told in the order of the log what operators have asked for and what the applier did, and reports
+ * each step that the queue was not allowed to take.
  *
- * <p>The workflows of one key and priority are a <i>line</i>. A line has a <i>turn</i> while its key has room, and a new one after each
- * of its workflows that begins. A place goes to the oldest turn of the best priority, and every tenth to the oldest of all. Turns that
- * one step has brought about are equally old.
+ * <p>The workflows of one key and priority are a <i>line</i>. A line has a <i>turn</i> while its
+ * key has room, and a new one after each of its workflows that begins. A place goes to the oldest
+ * turn of the best priority, and every tenth to the oldest of all. Turns that one step has brought
+ * about are equally old.
  *
- * <p>A side effect's question for a place counts as a workflow here, and an id stands for all runs that continue one another. The model
- * looks at all that waits in each step: it is made for a few dozen.
+ * <p>A side effect's question for a place counts as a workflow here, and an id stands for all runs
+ * that continue one another. The model looks at all that waits in each step: it is made for a few
+ * dozen.
  */
 final class QueueModel {
   private static final int FOR_THE_OLDEST = 10;
@@ -111,10 +114,13 @@ final class QueueModel {
     return steps;
   }
 
-  // ----------------------------------------------------------------------------------- what operators ask
+  // ----------------------------------------------------------------------------------- what
+  // operators ask
 
   void put(QueueLimits changed) {
-    if (changed.rate() != limits.rate() || changed.burst() != limits.burst() || !changed.period().equals(limits.period())) {
+    if (changed.rate() != limits.rate()
+        || changed.burst() != limits.burst()
+        || !changed.period().equals(limits.period())) {
       begunMs.clear();
     }
     limits = changed;
@@ -142,7 +148,8 @@ final class QueueModel {
     }
   }
 
-  // --------------------------------------------------------------------------------- what the applier did
+  // --------------------------------------------------------------------------------- what the
+  // applier did
 
   /** A workflow waits from now on. */
   void takes(String id, QueueEntry entry) {
@@ -159,7 +166,10 @@ final class QueueModel {
     updateTurns();
   }
 
-  /** A child waits from now on, also if the queue is full or drains. A parent that was restarted starts it again. */
+  /**
+   * A child waits from now on, also if the queue is full or drains. A parent that was restarted
+   * starts it again.
+   */
   void takesChild(String id, QueueEntry entry) {
     if (isOpen(id)) {
       violated("a workflow to be taken once", id + " is taken again");
@@ -169,7 +179,9 @@ final class QueueModel {
     updateTurns();
   }
 
-  /** A workflow was restarted, and goes to the end of its line, also if the queue is full or drains. */
+  /**
+   * A workflow was restarted, and goes to the end of its line, also if the queue is full or drains.
+   */
   void waitsAgain(String id) {
     QueueEntry entry = taken.get(id);
     if (entry == null || isOpen(id) && !isWaiting(id)) {
@@ -184,7 +196,9 @@ final class QueueModel {
   /** A workflow was restarted, and does not wait. */
   void goesOnAtOnce(String id) {
     if (!isOpen(id) || isWaiting(id)) {
-      violated("a workflow that is restarted while it waits, or after its end, to wait for a place", id + " runs");
+      violated(
+          "a workflow that is restarted while it waits, or after its end, to wait for a place",
+          id + " runs");
     }
     steps++;
   }
@@ -192,7 +206,8 @@ final class QueueModel {
   /** A side effect or the run of a schedule was refused, which are not told why. */
   void refuses(String id) {
     if (!draining && !hasEnoughWaiting()) {
-      violated("a queue that is not full and does not drain to take what comes", id + " is refused");
+      violated(
+          "a queue that is not full and does not drain to take what comes", id + " is refused");
     }
   }
 
@@ -219,13 +234,16 @@ final class QueueModel {
   void refusesAsDuplicate(String id, QueueEntry entry) {
     marks.hit(Mark.QUEUE_REFUSED_DUPLICATE);
     if (!isDuplicate(entry)) {
-      violated("a deduplication key to be free unless a workflow waits under it", id + " is refused with " + entry);
+      violated(
+          "a deduplication key to be free unless a workflow waits under it",
+          id + " is refused with " + entry);
     }
   }
 
   private boolean isDuplicate(QueueEntry entry) {
     String key = entry.deduplicationKey();
-    return !key.isEmpty() && waiting.values().stream().anyMatch(other -> other.deduplicationKey().equals(key));
+    return !key.isEmpty()
+        && waiting.values().stream().anyMatch(other -> other.deduplicationKey().equals(key));
   }
 
   /** A workflow gets a place, at this time of the group. */
@@ -266,30 +284,40 @@ final class QueueModel {
       int count = begunMs.size() - first;
       long withinMs = nowMs - begunMs.get(first);
       if ((count - limits.burst()) * limits.period().toMillis() > limits.rate() * withinMs) {
-        violated("the rate of " + limits + " to hold", "with " + id + ", " + count + " begin within " + withinMs + " ms");
+        violated(
+            "the rate of " + limits + " to hold",
+            "with " + id + ", " + count + " begin within " + withinMs + " ms");
         return;
       }
     }
   }
 
   private void checkOrder(String id, Line line) {
-    String first = waiting.entrySet().stream().filter(each -> Line.of(each.getValue()).equals(line)).findFirst().orElseThrow().getKey();
+    String first =
+        waiting.entrySet().stream()
+            .filter(each -> Line.of(each.getValue()).equals(line))
+            .findFirst()
+            .orElseThrow()
+            .getKey();
     if (!first.equals(id)) {
-      violated("those of a key and priority to begin in the order of their starts", id + " begins before " + first);
+      violated(
+          "those of a key and priority to begin in the order of their starts",
+          id + " begins before " + first);
     }
     boolean forTheOldest = (begun + 1) % FOR_THE_OLDEST == 0;
     long since = turns.getOrDefault(line, steps);
-    turns.forEach((other, otherSince) -> {
-      if (forTheOldest && otherSince < since) {
-        violated("every tenth place to go to the oldest turn", id + " begins before " + other);
-      } else if (!forTheOldest && other.priority() < line.priority()) {
-        violated("a better priority to go first", id + " begins before " + other);
-      } else if (other.priority() == line.priority() && otherSince < since) {
-        violated("keys to take turns", id + " begins before " + other);
-      } else if (other.priority() < line.priority()) {
-        marks.hit(Mark.QUEUE_PASSED_PRIORITY_OVER);
-      }
-    });
+    turns.forEach(
+        (other, otherSince) -> {
+          if (forTheOldest && otherSince < since) {
+            violated("every tenth place to go to the oldest turn", id + " begins before " + other);
+          } else if (!forTheOldest && other.priority() < line.priority()) {
+            violated("a better priority to go first", id + " begins before " + other);
+          } else if (other.priority() == line.priority() && otherSince < since) {
+            violated("keys to take turns", id + " begins before " + other);
+          } else if (other.priority() < line.priority()) {
+            marks.hit(Mark.QUEUE_PASSED_PRIORITY_OVER);
+          }
+        });
   }
 
   /** A workflow falls asleep in a wait that is to last for so long in all, or may. */
@@ -304,8 +332,13 @@ final class QueueModel {
   /** A side effect that waits is about to get its place, and its process may pass that on so. */
   void lends(String id, PermitReuse lent) {
     QueueEntry entry = waiting.get(id);
-    if (entry != null && lent != PermitReuse.NONE && (limits.rate() > 0 || !entry.key().isEmpty() || !waiting.values().stream().allMatch(entry::equals))) {
-      violated("no place to be lent with a rate, a key, or past another line", id + " gets one " + lent);
+    if (entry != null
+        && lent != PermitReuse.NONE
+        && (limits.rate() > 0
+            || !entry.key().isEmpty()
+            || !waiting.values().stream().allMatch(entry::equals))) {
+      violated(
+          "no place to be lent with a rate, a key, or past another line", id + " gets one " + lent);
     }
   }
 
@@ -320,7 +353,9 @@ final class QueueModel {
     steps++;
   }
 
-  /** A workflow is over, and nobody has asked for that: nothing but a purge ends it while it waits. */
+  /**
+   * A workflow is over, and nobody has asked for that: nothing but a purge ends it while it waits.
+   */
   void ends(String id, boolean terminated) {
     if (waiting.containsKey(id)) {
       marks.hit(Mark.QUEUE_PURGED);
@@ -346,19 +381,27 @@ final class QueueModel {
     stops(id);
   }
 
-  /** A command is over, and with it all that follows from it. Under a rate, a later command may be the one that lets the next begin. */
+  /**
+   * A command is over, and with it all that follows from it. Under a rate, a later command may be
+   * the one that lets the next begin.
+   */
   void settled() {
     if (!purged.isEmpty()) {
       violated("a purge to end all that wait", purged + " are left");
     } else if (!paused && !isFull() && limits.rate() == 0 && !turns.isEmpty()) {
       violated("workflows to begin when there is room", "none begins of " + turns.keySet());
     } else if (lending != PermitReuse.NONE && !mayStayLent()) {
-      violated("loans to end with a pause, and to be short while others wait", "places are lent " + lending);
+      violated(
+          "loans to end with a pause, and to be short while others wait",
+          "places are lent " + lending);
     }
   }
 
   private boolean mayStayLent() {
-    return !paused && (lending == PermitReuse.BRIEF || lending == PermitReuse.ONE_BATCH && turns.size() <= 1 || waiting.isEmpty());
+    return !paused
+        && (lending == PermitReuse.BRIEF
+            || lending == PermitReuse.ONE_BATCH && turns.size() <= 1
+            || waiting.isEmpty());
   }
 
   // ------------------------------------------------------------------------------------------------- room
@@ -368,7 +411,9 @@ final class QueueModel {
   }
 
   private boolean hasRoom(String key) {
-    return key.isEmpty() || limits.runningPerKey() == 0 || Collections.frequency(running.values(), key) < limits.runningPerKey();
+    return key.isEmpty()
+        || limits.runningPerKey() == 0
+        || Collections.frequency(running.values(), key) < limits.runningPerKey();
   }
 
   private void updateTurns() {
@@ -388,6 +433,10 @@ final class QueueModel {
 
   @Override
   public String toString() {
-    return running + " run and " + waiting.keySet() + " wait" + (placeless.isEmpty() ? "" : ", and " + placeless + " have no places");
+    return running
+        + " run and "
+        + waiting.keySet()
+        + " wait"
+        + (placeless.isEmpty() ? "" : ", and " + placeless + " have no places");
   }
 }

@@ -20,9 +20,10 @@ import java.util.TreeMap;
 /**
  * Tells a {@link QueueModel} of each queue what the log does to it.
  *
- * <p>Nodes apply many commands at once, and what they write does not show which run began with which command, or in which order. So an
- * applier of its own takes the log one command at a time. That the nodes do the same is checked by their numbers: the first one that
- * applies an entry must count as the models do, and all others must have its state (I5).
+ * <p>Nodes apply many commands at once, and what they write does not show which run began with
+ * which command, or in which order. So an applier of its own takes the log one command at a time.
+ * That the nodes do the same is checked by their numbers: the first one that applies an entry must
+ * count as the models do, and all others must have its state (I5).
  */
 final class QueueWatch {
   /** A leader is far behind that has not applied what another node has applied so long ago. */
@@ -44,7 +45,10 @@ final class QueueWatch {
   private long clockMs;
   private long term;
 
-  /** When the first entry of that term was applied, or its leader was last far behind with applying: it acts on what it has applied. */
+  /**
+   * When the first entry of that term was applied, or its leader was last far behind with applying:
+   * it acts on what it has applied.
+   */
   private long ledMs;
 
   /** What another node has applied and the leader has not, by index: since when. */
@@ -53,7 +57,8 @@ final class QueueWatch {
   /**
    * Before anything is applied.
    *
-   * @param timely whether all clocks are right and no node stands still, so that a leader has to act on time
+   * @param timely whether all clocks are right and no node stands still, so that a leader has to
+   *     act on time
    */
   QueueWatch(WorkflowCluster cluster, Marks marks, boolean timely) {
     this.cluster = cluster;
@@ -76,7 +81,8 @@ final class QueueWatch {
 
   /** A node is about to apply entries. */
   void applying(int node, List<Committed> entries) {
-    if (!aheadOfLeader.isEmpty() && cluster.nowMs() - aheadOfLeader.firstEntry().getValue() > FAR_BEHIND_MS) {
+    if (!aheadOfLeader.isEmpty()
+        && cluster.nowMs() - aheadOfLeader.firstEntry().getValue() > FAR_BEHIND_MS) {
       ledMs = cluster.nowMs();
     }
     for (Committed entry : entries) {
@@ -106,17 +112,27 @@ final class QueueWatch {
     compared = steps;
     for (QueueDescription queue : engine.views().queues()) {
       QueueModel.Counts expected = model(queue.name()).counts();
-      QueueModel.Counts found = new QueueModel.Counts(queue.waiting(), queue.running(), queue.begun());
+      QueueModel.Counts found =
+          new QueueModel.Counts(queue.waiting(), queue.running(), queue.begun());
       if (!found.equals(expected)) {
-        cluster.violated(Invariant.QUEUES, node, "queue " + queue.name() + " to have " + expected + " at index " + lastRead, found.toString());
+        cluster.violated(
+            Invariant.QUEUES,
+            node,
+            "queue " + queue.name() + " to have " + expected + " at index " + lastRead,
+            found.toString());
       }
     }
   }
 
-  /** A side effect of the queue has begun on a node, where so many run now. A node that stands still may run some in places that it has lost. */
+  /**
+   * A side effect of the queue has begun on a node, where so many run now. A node that stands still
+   * may run some in places that it has lost.
+   */
   void effectBegins(int node, long running) {
     if (timely && running > effects.usable(node)) {
-      cluster.violated(Invariant.QUEUES, node,
+      cluster.violated(
+          Invariant.QUEUES,
+          node,
           "side effects to run in places of their process, and in a late one only when that was heard again",
           running + " run in " + effects.usable(node) + " such places, while " + ofEffects);
     }
@@ -129,11 +145,14 @@ final class QueueWatch {
       effects.checkOverdue(clockMs, ledMs);
     }
     if (command.hasPutQueue()) {
-      model(command.getPutQueue().getName()).put(QueueCodec.decode(command.getPutQueue().getLimits()));
+      model(command.getPutQueue().getName())
+          .put(QueueCodec.decode(command.getPutQueue().getLimits()));
     } else if (command.hasChangeQueue()) {
       change(command.getChangeQueue());
     }
-    List<Applied> events = applier.apply(List.of(new Committed.Commands(applier.applied().index() + 1, term, List.of(bytes))));
+    List<Applied> events =
+        applier.apply(
+            List.of(new Committed.Commands(applier.applied().index() + 1, term, List.of(bytes))));
     runs.read(command, events, clockMs);
     effects.read(command, events, new HolderModel.Moment(clockMs, cluster.nowMs()));
     ofRuns.settled();
@@ -147,7 +166,9 @@ final class QueueWatch {
       case ACTION_RESUME -> model.resume();
       case ACTION_DRAIN -> model.drain();
       case ACTION_PURGE -> model.purge(change.getRequestId());
-      default -> throw new IllegalStateException("the model of a queue does not know " + change.getAction());
+      default ->
+          throw new IllegalStateException(
+              "the model of a queue does not know " + change.getAction());
     }
   }
 }

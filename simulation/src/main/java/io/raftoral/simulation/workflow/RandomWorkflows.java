@@ -37,7 +37,10 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Random workflows on a simulated cluster: their code, the world outside, their clients, and what must be true. */
+/**
+ * Random workflows on a simulated cluster: their code, the world outside, their clients, and what
+ * must be true.
+ */
 public final class RandomWorkflows implements EngineSetup {
   /** Most effects are short; a few last long enough to be there when leadership changes. */
   private static final double SHORT_EFFECT_NANOS = 25_000_000;
@@ -54,6 +57,7 @@ public final class RandomWorkflows implements EngineSetup {
   private static final long KNOWN_NANOS = 20_000_000;
 
   private static final double FAIL_CHANCE = 0.4;
+
   /** Less than the shortest lease that a plan draws, or no effect would ever start. */
   private static final long LEASE_MARGIN_MS = 20;
 
@@ -122,7 +126,10 @@ public final class RandomWorkflows implements EngineSetup {
   /** Ids of workflows that have begun with headers. */
   private final Set<String> withHeaders = new HashSet<>();
 
-  /** The term of the last entry that each node has applied in this life of its process, or is applying. */
+  /**
+   * The term of the last entry that each node has applied in this life of its process, or is
+   * applying.
+   */
   private final Map<Integer, Long> appliedTerm = new HashMap<>();
 
   /** The last entry whose commands were read. */
@@ -147,7 +154,8 @@ public final class RandomWorkflows implements EngineSetup {
     this.owned = profile == Profile.OWNERS;
     this.ofQueues = profile == Profile.QUEUES;
     this.deployments = profile == Profile.DEPLOY ? new DeploymentWorkload(world, cluster) : null;
-    this.needsNewestFormat = deployments != null || owned || ofQueues || fixed == OwnerPolicy.EVERY_NODE;
+    this.needsNewestFormat =
+        deployments != null || owned || ofQueues || fixed == OwnerPolicy.EVERY_NODE;
     this.world = world;
     this.cluster = cluster;
     this.marks = marks;
@@ -161,7 +169,8 @@ public final class RandomWorkflows implements EngineSetup {
     this.shares = fixed == null ? drawn : fixed == OwnerPolicy.EVERY_NODE ? 1 : 0;
     this.skills = new Skills(world.random("skills"), owned);
     this.memory = new MemoryPressure(world, marks, cluster::violated, !ofQueues);
-    this.poison = new PoisonEffects(world, cluster, marks, !owned && !ofQueues && deployments == null);
+    this.poison =
+        new PoisonEffects(world, cluster, marks, !owned && !ofQueues && deployments == null);
     this.slow = owned || !ofQueues && policy.chance(0.3);
     this.retentionMs = retentionMs;
     this.chronicle = new Chronicle(cluster::violated, retentionMs);
@@ -172,9 +181,10 @@ public final class RandomWorkflows implements EngineSetup {
   }
 
   /**
-   * Plans a rolling upgrade: each node is restarted with a release that has version 2 of the program beside version 1.
-   * Starts ask for the newest version that every node has, which is the engine's to know: a run that began where a node
-   * lacks its code would be blocked there, which is a violation. Runs of version 1 go on under version 1.
+   * Plans a rolling upgrade: each node is restarted with a release that has version 2 of the
+   * program beside version 1. Starts ask for the newest version that every node has, which is the
+   * engine's to know: a run that began where a node lacks its code would be blocked there, which is
+   * a violation. Runs of version 1 go on under version 1.
    */
   public void upgrade(long withinMs) {
     upgrade.plan(withinMs);
@@ -182,17 +192,27 @@ public final class RandomWorkflows implements EngineSetup {
 
   /** Plans the starts of {@code count} workflows and the lives of some schedules within a time. */
   public void start(int count, int scheduleCount, long withinMs) {
-    // In some clusters a member of an older release never comes up, and the format of their state is never raised.
+    // In some clusters a member of an older release never comes up, and the format of their state
+    // is never raised.
     if (needsNewestFormat || upgrade.isPlanned() || world.random("format").chance(0.8)) {
       for (int node = 1; node <= cluster.nodes(); node++) {
         upgrade.announce(node);
       }
     }
-    if (count > 0 && !owned && !ofQueues && !chronicle.forgets() && world.random("has completions").chance(0.2)) {
+    if (count > 0
+        && !owned
+        && !ofQueues
+        && !chronicle.forgets()
+        && world.random("has completions").chance(0.2)) {
       completions = new CompletionWorkload(scene, upgrade::version);
     }
     if (count > 0 && !ofQueues && !chronicle.forgets() && world.random("has tasks").chance(0.4)) {
-      tasks = new TaskWorkload(scene, threads, () -> !owned ? upgrade.version() : upgrade.isKnown() ? skills.version() : -1, withinMs);
+      tasks =
+          new TaskWorkload(
+              scene,
+              threads,
+              () -> !owned ? upgrade.version() : upgrade.isKnown() ? skills.version() : -1,
+              withinMs);
     }
     if (deployments != null) {
       deployments.start(withinMs, upgrade::isKnown);
@@ -203,7 +223,8 @@ public final class RandomWorkflows implements EngineSetup {
       schedule.start(withinMs * 1_000_000 / 2);
     }
     for (int number = 1; number <= count; number++) {
-      WorkflowClient client = WorkflowClient.of(scene, number, owned ? skills::version : upgrade::version, this::child);
+      WorkflowClient client =
+          WorkflowClient.of(scene, number, owned ? skills::version : upgrade::version, this::child);
       clients.add(client);
       if (owned) {
         startWhenKnown(client);
@@ -226,7 +247,8 @@ public final class RandomWorkflows implements EngineSetup {
       // When the nodes have begun.
       world.after(KNOWN_NANOS, World.NOBODY, EventKind.CLIENT, client::start);
     } else {
-      QueueClient client = new QueueClient(scene, count, watch.model(QueuedWork.QUEUE), this::scheduled);
+      QueueClient client =
+          new QueueClient(scene, count, watch.model(QueuedWork.QUEUE), this::scheduled);
       queue = client;
       client.start(withinMs * 1_000_000 / 2);
     }
@@ -262,7 +284,10 @@ public final class RandomWorkflows implements EngineSetup {
     }
     for (int node : skills.heal()) {
       world.after(
-          random.between(0, 3 * cluster.electionTimeoutMs()) * 1_000_000, World.NOBODY, EventKind.FAULT, () -> cluster.restartNode(node, 1));
+          random.between(0, 3 * cluster.electionTimeoutMs()) * 1_000_000,
+          World.NOBODY,
+          EventKind.FAULT,
+          () -> cluster.restartNode(node, 1));
     }
     schedules.forEach(ScheduleClient::heal);
     if (queue != null) {
@@ -309,7 +334,8 @@ public final class RandomWorkflows implements EngineSetup {
   private @Nullable String format() {
     boolean[] overdue = {false};
     for (int node = 1; node <= cluster.nodes(); node++) {
-      cluster.onNode(node, engine -> overdue[0] |= engine.status().active() && upgrade.isOverdue(engine));
+      cluster.onNode(
+          node, engine -> overdue[0] |= engine.status().active() && upgrade.isOverdue(engine));
     }
     return overdue[0] ? "all nodes know a newer format than the group has" : null;
   }
@@ -328,10 +354,12 @@ public final class RandomWorkflows implements EngineSetup {
   private @Nullable String remains() {
     long[] runs = {-1};
     for (int node = 1; node <= cluster.nodes(); node++) {
-      cluster.onNode(node, engine -> {
-        EngineStatus status = engine.status();
-        runs[0] = status.active() ? status.openRuns() + status.endedRuns() : runs[0];
-      });
+      cluster.onNode(
+          node,
+          engine -> {
+            EngineStatus status = engine.status();
+            runs[0] = status.active() ? status.openRuns() + status.endedRuns() : runs[0];
+          });
     }
     return runs[0] == 0 ? null : runs[0] + " runs are not removed yet that are over";
   }
@@ -345,10 +373,12 @@ public final class RandomWorkflows implements EngineSetup {
         ends.put(client.id(), end);
       }
     }
-    // Nodes that were never members, or are none any more, know nothing or what was; all members stand at the same index.
+    // Nodes that were never members, or are none any more, know nothing or what was; all members
+    // stand at the same index.
     long[] newest = new long[1];
     for (int node = 1; node <= cluster.nodes(); node++) {
-      cluster.onNode(node, engine -> newest[0] = Math.max(newest[0], engine.status().appliedIndex()));
+      cluster.onNode(
+          node, engine -> newest[0] = Math.max(newest[0], engine.status().appliedIndex()));
     }
     EngineAudit audit = new EngineAudit(cluster, ends);
     for (int id = 1; id <= cluster.nodes(); id++) {
@@ -363,15 +393,21 @@ public final class RandomWorkflows implements EngineSetup {
               }
               List<StateKey> left = left(node, engine);
               if (!left.isEmpty()) {
-                cluster.violated(Invariant.I5_SAME_STATE, node,
-                    "nothing to be left of runs and schedules that were removed", left.size() + " records, the first at " + left.getFirst());
+                cluster.violated(
+                    Invariant.I5_SAME_STATE,
+                    node,
+                    "nothing to be left of runs and schedules that were removed",
+                    left.size() + " records, the first at " + left.getFirst());
               }
             }
           });
     }
   }
 
-  /** The keys that a node's state has though all schedules were removed, and all runs if they ever are. */
+  /**
+   * The keys that a node's state has though all schedules were removed, and all runs if they ever
+   * are.
+   */
   private List<StateKey> left(int node, WorkflowEngine engine) {
     boolean timers = engine.views().format() == Format.FIRST;
     return cluster.keysOfWork(node).stream()
@@ -399,7 +435,8 @@ public final class RandomWorkflows implements EngineSetup {
     return journals.positions();
   }
 
-  // ------------------------------------------------------------------------------------------- the engines
+  // ------------------------------------------------------------------------------------------- the
+  // engines
 
   @Override
   public EngineConfig config(int node, SimRandom nodeRandom) {
@@ -407,8 +444,10 @@ public final class RandomWorkflows implements EngineSetup {
         .withFormat(upgrade.begins(node))
         .withSharing(sharing(node))
         .withLeaseMarginMs(LEASE_MARGIN_MS)
-        .withLimits(new RunLimits(RunLimits.DEFAULT.maxPayloadBytes(), 1_000, 1_000, nodeRandom.pick(2, 100))
-            .withMaxRunMemoryBytes(memory.budgetBytes(lives)))
+        .withLimits(
+            new RunLimits(
+                    RunLimits.DEFAULT.maxPayloadBytes(), 1_000, 1_000, nodeRandom.pick(2, 100))
+                .withMaxRunMemoryBytes(memory.budgetBytes(lives)))
         .withSleep(sleep(nodeRandom))
         .withFlushBytes(nodeRandom.pick(1L, 500L, 5_000L, 1L << 20))
         .withRetentionMs(chronicle.forgets() ? retentionMs : EngineConfig.KEEP_FOREVER)
@@ -416,16 +455,21 @@ public final class RandomWorkflows implements EngineSetup {
         .withPermitCacheThreshold(world.random("busy." + lives).pick(1, 1, 1, 1_000));
   }
 
-  /** Where queues are looked at, runs always fall asleep within the seconds that their waits take. */
+  /**
+   * Where queues are looked at, runs always fall asleep within the seconds that their waits take.
+   */
   private EngineConfig.Sleep sleep(SimRandom nodeRandom) {
-    return new EngineConfig.Sleep(nodeRandom.pick(0L, 100L, ofQueues ? 400L : 10_000L), nodeRandom.pick(1L, 400L, ofQueues ? 400L : 60_000L));
+    return new EngineConfig.Sleep(
+        nodeRandom.pick(0L, 100L, ofQueues ? 400L : 10_000L),
+        nodeRandom.pick(1L, 400L, ofQueues ? 400L : 60_000L));
   }
 
   private EngineConfig.Sharing sharing(int node) {
     long life = ++lives;
     skills.begins(node);
     boolean everyNode = world.random("owners." + life).chance(shares);
-    return new EngineConfig.Sharing(everyNode, new Holder(node, life), cluster.electionTimeoutMs(), skills.labels(node));
+    return new EngineConfig.Sharing(
+        everyNode, new Holder(node, life), cluster.electionTimeoutMs(), skills.labels(node));
   }
 
   @Override
@@ -437,12 +481,16 @@ public final class RandomWorkflows implements EngineSetup {
       types.add(old);
       return types;
     }
-    return upgrade.hasNext(node) ? List.of(old, Program.type(2, outside)) : skills.types(node, old, Program.type(2, outside));
+    return upgrade.hasNext(node)
+        ? List.of(old, Program.type(2, outside))
+        : skills.types(node, old, Program.type(2, outside));
   }
 
   @Override
   public int fingerprint(int node, WorkflowType<?, ?> type) {
-    return deployments == null || type.name().equals(Program.TYPE) ? 1 : deployments.fingerprint(node);
+    return deployments == null || type.name().equals(Program.TYPE)
+        ? 1
+        : deployments.fingerprint(node);
   }
 
   @Override
@@ -451,7 +499,8 @@ public final class RandomWorkflows implements EngineSetup {
   }
 
   @Override
-  public void atEffect(int node, SimRuntime runtime, EngineRuntime.EffectRun effect, boolean returned) {
+  public void atEffect(
+      int node, SimRuntime runtime, EngineRuntime.EffectRun effect, boolean returned) {
     if (!returned) {
       if (tasks != null) {
         tasks.beforeEffect(effect);
@@ -479,8 +528,13 @@ public final class RandomWorkflows implements EngineSetup {
         cluster.traceWorkflow(node, "active in term " + term);
         long applied = appliedTerm.getOrDefault(node, 0L);
         if (cluster.leaderOf(term) != node || applied != term) {
-          cluster.violated(Invariant.I9_JOURNAL, node,
-              "the leader of term " + term + ", node " + cluster.leaderOf(term)
+          cluster.violated(
+              Invariant.I9_JOURNAL,
+              node,
+              "the leader of term "
+                  + term
+                  + ", node "
+                  + cluster.leaderOf(term)
                   + ", to be active once it has applied an entry of that term",
               "node " + node + " is active, and has applied entries up to term " + applied);
         }
@@ -512,13 +566,20 @@ public final class RandomWorkflows implements EngineSetup {
         if (problem.contains("simulated disk")) {
           return; // Its thread has met the failure with which its node stops.
         }
-        cluster.violated(Invariant.I9_JOURNAL, node,
-            "every replica of " + workflowId + " to do what the journal says", problem);
+        cluster.violated(
+            Invariant.I9_JOURNAL,
+            node,
+            "every replica of " + workflowId + " to do what the journal says",
+            problem);
       }
 
       @Override
       public void runStuck(String name, String workflowId, RunProblem problem) {
-        cluster.violated(Invariant.I9_JOURNAL, node, "every thread of " + workflowId + " to move", problem.message());
+        cluster.violated(
+            Invariant.I9_JOURNAL,
+            node,
+            "every thread of " + workflowId + " to move",
+            problem.message());
       }
     };
   }
@@ -560,7 +621,9 @@ public final class RandomWorkflows implements EngineSetup {
     chronicle.applied(entries, engine);
   }
 
-  /** Each command is read once: when the first node has applied it, and written all that came of it. */
+  /**
+   * Each command is read once: when the first node has applied it, and written all that came of it.
+   */
   private void read(int node, Committed entry, WorkflowProto.Command command) {
     if (owners.read(entry, command)) {
       cluster.traceWorkflow(node, "owners change: " + owners);
@@ -577,7 +640,8 @@ public final class RandomWorkflows implements EngineSetup {
     try {
       return WorkflowProto.Command.parseFrom(bytes);
     } catch (InvalidProtocolBufferException malformed) {
-      throw new IllegalStateException("a command that is none: " + malformed.getMessage(), malformed);
+      throw new IllegalStateException(
+          "a command that is none: " + malformed.getMessage(), malformed);
     }
   }
 
@@ -587,7 +651,8 @@ public final class RandomWorkflows implements EngineSetup {
   }
 
   @Override
-  public void recordWritten(int node, StateKey key, byte @Nullable [] before, byte @Nullable [] value) {
+  public void recordWritten(
+      int node, StateKey key, byte @Nullable [] before, byte @Nullable [] value) {
     upgrade.written(node, key, value);
     if (value != null && key.isRunInfo()) {
       owners.begins(key.run(), value);
@@ -621,19 +686,26 @@ public final class RandomWorkflows implements EngineSetup {
     }
 
     @Override
-    public long call(EffectContext effect, boolean once, boolean mayFail, long shown) throws Exception {
+    public long call(EffectContext effect, boolean once, boolean mayFail, long shown)
+        throws Exception {
       check(effect.workflowId(), effect.headers());
       if (!effect.workflowType().equals(Program.TYPE)) {
-        cluster.violated(Invariant.I9_JOURNAL, node, "effects of programs", "one of " + effect.workflowType());
+        cluster.violated(
+            Invariant.I9_JOURNAL, node, "effects of programs", "one of " + effect.workflowType());
       }
       if (!skills.mayRun(node)) {
-        cluster.violated(Invariant.I9_JOURNAL, node, "effects on nodes that have their code and its label", "" + effect);
+        cluster.violated(
+            Invariant.I9_JOURNAL,
+            node,
+            "effects on nodes that have their code and its label",
+            "" + effect);
       }
       EffectLedger.Call call = ledger.begin(effect, node, once, shown);
       if (queueWatch != null && QueuedWork.isQueued(effect.workflowId())) {
         queueWatch.effectBegins(node, ledger.limitedOn(node));
       }
-      cluster.traceWorkflow(node, "effect " + effect.effect() + " of " + effect.idempotencyKey() + " begins");
+      cluster.traceWorkflow(
+          node, "effect " + effect.effect() + " of " + effect.idempotencyKey() + " begins");
       try {
         work(effect);
       } catch (InterruptedException interrupted) {
@@ -647,7 +719,9 @@ public final class RandomWorkflows implements EngineSetup {
       }
       ledger.end(call);
       if (mayFail && random.chance(FAIL_CHANCE)) {
-        throw random.chance(0.5) ? new ConnectException("refused") : new IllegalStateException("declined");
+        throw random.chance(0.5)
+            ? new ConnectException("refused")
+            : new IllegalStateException("declined");
       }
       return ledger.happened(effect);
     }
@@ -655,14 +729,18 @@ public final class RandomWorkflows implements EngineSetup {
     private void work(EffectContext effect) throws InterruptedException {
       if (!effect.effect().equals(Program.IN_STEPS)) {
         // Who undoes something is not to be disturbed, so that requests to end have to wait.
-        boolean takesLong = random.chance(owned && slow ? 0.8 : slow || effect.effect().equals(Program.UNDO) ? 0.5 : 0.15);
-        double longNanos = slow ? SLOW_ELECTIONS * cluster.electionTimeoutMs() * 1e6 : LONG_EFFECT_NANOS;
+        boolean takesLong =
+            random.chance(
+                owned && slow ? 0.8 : slow || effect.effect().equals(Program.UNDO) ? 0.5 : 0.15);
+        double longNanos =
+            slow ? SLOW_ELECTIONS * cluster.electionTimeoutMs() * 1e6 : LONG_EFFECT_NANOS;
         runtime.sleep(random.exponential(takesLong ? longNanos : SHORT_EFFECT_NANOS));
         return;
       }
       long done = ledger.goesOn(effect, node, effect.progress().last(Long.class).orElse(0L));
       while (done < Program.STEPS) {
-        runtime.sleep(random.exponential(random.chance(0.1) ? LONG_EFFECT_NANOS : SHORT_EFFECT_NANOS));
+        runtime.sleep(
+            random.exponential(random.chance(0.1) ? LONG_EFFECT_NANOS : SHORT_EFFECT_NANOS));
         done++;
         ledger.reports(effect, done);
         effect.progress().report(done);
@@ -686,18 +764,26 @@ public final class RandomWorkflows implements EngineSetup {
       check(workflowId, headers);
       int slash = workflowId.lastIndexOf('/');
       if (headers.isEmpty() && slash >= 0 && withHeaders.contains(workflowId.substring(0, slash))) {
-        cluster.violated(Invariant.I9_JOURNAL, node, workflowId + " to have the headers of its parent", "it has none");
+        cluster.violated(
+            Invariant.I9_JOURNAL,
+            node,
+            workflowId + " to have the headers of its parent",
+            "it has none");
       }
       if (!headers.isEmpty()) {
         withHeaders.add(workflowId);
       }
     }
 
-    /** A workflow has the headers that the first of its family was given, or none if that began in the first format. */
+    /**
+     * A workflow has the headers that the first of its family was given, or none if that began in
+     * the first format.
+     */
     private void check(String workflowId, Map<String, String> headers) {
       Map<String, String> given = Map.of(Program.HEADER, workflowId.replaceFirst("/.*", ""));
       if (!headers.isEmpty() && !headers.equals(given)) {
-        cluster.violated(Invariant.I9_JOURNAL, node, workflowId + " to have the headers " + given, "" + headers);
+        cluster.violated(
+            Invariant.I9_JOURNAL, node, workflowId + " to have the headers " + given, "" + headers);
       }
     }
 

@@ -23,9 +23,10 @@ import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which release each node runs, and what the cluster knows of that. Where the plan has an upgrade, all begin with an older one, and are restarted with this
- * one after the other. As long as one runs the older release, nothing may be in the log or the state that this would misread
- * (decision 0023); once all have announced the newest format, the group takes it by itself.
+ * Which release each node runs, and what the cluster knows of that. Where the plan has an upgrade,
+ * all begin with an older one, and are restarted with this one after the other. As long as one runs
+ * the older release, nothing may be in the log or the state that this would misread (decision
+ * 0023); once all have announced the newest format, the group takes it by itself.
  */
 final class RollingUpgrade {
   /**
@@ -37,7 +38,10 @@ final class RollingUpgrade {
   private record Release(String name, int format, int commands) {}
 
   private static final List<Release> OLDER =
-      List.of(new Release("0.1.0", Format.FIRST, 2), new Release("0.2.0", Format.SECOND, 3), new Release("0.3.0", Format.THIRD, 4));
+      List.of(
+          new Release("0.1.0", Format.FIRST, 2),
+          new Release("0.2.0", Format.SECOND, 3),
+          new Release("0.3.0", Format.THIRD, 4));
 
   private static final double AGAIN_NANOS = 100_000_000;
   private static final double CHECK_NANOS = 1_000_000_000;
@@ -93,7 +97,11 @@ final class RollingUpgrade {
       int upgraded = node;
       long at = times.between(withinMs * 2 / 10, withinMs * 6 / 10) * 1_000_000;
       upgradedNanos.put(node, at);
-      world.at(at, node, EventKind.PROCESS, () -> cluster.restartNode(upgraded, times.between(1, 3_000)));
+      world.at(
+          at,
+          node,
+          EventKind.PROCESS,
+          () -> cluster.restartNode(upgraded, times.between(1, 3_000)));
     }
   }
 
@@ -102,7 +110,10 @@ final class RollingUpgrade {
     return !upgradedNanos.isEmpty();
   }
 
-  /** Whether a process of this node that begins now has the release after the one that all began with. */
+  /**
+   * Whether a process of this node that begins now has the release after the one that all began
+   * with.
+   */
   boolean hasNext(int node) {
     return isPlanned() && world.nowNanos() >= upgradedNanos.getOrDefault(node, Long.MAX_VALUE);
   }
@@ -122,7 +133,9 @@ final class RollingUpgrade {
   void applying(int node, List<Committed> entries) {
     applying.put(node, entries.getLast().index());
     for (Committed entry : entries) {
-      if (entry.index() > lookedAt && format(entry.index()) != Format.NEWEST && entry instanceof Committed.Commands commands) {
+      if (entry.index() > lookedAt
+          && format(entry.index()) != Format.NEWEST
+          && entry instanceof Committed.Commands commands) {
         for (byte[] bytes : commands.commands()) {
           WorkflowProto.Command command = RandomWorkflows.command(bytes);
           if (command.hasRaise() && command.getRaise().getFormat() > format(entry.index())) {
@@ -143,7 +156,11 @@ final class RollingUpgrade {
   /** A node has written a record while it applies entries. */
   void written(int node, StateKey key, byte @Nullable [] value) {
     if (value != null) {
-      inTime(node, "a stored record", applying.getOrDefault(node, 0L), format -> FormatFields.tooEarly(format, key, value));
+      inTime(
+          node,
+          "a stored record",
+          applying.getOrDefault(node, 0L),
+          format -> FormatFields.tooEarly(format, key, value));
     }
   }
 
@@ -151,7 +168,11 @@ final class RollingUpgrade {
     int format = format(index);
     String field = tooEarly.apply(format);
     if (field != null) {
-      cluster.violated(Invariant.NO_CRASH, node, "nothing in format " + format + " that its release does not know", what + " with " + field + " at index " + index);
+      cluster.violated(
+          Invariant.NO_CRASH,
+          node,
+          "nothing in format " + format + " that its release does not know",
+          what + " with " + field + " at index " + index);
     }
   }
 
@@ -169,22 +190,40 @@ final class RollingUpgrade {
   /** A node has applied the log up to {@code index}. */
   void applied(int node, long index, WorkflowEngine engine) {
     if (old.contains(node) && (index >= newsIndex || engine.views().format() > older.format())) {
-      cluster.violated(Invariant.NO_CRASH, node,
-          "nothing in log and state that release " + older.name() + " does not understand, which node " + node + " runs",
-          "format " + engine.views().format() + " at index " + index + ", the first such command at " + newsIndex);
+      cluster.violated(
+          Invariant.NO_CRASH,
+          node,
+          "nothing in log and state that release "
+              + older.name()
+              + " does not understand, which node "
+              + node
+              + " runs",
+          "format "
+              + engine.views().format()
+              + " at index "
+              + index
+              + ", the first such command at "
+              + newsIndex);
     }
   }
 
   /** Whether an active node knows that all can do more than the group does. */
   boolean isOverdue(WorkflowEngine engine) {
     long newest =
-        engine.views().nodes().stream().map(NodeTypes::format).filter(format -> format == Format.NEWEST).count();
+        engine.views().nodes().stream()
+            .map(NodeTypes::format)
+            .filter(format -> format == Format.NEWEST)
+            .count();
     return newest == cluster.nodes() && engine.views().format() != Format.NEWEST;
   }
 
-  // ------------------------------------------------------------------------------------ announcements
+  // ------------------------------------------------------------------------------------
+  // announcements
 
-  /** The version of programs that is asked for now. A node that has never said anything does not count, so all have to. */
+  /**
+   * The version of programs that is asked for now. A node that has never said anything does not
+   * count, so all have to.
+   */
   int version() {
     return isPlanned() && isKnown() ? NEWEST : 1;
   }
@@ -194,7 +233,10 @@ final class RollingUpgrade {
     return known.size() == cluster.nodes();
   }
 
-  /** Has a node tell the cluster what it can run, through any other, as long as the cluster does not know. */
+  /**
+   * Has a node tell the cluster what it can run, through any other, as long as the cluster does not
+   * know.
+   */
   void announce(int node) {
     world.after(
         news.exponential(settled.contains(node) ? CHECK_NANOS : AGAIN_NANOS),
@@ -218,7 +260,10 @@ final class RollingUpgrade {
     cluster.onNode(
         1 + news.nextInt(cluster.nodes()),
         asked -> {
-          var _ = asked.requests().execute(new Request.Announce(node, own.name(), own.types(), request));
+          var _ =
+              asked
+                  .requests()
+                  .execute(new Request.Announce(node, own.name(), own.types(), request));
         });
   }
 }

@@ -19,8 +19,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells a {@link QueueModel} what commands do to the workflows of its queue: those of clients, children, and the runs of a schedule. Where
- * one is to wait is taken from who has asked for it, and not from what the applier has kept.
+ * Tells a {@link QueueModel} what commands do to the workflows of its queue: those of clients,
+ * children, and the runs of a schedule. Where one is to wait is taken from who has asked for it,
+ * and not from what the applier has kept.
  */
 final class RunsInQueue {
   private final QueueModel model;
@@ -55,19 +56,24 @@ final class RunsInQueue {
     ended.clear();
     for (Applied event : events) {
       switch (event) {
-        case Applied.Advanced advanced -> advanced.entries().forEach(entry -> advanced(entry.outcome()));
+        case Applied.Advanced advanced ->
+            advanced.entries().forEach(entry -> advanced(entry.outcome()));
         case Applied.Started started when started.created() -> started(command, started);
         case Applied.FellAsleep rested -> rested(command, rested, nowMs);
         case Applied.Woken woken -> woken(command, woken.info(), nowMs);
         case Applied.Ended end -> ended(command, end);
-        case Applied.RequestHandled request when command.getStartAgain().getQueue().getQueue().equals(QueuedWork.QUEUE) ->
+        case Applied.RequestHandled request
+            when command.getStartAgain().getQueue().getQueue().equals(QueuedWork.QUEUE) ->
             answered(request, QueueCodec.decode(command.getStartAgain().getQueue()));
         default -> {}
       }
     }
   }
 
-  /** Whether a schedule has moved on without a run, though nothing but the queue can have kept it from starting one. */
+  /**
+   * Whether a schedule has moved on without a run, though nothing but the queue can have kept it
+   * from starting one.
+   */
   private boolean isSkipped(String id, List<Applied> events) {
     return schedule != null
         && schedule.id().equals(id)
@@ -98,7 +104,11 @@ final class RunsInQueue {
       return;
     }
     if (!started.queued()) {
-      report.violated(Invariant.QUEUES, 0, "a workflow to go through its queue", id + " begins without " + entry);
+      report.violated(
+          Invariant.QUEUES,
+          0,
+          "a workflow to go through its queue",
+          id + " begins without " + entry);
     } else if (children.remove(id) != null) {
       model.takesChild(id, entry);
     } else {
@@ -106,7 +116,11 @@ final class RunsInQueue {
     }
     if (schedule != null && !started.info().origin().schedule().isEmpty()) {
       if (schedule.overlap() != OverlapPolicy.ALLOW && model.isOpen(scheduled)) {
-        report.violated(Invariant.QUEUES, 0, "a schedule's run that waits to count as open", id + " is taken beside " + scheduled);
+        report.violated(
+            Invariant.QUEUES,
+            0,
+            "a schedule's run that waits to count as open",
+            id + " is taken beside " + scheduled);
       }
       scheduled = id;
     }
@@ -117,7 +131,9 @@ final class RunsInQueue {
     if (command.getStartAgain().hasQueue()) {
       return QueueCodec.decode(command.getStartAgain().getQueue());
     }
-    return schedule != null && schedule.id().equals(run.origin().schedule()) ? schedule.queue() : children.get(run.workflowId());
+    return schedule != null && schedule.id().equals(run.origin().schedule())
+        ? schedule.queue()
+        : children.get(run.workflowId());
   }
 
   private void rested(WorkflowProto.Command command, Applied.FellAsleep rested, long nowMs) {
@@ -125,7 +141,11 @@ final class RunsInQueue {
     asleep.add(id);
     if (command.hasRest()) {
       WorkflowProto.Rest rest = command.getRest();
-      long sinceMs = rest.getActivitiesList().stream().mapToLong(activity -> activity.getSinceMs()).max().orElse(nowMs);
+      long sinceMs =
+          rest.getActivitiesList().stream()
+              .mapToLong(activity -> activity.getSinceMs())
+              .max()
+              .orElse(nowMs);
       model.sleeps(id, rested.wakeMs() - sinceMs, rest.getPlacesCount() > 0);
     }
   }
@@ -149,7 +169,8 @@ final class RunsInQueue {
     if (!model.hasTaken(id) || end.status() == RunStatus.CONTINUED_AS_NEW) {
       return;
     }
-    boolean withItsParent = id.contains("/") && ended.contains(id.substring(0, id.lastIndexOf('/')));
+    boolean withItsParent =
+        id.contains("/") && ended.contains(id.substring(0, id.lastIndexOf('/')));
     boolean givesWay = command.hasScheduleDue() && id.equals(scheduled);
     if (withItsParent || givesWay || command.getCancel().getWorkflowId().equals(id)) {
       model.stops(id);

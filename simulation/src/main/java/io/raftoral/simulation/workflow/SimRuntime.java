@@ -11,8 +11,9 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The engine's threads, clock and timers in one life of a simulated process: every turn of a thread and every alarm is
- * an event, so that the seed decides their order and a crash falls between any two of them.
+ * The engine's threads, clock and timers in one life of a simulated process: every turn of a thread
+ * and every alarm is an event, so that the seed decides their order and a crash falls between any
+ * two of them.
  */
 public final class SimRuntime implements EngineRuntime {
   /** Mean time from waking a thread to its turn. */
@@ -29,7 +30,10 @@ public final class SimRuntime implements EngineRuntime {
   /** How likely others write while the state is being made durable. */
   private static final double OVERTAKEN_IN_A_FLUSH = 0.5;
 
-  /** How likely others have their turn where work in the background has read something of schedules, or of one of the slots. */
+  /**
+   * How likely others have their turn where work in the background has read something of schedules,
+   * or of one of the slots.
+   */
   private static final double OVERTAKEN_IN_BACKGROUND = 0.2;
 
   private static final double OVERTAKEN_AT_A_SLOT = 0.0005;
@@ -50,7 +54,10 @@ public final class SimRuntime implements EngineRuntime {
     /** The monotonic clock. */
     long nanoTime();
 
-    /** How much time has been leapt over, for clocks of the wall and for timers, while nothing else moved. */
+    /**
+     * How much time has been leapt over, for clocks of the wall and for timers, while nothing else
+     * moved.
+     */
     long leaptNanos();
 
     /** Whether the calling thread is the one that simulates. */
@@ -82,11 +89,16 @@ public final class SimRuntime implements EngineRuntime {
   private record Moment(long atNanos, long order) implements Comparable<Moment> {
     @Override
     public int compareTo(Moment that) {
-      return atNanos != that.atNanos ? Long.compare(atNanos, that.atNanos) : Long.compare(order, that.order);
+      return atNanos != that.atNanos
+          ? Long.compare(atNanos, that.atNanos)
+          : Long.compare(order, that.order);
     }
   }
 
-  /** Does one task after the other on a thread of its own, while entries are applied and other threads run. */
+  /**
+   * Does one task after the other on a thread of its own, while entries are applied and other
+   * threads run.
+   */
   private final class Worker {
     private final String name;
     private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
@@ -132,7 +144,10 @@ public final class SimRuntime implements EngineRuntime {
     threads = kind.open(this::soon);
   }
 
-  /** How likely others have their turn where a thread has looked at applied state and not acted on it yet. */
+  /**
+   * How likely others have their turn where a thread has looked at applied state and not acted on
+   * it yet.
+   */
   void overtaken(double chance) {
     overtaken = chance;
   }
@@ -148,8 +163,9 @@ public final class SimRuntime implements EngineRuntime {
   }
 
   /**
-   * A thread has looked at applied state. If it is a thread, anything may happen before it goes on, as on a real machine:
-   * what it has seen may be out of date. Not to be called while holding a lock, since the thread would keep it.
+   * A thread has looked at applied state. If it is a thread, anything may happen before it goes on,
+   * as on a real machine: what it has seen may be out of date. Not to be called while holding a
+   * lock, since the thread would keep it.
    */
   void looked() {
     if (overtaken > 0 && Thread.currentThread().isVirtual() && delays.chance(overtaken)) {
@@ -158,20 +174,25 @@ public final class SimRuntime implements EngineRuntime {
     }
   }
 
-  /** Likewise, a thread has read this key of the state. Work in the background reads thousands, and few of them matter. */
+  /**
+   * Likewise, a thread has read this key of the state. Work in the background reads thousands, and
+   * few of them matter.
+   */
   void looked(byte[] key) {
     if (!isInBackground()) {
       if (StateKey.isReadWithoutLock(key)) {
         looked();
       }
-    } else if (delays.chance(StateKey.isOfGroup(key) ? OVERTAKEN_IN_BACKGROUND : OVERTAKEN_AT_A_SLOT)) {
+    } else if (delays.chance(
+        StateKey.isOfGroup(key) ? OVERTAKEN_IN_BACKGROUND : OVERTAKEN_AT_A_SLOT)) {
       leavesOut = true;
       threads.pause();
     }
   }
 
   private boolean isInBackground() {
-    return Thread.currentThread().isVirtual() && (engineWorker.isCurrent() || driverWorker.isCurrent());
+    return Thread.currentThread().isVirtual()
+        && (engineWorker.isCurrent() || driverWorker.isCurrent());
   }
 
   private void soon(Runnable turn) {
@@ -186,10 +207,13 @@ public final class SimRuntime implements EngineRuntime {
 
   private void plan(long nanos, EventKind kind, Runnable action) {
     turns++;
-    host.after(nanos, kind, () -> {
-      turns--;
-      action.run();
-    });
+    host.after(
+        nanos,
+        kind,
+        () -> {
+          turns--;
+          action.run();
+        });
   }
 
   /** Whether a thread, or work in the background, waits for its turn. */
@@ -238,7 +262,10 @@ public final class SimRuntime implements EngineRuntime {
     return OF_EFFECT.isBound() ? OF_EFFECT.get() : null;
   }
 
-  /** Who is told of side effects, on their own threads: when their bodies are about to run, and when they have returned. */
+  /**
+   * Who is told of side effects, on their own threads: when their bodies are about to run, and when
+   * they have returned.
+   */
   void watchEffects(BiConsumer<EffectRun, Boolean> watcher) {
     effects = watcher;
   }
@@ -253,7 +280,9 @@ public final class SimRuntime implements EngineRuntime {
     return threads.current();
   }
 
-  /** From now on no alarm goes off and no side effect begins: threads go as far as they get without. */
+  /**
+   * From now on no alarm goes off and no side effect begins: threads go as far as they get without.
+   */
   public void runOut() {
     runsOut = true;
     callOff();
@@ -266,7 +295,10 @@ public final class SimRuntime implements EngineRuntime {
     }
   }
 
-  /** The state is being made durable. What is written from now on, until this returns, is no part of that. */
+  /**
+   * The state is being made durable. What is written from now on, until this returns, is no part of
+   * that.
+   */
   void flushing() {
     if (isInBackground() && delays.chance(OVERTAKEN_IN_A_FLUSH)) {
       leavesOut = true;
@@ -279,7 +311,10 @@ public final class SimRuntime implements EngineRuntime {
     plan(delays.exponential(BACKGROUND_NANOS), EventKind.DISK_SYNC, () -> engineWorker.add(task));
   }
 
-  /** Runs work that the driver has for the background, which is due. It has a thread for that beside the engine's. */
+  /**
+   * Runs work that the driver has for the background, which is due. It has a thread for that beside
+   * the engine's.
+   */
   public void driverBackground(Runnable task) {
     driverWorker.add(task);
   }
@@ -293,10 +328,12 @@ public final class SimRuntime implements EngineRuntime {
     EngineThread me = threads.current();
     boolean[] over = {nanos <= 0};
     Cancellable alarm =
-        at(nanos, () -> {
-          over[0] = true;
-          me.wake();
-        });
+        at(
+            nanos,
+            () -> {
+              over[0] = true;
+              me.wake();
+            });
     while (!over[0]) {
       if (Thread.interrupted()) {
         alarm.cancel();
@@ -309,7 +346,8 @@ public final class SimRuntime implements EngineRuntime {
     }
   }
 
-  // ---------------------------------------------------------------------------------------------- alarms
+  // ----------------------------------------------------------------------------------------------
+  // alarms
 
   @Override
   public Cancellable schedule(long delayMs, Runnable task) {
@@ -373,7 +411,9 @@ public final class SimRuntime implements EngineRuntime {
     }
   }
 
-  /** A process that was paused hears of an event later: of one that was called off meanwhile, too. */
+  /**
+   * A process that was paused hears of an event later: of one that was called off meanwhile, too.
+   */
   private void ring(long mine) {
     if (mine != generation) {
       return;

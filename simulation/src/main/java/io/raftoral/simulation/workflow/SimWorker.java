@@ -19,8 +19,8 @@ import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
 /**
- * A simulated worker process: the threads, clock and network under the production worker. Its requests pass through the
- * production codec to the task boards of the nodes.
+ * A simulated worker process: the threads, clock and network under the production worker. Its
+ * requests pass through the production codec to the task boards of the nodes.
  */
 public final class SimWorker implements WorkerRuntime {
   private static final long NANOS_PER_MS = 1_000_000;
@@ -56,7 +56,12 @@ public final class SimWorker implements WorkerRuntime {
   public SimWorker(World world, String name, Environment environment, EngineThreads.Kind threads) {
     this.world = world;
     this.environment = environment;
-    runtime = new SimRuntime(new WorkerHost(), world.random(name + ".ids"), world.random(name + ".threads"), threads);
+    runtime =
+        new SimRuntime(
+            new WorkerHost(),
+            world.random(name + ".ids"),
+            world.random(name + ".threads"),
+            threads);
   }
 
   private final class WorkerHost implements SimRuntime.Host {
@@ -127,7 +132,8 @@ public final class SimWorker implements WorkerRuntime {
     return pausedUntilNanos >= nanos;
   }
 
-  // ----------------------------------------------------------------------------------------------- runtime
+  // -----------------------------------------------------------------------------------------------
+  // runtime
 
   @Override
   public long nowMs() {
@@ -169,12 +175,15 @@ public final class SimWorker implements WorkerRuntime {
     alive = false;
   }
 
-  // ----------------------------------------------------------------------------------------------- network
+  // -----------------------------------------------------------------------------------------------
+  // network
 
   /** Returns the members of a cluster whose nodes are named {@code n1}, {@code n2} and so on. */
   public static Answer.Members members(int nodes) {
     List<Roster.Node> all =
-        IntStream.rangeClosed(1, nodes).mapToObj(id -> new Roster.Node(id, "n" + id, "n" + id, Roster.Standing.VOTER)).toList();
+        IntStream.rangeClosed(1, nodes)
+            .mapToObj(id -> new Roster.Node(id, "n" + id, "n" + id, Roster.Standing.VOTER))
+            .toList();
     return new Answer.Members(new Roster(1, all), Map.of(), "");
   }
 
@@ -186,23 +195,37 @@ public final class SimWorker implements WorkerRuntime {
     int node = Integer.parseInt(forNode.node().substring(1));
     CompletableFuture<Answer> response = new CompletableFuture<>();
     World.Event timeout =
-        after(timeoutMs * NANOS_PER_MS, EventKind.CLIENT, () -> response.completeExceptionally(new IOException("timed out")));
+        after(
+            timeoutMs * NANOS_PER_MS,
+            EventKind.CLIENT,
+            () -> response.completeExceptionally(new IOException("timed out")));
     Futures.whenEnded(response, timeout::cancel);
     byte[] bytes = ClientCodec.encode(new ClientCodec.Call(request, false));
     for (long delayNanos : environment.delaysNanos(this, node)) {
       world.after(
-          delayNanos, World.NOBODY, EventKind.DELIVER, () -> environment.onNode(node, engine -> serve(engine, node, bytes, timeoutMs, response)));
+          delayNanos,
+          World.NOBODY,
+          EventKind.DELIVER,
+          () ->
+              environment.onNode(node, engine -> serve(engine, node, bytes, timeoutMs, response)));
     }
     return response;
   }
 
-  private void serve(WorkflowEngine engine, int node, byte[] bytes, long timeoutMs, CompletableFuture<Answer> response) {
+  private void serve(
+      WorkflowEngine engine,
+      int node,
+      byte[] bytes,
+      long timeoutMs,
+      CompletableFuture<Answer> response) {
     Request.OfWorker request = decodeRequest(bytes);
     environment.onRequest(this, request);
     CompletableFuture<Answer> served = engine.requests().tasks().serve(request);
     if (request instanceof Request.AwaitTasks && !served.isDone()) {
-      Runnable expire = () -> environment.onNode(node, _ -> served.complete(new Answer.StillRunning()));
-      World.Event deadline = world.after(timeoutMs * NANOS_PER_MS * 9 / 10, World.NOBODY, EventKind.CLIENT, expire);
+      Runnable expire =
+          () -> environment.onNode(node, _ -> served.complete(new Answer.StillRunning()));
+      World.Event deadline =
+          world.after(timeoutMs * NANOS_PER_MS * 9 / 10, World.NOBODY, EventKind.CLIENT, expire);
       Futures.whenEnded(served, deadline::cancel);
     }
     Futures.whenDone(
@@ -210,7 +233,12 @@ public final class SimWorker implements WorkerRuntime {
         answer -> {
           environment.onResponse(this, request, answer);
           byte[] reply = ClientCodec.encode(new ClientCodec.Reply(answer, ""));
-          environment.delaysNanos(this, node).forEach(delay -> after(delay, EventKind.DELIVER, () -> response.complete(decodeAnswer(reply))));
+          environment
+              .delaysNanos(this, node)
+              .forEach(
+                  delay ->
+                      after(
+                          delay, EventKind.DELIVER, () -> response.complete(decodeAnswer(reply))));
         },
         response::completeExceptionally);
   }

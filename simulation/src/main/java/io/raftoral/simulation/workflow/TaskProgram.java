@@ -13,8 +13,9 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.TimeoutException;
 
 /**
- * A workflow that calls one task for each letter of its program, and fails if a task has an outcome that no worker
- * could have given it. Workers echo their input, which contains a random value that the workflow has just recorded.
+ * A workflow that calls one task for each letter of its program, and fails if a task has an outcome
+ * that no worker could have given it. Workers echo their input, which contains a random value that
+ * the workflow has just recorded.
  */
 final class TaskProgram {
   /** Starts the input of this workflow. */
@@ -24,19 +25,23 @@ final class TaskProgram {
   static final String STEPS = "aaoonftlpb";
 
   private static final RetryPolicy RETRY =
-      RetryPolicy.exponential(6, Duration.ofMillis(5)).notOn(List.of(IllegalArgumentException.class));
+      RetryPolicy.exponential(6, Duration.ofMillis(5))
+          .notOn(List.of(IllegalArgumentException.class));
 
   /** The task that the first workers handle. */
-  static final TaskType<Input, String> WORK = TaskType.of("work", Input.class, String.class).withRetry(RETRY);
+  static final TaskType<Input, String> WORK =
+      TaskType.of("work", Input.class, String.class).withRetry(RETRY);
 
   /** A task that has no worker until the cluster is healed. */
-  static final TaskType<Input, String> LATE = TaskType.of("late", Input.class, String.class).withRetry(RETRY);
+  static final TaskType<Input, String> LATE =
+      TaskType.of("late", Input.class, String.class).withRetry(RETRY);
 
   /**
    * The input of a task.
    *
    * @param step identifies the call among those of all workflows
-   * @param kind {@code o} and {@code l} run at most once, {@code f} fails, and {@code p} reports progress
+   * @param kind {@code o} and {@code l} run at most once, {@code f} fails, and {@code p} reports
+   *     progress
    */
   record Input(String step, char kind, String nonce) {
     String echo() {
@@ -56,7 +61,10 @@ final class TaskProgram {
       String step = context.workflowId() + "/" + i;
       char kind = program.charAt(i);
       if (kind == 'b') {
-        var _ = context.all(List.<Callable<Long>>of(() -> call(context, step + "x", 'a'), () -> call(context, step + "y", 'o')));
+        var _ =
+            context.all(
+                List.<Callable<Long>>of(
+                    () -> call(context, step + "x", 'a'), () -> call(context, step + "y", 'o')));
       } else {
         var _ = call(context, step, kind);
       }
@@ -80,8 +88,14 @@ final class TaskProgram {
     } catch (OutcomeUnknownException unknown) {
       require(input.isAtMostOnce(), input, "has an unknown outcome");
     } catch (SideEffectFailedException failed) {
-      boolean own = kind == 'f' && failed.is(NumberFormatException.class) && failed.failureMessage().equals(input.echo());
-      require(own || !input.isAtMostOnce() && failed.is(TimeoutException.class), input, "failed: " + failed.getMessage());
+      boolean own =
+          kind == 'f'
+              && failed.is(NumberFormatException.class)
+              && failed.failureMessage().equals(input.echo());
+      require(
+          own || !input.isAtMostOnce() && failed.is(TimeoutException.class),
+          input,
+          "failed: " + failed.getMessage());
     }
     return 0L;
   }

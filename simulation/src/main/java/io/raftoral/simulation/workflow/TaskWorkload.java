@@ -33,8 +33,9 @@ import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Workflows with tasks, and workers that are killed, frozen, partitioned and shut down, on a network that loses,
- * delays and duplicates their messages. {@link TaskProgram} checks the outcomes; this class checks what workers do.
+ * Workflows with tasks, and workers that are killed, frozen, partitioned and shut down, on a
+ * network that loses, delays and duplicates their messages. {@link TaskProgram} checks the
+ * outcomes; this class checks what workers do.
  */
 final class TaskWorkload implements SimWorker.Environment {
   private static final long NANOS_PER_MS = 1_000_000;
@@ -74,7 +75,9 @@ final class TaskWorkload implements SimWorker.Environment {
   /** The attempt and owner for which each execution ID was issued. */
   private final Map<String, EffectContext> issued = new HashMap<>();
 
-  /** Whether the response that is being sent arrives late, and is the last one before a partition. */
+  /**
+   * Whether the response that is being sent arrives late, and is the last one before a partition.
+   */
   private boolean lastResponse;
 
   private int started;
@@ -82,7 +85,10 @@ final class TaskWorkload implements SimWorker.Environment {
 
   private record WorkerProcess(SimWorker process, Worker worker) {}
 
-  /** Plans workflows and workers. {@code version} returns a negative number while workflows must not start yet. */
+  /**
+   * Plans workflows and workers. {@code version} returns a negative number while workflows must not
+   * start yet.
+   */
   TaskWorkload(Scene scene, EngineThreads.Kind threads, IntSupplier version, long withinMs) {
     world = scene.world();
     cluster = scene.cluster();
@@ -123,7 +129,8 @@ final class TaskWorkload implements SimWorker.Environment {
     return open.isEmpty() ? null : "workflows with tasks have not ended: " + open;
   }
 
-  // --------------------------------------------------------------------------------------------- workflows
+  // ---------------------------------------------------------------------------------------------
+  // workflows
 
   private void poll(String id) {
     if (open.containsKey(id)) {
@@ -140,20 +147,27 @@ final class TaskWorkload implements SimWorker.Environment {
     RunDescription run = engine.views().describe(id);
     if (run == null) {
       byte[] input = ("\"" + program + "\"").getBytes(StandardCharsets.UTF_8);
-      var _ = engine.requests().execute(new Request.Start(Program.TYPE, version.getAsInt(), id, input));
+      var _ =
+          engine.requests().execute(new Request.Start(Program.TYPE, version.getAsInt(), id, input));
     } else if (run.summary().status().ended()) {
       open.remove(id);
       RunStatus status = run.summary().status();
       if (status == RunStatus.FAILED || status != RunStatus.COMPLETED && !askedToEnd.contains(id)) {
-        violated("each task to have an outcome of its own executions", status + ": " + run.failureMessage());
+        violated(
+            "each task to have an outcome of its own executions",
+            status + ": " + run.failureMessage());
       }
     } else if (!healed && random.chance(0.01)) {
       askedToEnd.add(id);
-      var _ = engine.requests().execute(new Request.Cancel(id, "end", "no longer needed", random.chance(0.5)));
+      var _ =
+          engine
+              .requests()
+              .execute(new Request.Cancel(id, "end", "no longer needed", random.chance(0.5)));
     }
   }
 
-  // ----------------------------------------------------------------------------------------------- workers
+  // -----------------------------------------------------------------------------------------------
+  // workers
 
   private void startWorker() {
     SimWorker process = new SimWorker(world, "worker." + ++started, this, threads);
@@ -164,7 +178,9 @@ final class TaskWorkload implements SimWorker.Environment {
             .lease(Duration.ofMillis(leaseMs))
             .handle(TaskProgram.WORK, (input, effect) -> work(process, input, effect));
     if (healed) {
-      builder.concurrency(8).handle(TaskProgram.LATE, (input, effect) -> work(process, input, effect));
+      builder
+          .concurrency(8)
+          .handle(TaskProgram.LATE, (input, effect) -> work(process, input, effect));
     }
     workers.add(new WorkerProcess(process, builder.start()));
   }
@@ -185,11 +201,13 @@ final class TaskWorkload implements SimWorker.Environment {
 
   private void strike(WorkerProcess victim) {
     long durationNanos = random.between(0, 2 * leaseMs) * NANOS_PER_MS;
-    String fault = random.pick("is killed", "shuts down", "is frozen", "is partitioned", "is partitioned");
+    String fault =
+        random.pick("is killed", "shuts down", "is frozen", "is partitioned", "is partitioned");
     cluster.traceWorkflow(0, victim.worker().name() + " " + fault);
     switch (fault) {
       case "is frozen" -> victim.process().pause(durationNanos);
-      case "is partitioned" -> partitionedUntilNanos.put(victim.process(), world.nowNanos() + durationNanos);
+      case "is partitioned" ->
+          partitionedUntilNanos.put(victim.process(), world.nowNanos() + durationNanos);
       default -> {
         workers.remove(victim);
         if (fault.equals("is killed")) {
@@ -203,8 +221,11 @@ final class TaskWorkload implements SimWorker.Environment {
     }
   }
 
-  private String work(SimWorker process, TaskProgram.Input input, EffectContext effect) throws InterruptedException {
-    cluster.traceWorkflow(0, "task " + input.step() + " begins, attempt " + effect.attempt() + " of " + effect.node());
+  private String work(SimWorker process, TaskProgram.Input input, EffectContext effect)
+      throws InterruptedException {
+    cluster.traceWorkflow(
+        0,
+        "task " + input.step() + " begins, attempt " + effect.attempt() + " of " + effect.node());
     world.note(input.nonce().hashCode());
     marks.hit(Mark.TASK_BEGUN);
     TaskProgram.Input first = begun.putIfAbsent(input.step(), input);
@@ -219,7 +240,8 @@ final class TaskWorkload implements SimWorker.Environment {
       int steps = input.kind() == 'p' ? PROGRESS_STEPS : 1;
       for (int done = effect.progress().last(Integer.class).orElse(0); done < steps; done++) {
         boolean takesLong = !healed && random.chance(0.35 / steps);
-        process.sleep(takesLong ? random.between(0, 3 * leaseMs) : random.exponential(SHORT_TASK_MS));
+        process.sleep(
+            takesLong ? random.between(0, 3 * leaseMs) : random.exponential(SHORT_TASK_MS));
         if (steps > 1) {
           effect.progress().report(done + 1);
         }
@@ -234,15 +256,20 @@ final class TaskWorkload implements SimWorker.Environment {
   }
 
   /** Checks that a task which ends now has not outlasted the lease that its node counts. */
-  private void checkLease(SimWorker process, TaskProgram.Input input, List<String> ids, long beganNanos) {
-    long lastNanos = ids.stream().mapToLong(id -> renewedNanos.getOrDefault(id, 0L)).max().orElse(0);
+  private void checkLease(
+      SimWorker process, TaskProgram.Input input, List<String> ids, long beganNanos) {
+    long lastNanos =
+        ids.stream().mapToLong(id -> renewedNanos.getOrDefault(id, 0L)).max().orElse(0);
     long overdueMs = (world.nowNanos() - lastNanos) / NANOS_PER_MS - leaseMs;
     if (overdueMs > 0 && !process.wasPausedSince(beganNanos)) {
-      violated("a worker to interrupt a task before its lease expires", input + " ran " + overdueMs + " ms longer");
+      violated(
+          "a worker to interrupt a task before its lease expires",
+          input + " ran " + overdueMs + " ms longer");
     }
   }
 
-  // ----------------------------------------------------------------------------------------------- network
+  // -----------------------------------------------------------------------------------------------
+  // network
 
   @Override
   public int nodes() {
@@ -265,12 +292,15 @@ final class TaskWorkload implements SimWorker.Environment {
       partitionedUntilNanos.put(worker, world.nowNanos() + 2 * leaseMs * NANOS_PER_MS);
       return List.of(leaseMs * NANOS_PER_MS / 5);
     }
-    if (world.nowNanos() < partitionedUntilNanos.getOrDefault(worker, 0L) || random.chance(lossChance)) {
+    if (world.nowNanos() < partitionedUntilNanos.getOrDefault(worker, 0L)
+        || random.chance(lossChance)) {
       return List.of();
     }
     // Up to the timeout of a request.
     delayNanos += random.chance(slowChance) ? random.between(0, leaseMs / 4) * NANOS_PER_MS : 0;
-    return random.chance(lossChance) ? List.of(delayNanos, random.between(0, 5 * leaseMs) * NANOS_PER_MS) : List.of(delayNanos);
+    return random.chance(lossChance)
+        ? List.of(delayNanos, random.between(0, 5 * leaseMs) * NANOS_PER_MS)
+        : List.of(delayNanos);
   }
 
   @Override
@@ -286,10 +316,14 @@ final class TaskWorkload implements SimWorker.Environment {
       for (TaskExecution execution : batch.executions()) {
         EffectContext earlier = issued.putIfAbsent(execution.id(), execution.effect());
         if (earlier != null && !earlier.equals(execution.effect())) {
-          violated("an execution ID to name one execution", execution.id() + " for " + earlier + " and " + execution.effect());
+          violated(
+              "an execution ID to name one execution",
+              execution.id() + " for " + earlier + " and " + execution.effect());
         }
         renewedNanos.put(execution.id(), world.nowNanos());
-        executions.computeIfAbsent(execution.effect().idempotencyKey(), _ -> new ArrayList<>()).add(execution.id());
+        executions
+            .computeIfAbsent(execution.effect().idempotencyKey(), _ -> new ArrayList<>())
+            .add(execution.id());
       }
       lastResponse = !batch.executions().isEmpty() && random.chance(0.15);
       if (!batch.rejections().isEmpty()) {
@@ -303,7 +337,9 @@ final class TaskWorkload implements SimWorker.Environment {
   /** Checks a side effect whose body is about to start on a node. */
   void beforeEffect(EffectRun effect) {
     if (effect.name().equals(TaskProgram.LATE.name()) && !healed) {
-      violated("a task to wait for a worker before its intent and its body", effect + " starts without a worker");
+      violated(
+          "a task to wait for a worker before its intent and its body",
+          effect + " starts without a worker");
     }
   }
 
@@ -311,7 +347,8 @@ final class TaskWorkload implements SimWorker.Environment {
   void audit(int node, WorkflowEngine engine) {
     if (engine.status().openRuns() == 0 && !engine.requests().tasks().isEmpty()) {
       List<TaskStatus.Demand> left = engine.requests().tasks().status().tasks();
-      cluster.violated(Invariant.TASKS, node, "a node without open runs to offer no task", left.toString());
+      cluster.violated(
+          Invariant.TASKS, node, "a node without open runs to offer no task", left.toString());
     }
   }
 

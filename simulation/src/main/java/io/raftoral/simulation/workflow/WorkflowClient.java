@@ -27,8 +27,9 @@ import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Starts one workflow, through any node and as often as it takes, waits for its end at any node, and checks the run. Now
- * and then it asks again for what it has, and has to be told the same. For a child it waits and checks only.
+ * Starts one workflow, through any node and as often as it takes, waits for its end at any node,
+ * and checks the run. Now and then it asks again for what it has, and has to be told the same. For
+ * a child it waits and checks only.
  */
 final class WorkflowClient {
   private static final long ATTEMPT_NANOS = 500_000_000L;
@@ -51,6 +52,7 @@ final class WorkflowClient {
   private final String id;
   private final String program;
   private final IntSupplier version;
+
   /** Whether others may end it, or ask it to end: its parent, or its schedule. */
   private final boolean stoppable;
 
@@ -68,7 +70,9 @@ final class WorkflowClient {
   private Answer.@Nullable Started started;
   private @Nullable RunEnd ended;
 
-  /** It is over and was asked for again: either it is still there, or its id begins another life. */
+  /**
+   * It is over and was asked for again: either it is still there, or its id begins another life.
+   */
   private boolean reviving;
 
   private WorkflowClient(
@@ -116,26 +120,37 @@ final class WorkflowClient {
   }
 
   /** One that waits for what a schedule has started. */
-  static WorkflowClient ofSchedule(Scene scene, String id, String program, OverlapPolicy overlap, Children children) {
+  static WorkflowClient ofSchedule(
+      Scene scene, String id, String program, OverlapPolicy overlap, Children children) {
     boolean stoppable = overlap == OverlapPolicy.TERMINATE_OTHER;
     boolean cancellable = overlap == OverlapPolicy.CANCEL_OTHER;
     return ofOthers(scene, id, program, stoppable, cancellable, children);
   }
 
   private static WorkflowClient ofOthers(
-      Scene scene, String id, String program, boolean stoppable, boolean cancellable, Children children) {
-    WorkflowClient client = new WorkflowClient(scene, id, program, () -> 0, stoppable, cancellable, children);
+      Scene scene,
+      String id,
+      String program,
+      boolean stoppable,
+      boolean cancellable,
+      Children children) {
+    WorkflowClient client =
+        new WorkflowClient(scene, id, program, () -> 0, stoppable, cancellable, children);
     client.begun = true;
     client.again();
     return client;
   }
 
   void start(long withinNanos) {
-    world.after(random.between(0, withinNanos), World.NOBODY, EventKind.CLIENT, () -> {
-      if (!healed && !begun) {
-        begin();
-      }
-    });
+    world.after(
+        random.between(0, withinNanos),
+        World.NOBODY,
+        EventKind.CLIENT,
+        () -> {
+          if (!healed && !begun) {
+            begin();
+          }
+        });
   }
 
   private void begin() {
@@ -147,7 +162,10 @@ final class WorkflowClient {
     healed = true;
   }
 
-  /** The client does at once what it would do later: starts its workflow, or gives it up. A busy one first waits until workflows move. */
+  /**
+   * The client does at once what it would do later: starts its workflow, or gives it up. A busy one
+   * first waits until workflows move.
+   */
   void hurries() {
     if (!begun && !healed) {
       begin();
@@ -157,19 +175,30 @@ final class WorkflowClient {
     endsWithAGift = scene.busy();
   }
 
-  /** A node gives slots away. It may still believe that it acts for them when the client asks it to end the workflow. */
+  /**
+   * A node gives slots away. It may still believe that it acts for them when the client asks it to
+   * end the workflow.
+   */
   void gives(int node, BitSet slots) {
     if (endsWithAGift && !healed) {
-      later(() -> cluster.onNode(node, engine -> {
-        if (slots.get(engine.requests().ownerSlot(id))) {
-          ifItRuns(asking -> asking.end(node));
-        }
-      }));
+      later(
+          () ->
+              cluster.onNode(
+                  node,
+                  engine -> {
+                    if (slots.get(engine.requests().ownerSlot(id))) {
+                      ifItRuns(asking -> asking.end(node));
+                    }
+                  }));
     }
   }
 
   private void ifItRuns(Consumer<WorkflowRequests> action) {
-    if (requests != null && started != null && ended == null && !restarting && !lives.origin().exists()) {
+    if (requests != null
+        && started != null
+        && ended == null
+        && !restarting
+        && !lives.origin().exists()) {
       action.accept(requests);
     }
   }
@@ -189,34 +218,47 @@ final class WorkflowClient {
       return null;
     }
     boolean waits = started != null || requests == null;
-    return id + (waits ? " was started and has not ended" : " was not started") + "; program " + program;
+    return id
+        + (waits ? " was started and has not ended" : " was not started")
+        + "; program "
+        + program;
   }
 
   /** Asks for what comes next, now. */
   private void again() {
     int mine = ++attempt;
     int node = 1 + random.nextInt(cluster.nodes());
-    world.after(ATTEMPT_NANOS, World.NOBODY, EventKind.CLIENT, () -> {
-      if (mine == attempt) {
-        again();
-      }
-    });
-    boolean starting = requests != null && (started == null || reviving || ended != null && startsAgain());
-    cluster.onNode(node, engine -> {
-      if (restarting) {
-        restart(engine, mine);
-      } else if (starting) {
-        ask(engine, node, mine);
-      } else {
-        await(engine, node, mine);
-      }
-    });
+    world.after(
+        ATTEMPT_NANOS,
+        World.NOBODY,
+        EventKind.CLIENT,
+        () -> {
+          if (mine == attempt) {
+            again();
+          }
+        });
+    boolean starting =
+        requests != null && (started == null || reviving || ended != null && startsAgain());
+    cluster.onNode(
+        node,
+        engine -> {
+          if (restarting) {
+            restart(engine, mine);
+          } else if (starting) {
+            ask(engine, node, mine);
+          } else {
+            await(engine, node, mine);
+          }
+        });
   }
 
-  /** Whether a client that knows how the workflow has ended asks for it as if for the first time. */
+  /**
+   * Whether a client that knows how the workflow has ended asks for it as if for the first time.
+   */
   private boolean startsAgain() {
     // Another life's children would take ids that the first one's may still have.
-    boolean may = !chronicle.forgets() || !healed && program.chars().noneMatch(c -> c == '+' || c == '*');
+    boolean may =
+        !chronicle.forgets() || !healed && program.chars().noneMatch(c -> c == '+' || c == '*');
     if (!random.chance(0.3) || !may) {
       return false;
     }
@@ -238,45 +280,63 @@ final class WorkflowClient {
             input,
             timeoutMs == 0 ? Request.Start.NO_TIMEOUT : timeoutMs,
             Map.of(Program.HEADER, id));
-    var _ = engine.requests().execute(start).whenComplete((answer, refused) ->
-        later(() -> {
-          if (answer instanceof Answer.Started run) {
-            accepted(run, node);
-          } else {
-            marks.hit(Mark.COMMAND_REFUSED);
-          }
-          next(mine);
-        }));
+    var _ =
+        engine
+            .requests()
+            .execute(start)
+            .whenComplete(
+                (answer, refused) ->
+                    later(
+                        () -> {
+                          if (answer instanceof Answer.Started run) {
+                            accepted(run, node);
+                          } else {
+                            marks.hit(Mark.COMMAND_REFUSED);
+                          }
+                          next(mine);
+                        }));
   }
 
   /**
-   * Whether an operator may restart the workflow, once. One that was told to end has its end in its journal, and children
-   * have parents of their own to look after them.
+   * Whether an operator may restart the workflow, once. One that was told to end has its end in its
+   * journal, and children have parents of their own to look after them.
    */
   private boolean mayRestart(WorkflowRequests asked) {
-    boolean plain = program.chars().noneMatch(c -> "+*~".indexOf(c) >= 0) && !asked.cancels() && !asked.terminates();
-    return plain && !healed && !lives.origin().exists() && timeoutMs == 0 && random.chance(RESTART_CHANCE);
+    boolean plain =
+        program.chars().noneMatch(c -> "+*~".indexOf(c) >= 0)
+            && !asked.cancels()
+            && !asked.terminates();
+    return plain
+        && !healed
+        && !lives.origin().exists()
+        && timeoutMs == 0
+        && random.chance(RESTART_CHANCE);
   }
 
   /** Now and then an operator has a workflow that runs begin again. */
   private void restartSoon(Answer.Started run) {
-    world.after(random.exponential(RETRY_NANOS), World.NOBODY, EventKind.CLIENT, () -> {
-      if (ended == null && !healed && !lives.origin().exists()) {
-        lives.restart(run.run(), 0);
-        restarting = true;
-      }
-    });
+    world.after(
+        random.exponential(RETRY_NANOS),
+        World.NOBODY,
+        EventKind.CLIENT,
+        () -> {
+          if (ended == null && !healed && !lives.origin().exists()) {
+            lives.restart(run.run(), 0);
+            restarting = true;
+          }
+        });
   }
 
   /** Or one that is over go on from some position of its journal. */
   private boolean isRestarted(Finished run, WorkflowRequests asked) {
     long last = run.journal().stream().filter(entry -> entry.branch().isEmpty()).count() - 1;
     long position = random.between(0, last);
-    String lastOfBranches = run.journal().stream()
-        .filter(entry -> entry.branch().isEmpty() && entry.position() <= position)
-        .map(HistoryEntry::kind)
-        .filter(kind -> kind.startsWith("fork") || kind.equals("join"))
-        .reduce("join", (before, after) -> after);
+    String lastOfBranches =
+        run.journal().stream()
+            .filter(entry -> entry.branch().isEmpty() && entry.position() <= position)
+            .map(HistoryEntry::kind)
+            .filter(kind -> kind.startsWith("fork") || kind.equals("join"))
+            .reduce("join", (before, after) -> after);
     if (lastOfBranches.startsWith("fork") || !mayRestart(asked)) {
       return false;
     }
@@ -285,40 +345,58 @@ final class WorkflowClient {
   }
 
   private void restart(WorkflowEngine engine, int mine) {
-    var _ = engine.requests().execute(new Request.Restart(id, lives.origin().position(), 0, "restart")).whenComplete((taken, refused) ->
-        later(() -> {
-          if (refused != null) {
-            marks.hit(Mark.COMMAND_REFUSED);
-          }
-          boolean removed = refused != null && chronicle.isRemoved(lives.origin().run());
-          if (restarting && (refused == null || removed && lives.wasRestarted(chronicle.newestBegun(id)))) {
-            marks.hit(Mark.WORKFLOW_RESTARTED);
-            cluster.traceWorkflow(0, id + " was restarted from position " + lives.origin().position());
-            Objects.requireNonNull(requests).resume();
-          }
-          restarting &= refused != null && !removed;
-          next(mine);
-        }));
+    var _ =
+        engine
+            .requests()
+            .execute(new Request.Restart(id, lives.origin().position(), 0, "restart"))
+            .whenComplete(
+                (taken, refused) ->
+                    later(
+                        () -> {
+                          if (refused != null) {
+                            marks.hit(Mark.COMMAND_REFUSED);
+                          }
+                          boolean removed =
+                              refused != null && chronicle.isRemoved(lives.origin().run());
+                          if (restarting
+                              && (refused == null
+                                  || removed && lives.wasRestarted(chronicle.newestBegun(id)))) {
+                            marks.hit(Mark.WORKFLOW_RESTARTED);
+                            cluster.traceWorkflow(
+                                0,
+                                id + " was restarted from position " + lives.origin().position());
+                            Objects.requireNonNull(requests).resume();
+                          }
+                          restarting &= refused != null && !removed;
+                          next(mine);
+                        }));
   }
 
   private void await(WorkflowEngine engine, int node, int mine) {
     Chronicle.Ending gone = chronicle.newest(id);
     if (gone != null && chronicle.isRemoved(gone.end().run())) {
-      later(() -> {
-        over(gone.end(), gone.run(), node);
-        next(mine);
-      });
+      later(
+          () -> {
+            over(gone.end(), gone.run(), node);
+            next(mine);
+          });
       return;
     }
-    var _ = engine.waits().awaitEnd(id).whenComplete((end, refused) -> {
-      Finished run = end == null || ended != null ? null : finished(engine, node);
-      later(() -> {
-        if (end != null) {
-          over(end, run, node);
-        }
-        next(mine);
-      });
-    });
+    var _ =
+        engine
+            .waits()
+            .awaitEnd(id)
+            .whenComplete(
+                (end, refused) -> {
+                  Finished run = end == null || ended != null ? null : finished(engine, node);
+                  later(
+                      () -> {
+                        if (end != null) {
+                          over(end, run, node);
+                        }
+                        next(mine);
+                      });
+                });
   }
 
   /** What a node has of the run, at the moment at which it learns of its end. */
@@ -328,8 +406,11 @@ final class WorkflowClient {
       if (entry.kind().equals("child-start") && entry.name().endsWith("T")) {
         RunDescription child = engine.views().describe(entry.name());
         if (child == null ? !chronicle.forgets() : !child.summary().status().ended()) {
-          cluster.violated(Invariant.I9_JOURNAL, node,
-              "child " + entry.name() + " to end with its parent " + id, child == null ? "no such run" : "it goes on");
+          cluster.violated(
+              Invariant.I9_JOURNAL,
+              node,
+              "child " + entry.name() + " to end with its parent " + id,
+              child == null ? "no such run" : "it goes on");
         }
       }
     }
@@ -381,8 +462,11 @@ final class WorkflowClient {
         }
       }
     } else if (run.run() != known.run() && program.indexOf('~') < 0 && !lives.origin().exists()) {
-      cluster.violated(Invariant.I11_NO_LOST_WORKFLOW, node,
-          "one run for workflow id " + id + ", number " + known.run(), "run " + run.run());
+      cluster.violated(
+          Invariant.I11_NO_LOST_WORKFLOW,
+          node,
+          "one run for workflow id " + id + ", number " + known.run(),
+          "run " + run.run());
     }
   }
 
@@ -399,14 +483,23 @@ final class WorkflowClient {
       }
       marks.hit(requests == null ? Mark.CHILD_FINISHED : Mark.WORKFLOW_FINISHED);
       cluster.traceWorkflow(
-          0, id + " of version " + run.summary().version() + " has ended: " + end.status() + " " + end.result());
+          0,
+          id
+              + " of version "
+              + run.summary().version()
+              + " has ended: "
+              + end.status()
+              + " "
+              + end.result());
       if (chronicle.isRemoved(lives.origin().run()) && chronicle.wasStarted(id, end.run())) {
-        // The id was free before the restart came, and an earlier request to start came through: nothing was taken over.
+        // The id was free before the restart came, and an earlier request to start came through:
+        // nothing was taken over.
         lives.restart(lives.origin().run(), 0);
       }
       String wrong = wrong(run);
       if (wrong != null) {
-        cluster.violated(Invariant.I9_JOURNAL, node, "a run of " + id + " that its program can have", wrong);
+        cluster.violated(
+            Invariant.I9_JOURNAL, node, "a run of " + id + " that its program can have", wrong);
       }
       for (HistoryEntry entry : run.journal()) {
         if (entry.kind().equals("child-start")) {
@@ -418,10 +511,12 @@ final class WorkflowClient {
         ended = null;
       }
     } else if (known != null && chronicle.forgets() && end.run() > known.run()) {
-      // The id was free when an earlier request to start came through, and no answer has told of that run yet.
+      // The id was free when an earlier request to start came through, and no answer has told of
+      // that run yet.
       marks.hit(Mark.ID_USED_AGAIN);
     } else if (known != null && !known.equals(end)) {
-      cluster.violated(Invariant.I9_JOURNAL, node, "the end of " + id + " to stay " + known, "" + end);
+      cluster.violated(
+          Invariant.I9_JOURNAL, node, "the end of " + id + " to stay " + known, "" + end);
     }
   }
 
@@ -439,7 +534,8 @@ final class WorkflowClient {
                 new Sent(scene.order(), id));
     if (run.summary().status() == RunStatus.TIMED_OUT) {
       long tookMs =
-          Objects.requireNonNull(run.summary().endedAt()).toEpochMilli() - run.summary().startedAt().toEpochMilli();
+          Objects.requireNonNull(run.summary().endedAt()).toEpochMilli()
+              - run.summary().startedAt().toEpochMilli();
       // A run that another one goes on as has what is left of its time.
       if (timeoutMs == 0 || tookMs < timeoutMs && run.input().equals(program)) {
         return "it timed out after " + tookMs + " ms, and had " + timeoutMs;

@@ -19,8 +19,9 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a client sends to a workflow that runs: signals and updates, numbered, each under one request id through any node
- * until it was taken, and the next one after that. Now and then a request to end.
+ * What a client sends to a workflow that runs: signals and updates, numbered, each under one
+ * request id through any node until it was taken, and the next one after that. Now and then a
+ * request to end.
  */
 final class WorkflowRequests {
   private static final long ATTEMPT_NANOS = 400_000_000L;
@@ -170,16 +171,20 @@ final class WorkflowRequests {
       return;
     }
     int mine = ++attempt;
-    world.after(ATTEMPT_NANOS, World.NOBODY, EventKind.CLIENT, () -> {
-      if (mine == attempt) {
-        // An update may wait for a branch that waits for the next signal.
-        if (step == Step.ANSWER && random.chance(0.3)) {
-          next();
-        } else {
-          attempt(step);
-        }
-      }
-    });
+    world.after(
+        ATTEMPT_NANOS,
+        World.NOBODY,
+        EventKind.CLIENT,
+        () -> {
+          if (mine == attempt) {
+            // An update may wait for a branch that waits for the next signal.
+            if (step == Step.ANSWER && random.chance(0.3)) {
+              next();
+            } else {
+              attempt(step);
+            }
+          }
+        });
     cluster.onNode(node, engine -> ask(engine, step, mine));
   }
 
@@ -190,21 +195,43 @@ final class WorkflowRequests {
     }
     var _ =
         switch (step) {
-          case SIGNAL -> engine.requests().execute(new Request.Signal(id, signalId(signalled + 1), Program.SIGNAL, json(signalled + 1), false))
-              .whenComplete((taken, refused) -> answered(step, mine, refused, null));
-          case NOTE -> engine.requests().execute(new Request.Signal(id, noteId(noted + 1), Program.NOTE, json(noted + 1), false))
-              .whenComplete((taken, refused) -> answered(step, mine, refused, null));
-          case UPDATE -> engine.requests().execute(new Request.Signal(id, updateId(updated + 1), Program.UPDATE, json(updated + 1), true))
-              .whenComplete((taken, refused) -> answered(step, mine, refused, null));
-          case ANSWER -> (knowsTheRun(engine) ? engine.waits().awaitUpdate(id, updateId(updated)) : nothingYet())
-              .whenComplete((answer, refused) -> answered(step, mine, refused, answer));
-          case END -> engine.requests().execute(new Request.Cancel(id, END, "the client wants it", terminates))
-              .whenComplete((taken, refused) -> {
-                if (refused == null && terminates) {
-                  terminated(engine);
-                }
-                answered(step, mine, refused, null);
-              });
+          case SIGNAL ->
+              engine
+                  .requests()
+                  .execute(
+                      new Request.Signal(
+                          id, signalId(signalled + 1), Program.SIGNAL, json(signalled + 1), false))
+                  .whenComplete((taken, refused) -> answered(step, mine, refused, null));
+          case NOTE ->
+              engine
+                  .requests()
+                  .execute(
+                      new Request.Signal(
+                          id, noteId(noted + 1), Program.NOTE, json(noted + 1), false))
+                  .whenComplete((taken, refused) -> answered(step, mine, refused, null));
+          case UPDATE ->
+              engine
+                  .requests()
+                  .execute(
+                      new Request.Signal(
+                          id, updateId(updated + 1), Program.UPDATE, json(updated + 1), true))
+                  .whenComplete((taken, refused) -> answered(step, mine, refused, null));
+          case ANSWER ->
+              (knowsTheRun(engine)
+                      ? engine.waits().awaitUpdate(id, updateId(updated))
+                      : nothingYet())
+                  .whenComplete((answer, refused) -> answered(step, mine, refused, answer));
+          case END ->
+              engine
+                  .requests()
+                  .execute(new Request.Cancel(id, END, "the client wants it", terminates))
+                  .whenComplete(
+                      (taken, refused) -> {
+                        if (refused == null && terminates) {
+                          terminated(engine);
+                        }
+                        answered(step, mine, refused, null);
+                      });
         };
   }
 
@@ -231,7 +258,8 @@ final class WorkflowRequests {
     if (answer instanceof Result.Value value) {
       return new String(value.json(), StandardCharsets.UTF_8);
     }
-    return answer instanceof Result.Failure failure && failure.type().equals(Program.Declined.class.getName())
+    return answer instanceof Result.Failure failure
+            && failure.type().equals(Program.Declined.class.getName())
         ? Program.REFUSED
         : "" + answer;
   }
@@ -241,19 +269,22 @@ final class WorkflowRequests {
   }
 
   private void answered(Step step, int mine, @Nullable Throwable refused, @Nullable Result answer) {
-    later(300_000, () -> {
-      if (mine != attempt) {
-        return;
-      }
-      attempt++;
-      if (refused != null) {
-        // Even that the workflow is over may be old news: a node that lags may not know that it was restarted.
-        marks.hit(Mark.COMMAND_REFUSED);
-        later(RETRY_NANOS, () -> attempt(step));
-      } else {
-        taken(step, answer);
-      }
-    });
+    later(
+        300_000,
+        () -> {
+          if (mine != attempt) {
+            return;
+          }
+          attempt++;
+          if (refused != null) {
+            // Even that the workflow is over may be old news: a node that lags may not know that it
+            // was restarted.
+            marks.hit(Mark.COMMAND_REFUSED);
+            later(RETRY_NANOS, () -> attempt(step));
+          } else {
+            taken(step, answer);
+          }
+        });
   }
 
   private void taken(Step step, @Nullable Result answer) {
@@ -281,7 +312,11 @@ final class WorkflowRequests {
         String told = told(answer);
         String before = answers.putIfAbsent(updated, told);
         if (before != null && !before.equals(told)) {
-          cluster.violated(Invariant.I9_JOURNAL, 0, "update " + updated + " of " + id + " to stay " + before, told);
+          cluster.violated(
+              Invariant.I9_JOURNAL,
+              0,
+              "update " + updated + " of " + id + " to stay " + before,
+              told);
         }
       }
       // It goes on sending, and asking, until it learns that the workflow is over.

@@ -53,7 +53,8 @@ class CompletionTest {
   }
 
   private WorkflowHandle<String> start(WorkflowCode<Integer, String> code) {
-    WorkflowType<Integer, String> type = WorkflowType.of("scan", 1, Integer.class, String.class, code);
+    WorkflowType<Integer, String> type =
+        WorkflowType.of("scan", 1, Integer.class, String.class, code);
     cluster = SimulatedCluster.of(3).register(type).build().open();
     client = cluster.client();
     WorkflowHandle<String> run = client.start(type, "file/ü 1", 0);
@@ -73,26 +74,32 @@ class CompletionTest {
 
   private static void assertRefused(Code code, String message, ThrowingCallable call) {
     assertThatThrownBy(call)
-        .isInstanceOfSatisfying(RefusedException.class, refused -> assertThat(refused.code()).isEqualTo(code))
+        .isInstanceOfSatisfying(
+            RefusedException.class, refused -> assertThat(refused.code()).isEqualTo(code))
         .hasMessageContaining(message);
   }
 
   @Test
   void anEarlyResponseIsKeptAcrossARestartAndTheFirstOneWins() {
     WorkflowHandle<String> run =
-        start((context, input) -> {
-          Completion<Report> scan = submit(context, "a");
-          context.sleep(Duration.ofMinutes(2));
-          Report report = scan.await();
-          context.sleep(Duration.ofMinutes(2));
-          return report + " " + scan.await(HOUR).orElseThrow();
-        });
+        start(
+            (context, input) -> {
+              Completion<Report> scan = submit(context, "a");
+              context.sleep(Duration.ofMinutes(2));
+              Report report = scan.await();
+              context.sleep(Duration.ofMinutes(2));
+              return report + " " + scan.await(HOUR).orElseThrow();
+            });
 
     client.complete(token("a"), new Report(1));
     cluster.restartAll();
     client.complete(token("a"), new Report(1));
-    assertRefused(Code.ID_IN_USE, "already has a different response", () -> client.complete(token("a"), new Report(2)));
-    assertRefused(Code.ID_IN_USE, "already has a different response", () -> client.fail(token("a"), "no"));
+    assertRefused(
+        Code.ID_IN_USE,
+        "already has a different response",
+        () -> client.complete(token("a"), new Report(2)));
+    assertRefused(
+        Code.ID_IN_USE, "already has a different response", () -> client.fail(token("a"), "no"));
     cluster.advance(Duration.ofMinutes(3));
     cluster.restartAll();
 
@@ -103,7 +110,11 @@ class CompletionTest {
   @Test
   void aLateResponseNeverCompletesALaterWait() {
     WorkflowHandle<String> run =
-        start((context, input) -> submit(context, "a").await(Duration.ofMinutes(1)) + " " + submit(context, "b").await());
+        start(
+            (context, input) ->
+                submit(context, "a").await(Duration.ofMinutes(1))
+                    + " "
+                    + submit(context, "b").await());
     cluster.advance(Duration.ofMinutes(2));
 
     client.complete(token("a"), new Report(1));
@@ -116,14 +127,15 @@ class CompletionTest {
   @Test
   void responsesToAnEarlierRunNeitherCompleteNorAccumulateInLaterRuns() {
     WorkflowHandle<String> run =
-        start((context, round) -> {
-          Completion<Report> scan = submit(context, "job" + round);
-          if (round == 2) {
-            return scan.await().toString();
-          }
-          context.sleep(Duration.ofMinutes(1));
-          return context.continueAsNew(round + 1);
-        });
+        start(
+            (context, round) -> {
+              Completion<Report> scan = submit(context, "job" + round);
+              if (round == 2) {
+                return scan.await().toString();
+              }
+              context.sleep(Duration.ofMinutes(1));
+              return context.continueAsNew(round + 1);
+            });
 
     client.complete(token("job0"), new Report(0));
     assertThat(run.describe().signals()).hasSize(1);
@@ -140,12 +152,14 @@ class CompletionTest {
   @Test
   void completionsWithOneNameMayBeOpenTogether() {
     WorkflowHandle<String> run =
-        start((context, input) -> {
-          Completion<Report> first = submit(context, "a");
-          Completion<Report> second = submit(context, "b");
-          List<Integer> parallel = context.all(List.of("c", "d"), job -> submit(context, job).await().findings());
-          return first.await().findings() + " " + second.await().findings() + " " + parallel;
-        });
+        start(
+            (context, input) -> {
+              Completion<Report> first = submit(context, "a");
+              Completion<Report> second = submit(context, "b");
+              List<Integer> parallel =
+                  context.all(List.of("c", "d"), job -> submit(context, job).await().findings());
+              return first.await().findings() + " " + second.await().findings() + " " + parallel;
+            });
 
     for (String job : List.of("d", "b", "c", "a")) {
       client.complete(token(job), new Report(job.charAt(0) - 'a'));
@@ -157,14 +171,15 @@ class CompletionTest {
   @Test
   void aTokenStaysValidAfterATimeoutAndAFailureReachesTheWorkflow() {
     WorkflowHandle<String> run =
-        start((context, input) -> {
-          Completion<Report> scan = submit(context, "a");
-          try {
-            return scan.await(Duration.ofSeconds(5)).orElseGet(scan::await).toString();
-          } catch (SideEffectFailedException failed) {
-            return failed.failureMessage();
-          }
-        });
+        start(
+            (context, input) -> {
+              Completion<Report> scan = submit(context, "a");
+              try {
+                return scan.await(Duration.ofSeconds(5)).orElseGet(scan::await).toString();
+              } catch (SideEffectFailedException failed) {
+                return failed.failureMessage();
+              }
+            });
     cluster.advance(Duration.ofMinutes(1));
 
     client.fail(token("a"), "the \"file\" is encrypted");
@@ -178,11 +193,19 @@ class CompletionTest {
     cluster.advance(Duration.ofMinutes(5));
     String token = token("a");
 
-    assertRefused(Code.BAD_REQUEST, "findings", () -> client.completeJson(token, "{\"findings\":\"many\"}"));
-    assertRefused(Code.BAD_REQUEST, "JSON", () -> client.completeJson(token, "{},\"failure\":\"x\""));
+    assertRefused(
+        Code.BAD_REQUEST, "findings", () -> client.completeJson(token, "{\"findings\":\"many\"}"));
+    assertRefused(
+        Code.BAD_REQUEST, "JSON", () -> client.completeJson(token, "{},\"failure\":\"x\""));
     assertRefused(Code.BAD_REQUEST, "null", () -> client.completeJson(token, "null"));
-    assertRefused(Code.BAD_REQUEST, "\"finding\"", () -> client.strict().completeJson(token, "{\"finding\":1}"));
-    assertRefused(Code.BAD_REQUEST, "truncated", () -> client.completeJson(token.substring(0, token.length() - 2), "{}"));
+    assertRefused(
+        Code.BAD_REQUEST,
+        "\"finding\"",
+        () -> client.strict().completeJson(token, "{\"finding\":1}"));
+    assertRefused(
+        Code.BAD_REQUEST,
+        "truncated",
+        () -> client.completeJson(token.substring(0, token.length() - 2), "{}"));
     assertThatThrownBy(() -> client.fail(token, "x".repeat(RunLimits.DEFAULT.maxPayloadBytes())))
         .hasMessageContaining("bytes");
     client.completeJson(token, "{\"findings\":3}");
@@ -193,23 +216,26 @@ class CompletionTest {
   @Test
   void anUnreadableResponseThatNoNodeCouldCheckFailsTheWait() {
     WorkflowHandle<String> run =
-        start((context, input) -> {
-          Completion<Report> scan = submit(context, "a");
-          // With two result types under one name, the nodes cannot tell which one applies.
-          var _ = context.completion("scan", String.class);
-          context.sleep(Duration.ofMinutes(10));
-          return scan.await().toString();
-        });
+        start(
+            (context, input) -> {
+              Completion<Report> scan = submit(context, "a");
+              // With two result types under one name, the nodes cannot tell which one applies.
+              var _ = context.completion("scan", String.class);
+              context.sleep(Duration.ofMinutes(10));
+              return scan.await().toString();
+            });
     cluster.advance(Duration.ofMinutes(5));
 
     client.completeJson(token("a"), "[1]");
 
-    assertThatThrownBy(run::result).hasMessageContaining("completion scan received an unreadable response");
+    assertThatThrownBy(run::result)
+        .hasMessageContaining("completion scan received an unreadable response");
   }
 
   @Test
   void aResponseAfterTheEndOfTheRunIsRefused() {
-    WorkflowHandle<String> run = start((context, input) -> submit(context, "a").await(Duration.ofSeconds(5)).toString());
+    WorkflowHandle<String> run =
+        start((context, input) -> submit(context, "a").await(Duration.ofSeconds(5)).toString());
     assertThat(run.result()).isEqualTo("Optional.empty");
 
     assertRefused(Code.RUN_ENDED, "file/ü 1", () -> client.complete(token("a"), new Report(1)));

@@ -42,7 +42,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** The semantics that a side effect has whether its body runs on the node or, as a task, on a worker. */
+/**
+ * The semantics that a side effect has whether its body runs on the node or, as a task, on a
+ * worker.
+ */
 @ParameterizedClass
 @EnumSource(EffectContractTest.Kind.class)
 class EffectContractTest {
@@ -64,7 +67,8 @@ class EffectContractTest {
   }
 
   private static final RetryPolicy THREE = RetryPolicy.exponential(3, Duration.ofMillis(10));
-  private static final TaskType<String, String> CHARGE = TaskType.of("charge", String.class, String.class).withRetry(RetryPolicy.NONE);
+  private static final TaskType<String, String> CHARGE =
+      TaskType.of("charge", String.class, String.class).withRetry(RetryPolicy.NONE);
 
   private final Kind kind;
   private final SimulatedCluster.Builder builder = VirtualCluster.of(3);
@@ -86,7 +90,8 @@ class EffectContractTest {
     cluster.close();
   }
 
-  private void open(TaskBody<String, String> body, BiFunction<WorkflowContext, Effect<String>, String> code) {
+  private void open(
+      TaskBody<String, String> body, BiFunction<WorkflowContext, Effect<String>, String> code) {
     TaskBody<String, String> counted =
         (input, effect) -> {
           executions.add(effect);
@@ -94,17 +99,27 @@ class EffectContractTest {
         };
     type =
         WorkflowType.of(
-            "contract", 1, String.class, String.class,
+            "contract",
+            1,
+            String.class,
+            String.class,
             (context, input) ->
                 code.apply(
                     context,
                     kind == Kind.TASK
                         ? context.task(CHARGE, input)
-                        : context.sideEffect(CHARGE.name(), String.class, effect -> counted.run(input, effect))));
-    cluster = builder.register(type).worker(worker -> worker.handle(CHARGE, counted)).reset(executions::clear).open();
+                        : context.sideEffect(
+                            CHARGE.name(), String.class, effect -> counted.run(input, effect))));
+    cluster =
+        builder
+            .register(type)
+            .worker(worker -> worker.handle(CHARGE, counted))
+            .reset(executions::clear)
+            .open();
   }
 
-  private SimulatedRun<String> start(TaskBody<String, String> body, UnaryOperator<Effect<String>> options) {
+  private SimulatedRun<String> start(
+      TaskBody<String, String> body, UnaryOperator<Effect<String>> options) {
     open(body, (context, effect) -> outcomeOf(options.apply(effect)));
     return cluster.start(type, "w", "card");
   }
@@ -148,11 +163,20 @@ class EffectContractTest {
 
   @Test
   void theBodyGetsItsInputAndContextAndItsResultIsRecorded() {
-    open((input, effect) -> input + effect.headers() + effect.workflowType(), (context, effect) -> effect.call());
-    String result = cluster.client().start(type, "w", "card", StartOptions.DEFAULT.withHeader("tenant", "a")).result();
+    open(
+        (input, effect) -> input + effect.headers() + effect.workflowType(),
+        (context, effect) -> effect.call());
+    String result =
+        cluster
+            .client()
+            .start(type, "w", "card", StartOptions.DEFAULT.withHeader("tenant", "a"))
+            .result();
     assertThat(result).isEqualTo("card{tenant=a}contract");
-    assertThat(executions).singleElement().satisfies(effect -> assertThat(effect.node()).isEqualTo(cluster.owner("w")));
-    assertThat(cluster.describe("w").journal()).anyMatch(entry -> entry.kind().equals("effect") && entry.name().equals("charge"));
+    assertThat(executions)
+        .singleElement()
+        .satisfies(effect -> assertThat(effect.node()).isEqualTo(cluster.owner("w")));
+    assertThat(cluster.describe("w").journal())
+        .anyMatch(entry -> entry.kind().equals("effect") && entry.name().equals("charge"));
   }
 
   @Test
@@ -161,11 +185,16 @@ class EffectContractTest {
         start(
             (input, effect) -> {
               effect.counts().add("cents", 5);
-              return effect.attempt() < 3 ? fail(new IOException("busy")) : effect.counts().sums().toString();
+              return effect.attempt() < 3
+                  ? fail(new IOException("busy"))
+                  : effect.counts().sums().toString();
             },
             effect -> effect.withRetry(THREE));
     assertThat(run.result()).isEqualTo("{cents=15}");
-    assertThat(executions).extracting(EffectContext::operationKey).hasSize(3).containsOnly(executions.getFirst().operationKey());
+    assertThat(executions)
+        .extracting(EffectContext::operationKey)
+        .hasSize(3)
+        .containsOnly(executions.getFirst().operationKey());
     assertThat(executions).extracting(EffectContext::idempotencyKey).doesNotHaveDuplicates();
   }
 
@@ -177,11 +206,19 @@ class EffectContractTest {
           try {
             return effect.withRetry(THREE.notOn(List.of(IOException.class))).call();
           } catch (SideEffectFailedException failed) {
-            RecordedException recorded = (RecordedException) Objects.requireNonNull(failed.getCause());
-            return failed.is(Declined.class) + " " + failed.isA(IOException.class) + " " + recorded.fields() + " " + recorded.getCause();
+            RecordedException recorded =
+                (RecordedException) Objects.requireNonNull(failed.getCause());
+            return failed.is(Declined.class)
+                + " "
+                + failed.isA(IOException.class)
+                + " "
+                + recorded.fields()
+                + " "
+                + recorded.getCause();
           }
         });
-    assertThat(cluster.start(type, "w", "card").result()).isEqualTo("true true {code=51} java.lang.IllegalStateException: no funds");
+    assertThat(cluster.start(type, "w", "card").result())
+        .isEqualTo("true true {code=51} java.lang.IllegalStateException: no funds");
     assertThat(executions).hasSize(1);
   }
 
@@ -189,7 +226,10 @@ class EffectContractTest {
   void retryLaterDelaysTheNextAttempt() {
     SimulatedRun<String> run =
         start(
-            (input, effect) -> effect.attempt() == 1 ? fail(new RetryLaterException(Duration.ofHours(2), new IOException("429"))) : "done",
+            (input, effect) ->
+                effect.attempt() == 1
+                    ? fail(new RetryLaterException(Duration.ofHours(2), new IOException("429")))
+                    : "done",
             effect -> effect.withRetry(THREE));
     Instant started = cluster.now();
     assertThat(run.result()).isEqualTo("done");
@@ -199,8 +239,11 @@ class EffectContractTest {
   @Test
   void aTimeoutInterruptsTheBodyAndIsRetried() {
     SimulatedRun<String> run =
-        start((input, effect) -> hang(), effect -> effect.withTimeout(Duration.ofMillis(300)).withRetry(THREE));
-    assertThat(run.result()).isEqualTo("java.util.concurrent.TimeoutException: no outcome within PT0.3S");
+        start(
+            (input, effect) -> hang(),
+            effect -> effect.withTimeout(Duration.ofMillis(300)).withRetry(THREE));
+    assertThat(run.result())
+        .isEqualTo("java.util.concurrent.TimeoutException: no outcome within PT0.3S");
     assertInterrupted(3);
   }
 
@@ -213,7 +256,9 @@ class EffectContractTest {
                 var _ = work(Duration.ofMillis(200));
                 effect.progress().report(page);
               }
-              return effect.attempt() == 1 ? hang() : "from " + effect.progress().last(Integer.class).orElse(0);
+              return effect.attempt() == 1
+                  ? hang()
+                  : "from " + effect.progress().last(Integer.class).orElse(0);
             },
             effect -> effect.withHeartbeatTimeout(Duration.ofMillis(600)).withRetry(THREE));
     assertThat(run.result()).isEqualTo("from 8");
@@ -221,7 +266,9 @@ class EffectContractTest {
 
   @Test
   void anOversizedResultIsNotRetried() {
-    assertThat(start((input, effect) -> "x".repeat(1 << 20), effect -> effect.withRetry(THREE)).result())
+    assertThat(
+            start((input, effect) -> "x".repeat(1 << 20), effect -> effect.withRetry(THREE))
+                .result())
         .isEqualTo("LimitExceededException");
     assertThat(executions).hasSize(1);
   }
@@ -230,8 +277,15 @@ class EffectContractTest {
   void anAtMostOnceCallIsRetriedOnlyAfterProofAndIsUnknownAfterAnIoTimeout() {
     SimulatedRun<String> run =
         start(
-            (input, effect) -> fail(effect.attempt() == 1 ? new ConnectException("refused") : new SocketTimeoutException("read")),
-            effect -> effect.withDelivery(Delivery.AT_MOST_ONCE).withRetry(THREE.notExecutedOn(List.of(ConnectException.class))));
+            (input, effect) ->
+                fail(
+                    effect.attempt() == 1
+                        ? new ConnectException("refused")
+                        : new SocketTimeoutException("read")),
+            effect ->
+                effect
+                    .withDelivery(Delivery.AT_MOST_ONCE)
+                    .withRetry(THREE.notExecutedOn(List.of(ConnectException.class))));
     assertThat(run.result()).isEqualTo("OutcomeUnknownException");
     assertThat(executions).hasSize(2);
   }
@@ -239,12 +293,15 @@ class EffectContractTest {
   @Test
   void theNextOwnerRepeatsTheAttemptWithAHigherFencingToken() {
     builder.owners(Owners.EVERY_NODE);
-    SimulatedRun<String> run = start((input, effect) -> work(Duration.ofMillis(400)), effect -> effect);
+    SimulatedRun<String> run =
+        start((input, effect) -> work(Duration.ofMillis(400)), effect -> effect);
     awaitExecutions(1);
     cluster.killOwner("w");
     assertThat(run.result()).isEqualTo("done");
-    assertThat(executions.getLast().idempotencyKey()).isEqualTo(executions.getFirst().idempotencyKey());
-    assertThat(executions.getLast().fencingToken()).isGreaterThan(executions.getFirst().fencingToken());
+    assertThat(executions.getLast().idempotencyKey())
+        .isEqualTo(executions.getFirst().idempotencyKey());
+    assertThat(executions.getLast().fencingToken())
+        .isGreaterThan(executions.getFirst().fencingToken());
     assertThat(executions.getLast().mayHaveBegun()).isTrue();
   }
 
@@ -253,7 +310,10 @@ class EffectContractTest {
     SimulatedRun<String> run =
         start(
             (input, effect) -> work(Duration.ofMillis(400)),
-            effect -> effect.withDelivery(Delivery.AT_MOST_ONCE).withVerify(_ -> Verified.happened("verified")));
+            effect ->
+                effect
+                    .withDelivery(Delivery.AT_MOST_ONCE)
+                    .withVerify(_ -> Verified.happened("verified")));
     awaitExecutions(1);
     cluster.killLeader();
     assertThat(run.result()).isEqualTo("verified");
@@ -268,9 +328,12 @@ class EffectContractTest {
     run.cancel("not needed");
     cluster.client().terminate("other", "not needed");
     assertThatThrownBy(run::result)
-        .isInstanceOfSatisfying(WorkflowFailedException.class, end -> assertThat(end.status()).isEqualTo(RunStatus.CANCELLED));
+        .isInstanceOfSatisfying(
+            WorkflowFailedException.class,
+            end -> assertThat(end.status()).isEqualTo(RunStatus.CANCELLED));
     assertInterrupted(2);
-    assertThat(cluster.client().tasks().status().tasks()).allMatch(task -> task.waiting() + task.running() == 0);
+    assertThat(cluster.client().tasks().status().tasks())
+        .allMatch(task -> task.waiting() + task.running() == 0);
   }
 
   @Test
@@ -300,7 +363,8 @@ class EffectContractTest {
         },
         (context, effect) -> effect.withLimit("bank").call());
     cluster.client().queues().put("bank", QueueLimits.atMost(2));
-    List<SimulatedRun<String>> runs = IntStream.range(0, 6).mapToObj(i -> cluster.start(type, "w" + i, "card")).toList();
+    List<SimulatedRun<String>> runs =
+        IntStream.range(0, 6).mapToObj(i -> cluster.start(type, "w" + i, "card")).toList();
     assertThat(runs).extracting(SimulatedRun::result).containsOnly("done");
     assertThat(running[1]).isEqualTo(2);
   }
@@ -329,7 +393,8 @@ class EffectContractTest {
             }
           }
         });
-    SimulatedRun<String> run = start((input, effect) -> input + work(Duration.ofMillis(400)), effect -> effect);
+    SimulatedRun<String> run =
+        start((input, effect) -> input + work(Duration.ofMillis(400)), effect -> effect);
     awaitExecutions(1);
     down[0] = true;
     cluster.advance(Duration.ofSeconds(5));
@@ -340,7 +405,8 @@ class EffectContractTest {
 
   @Test
   void theWorkflowSurvivesACrashAtEveryStep() {
-    open((input, effect) -> "paid by " + input, (context, effect) -> effect.withRetry(THREE).call());
+    open(
+        (input, effect) -> "paid by " + input, (context, effect) -> effect.withRetry(THREE).call());
     cluster.assertSurvivesCrashAtEveryStep(type, "card");
   }
 }

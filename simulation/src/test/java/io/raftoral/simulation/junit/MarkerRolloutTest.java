@@ -23,7 +23,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Version markers during canaries, rollouts and rollbacks. A simulated cluster fails its test on any divergence. */
+/**
+ * Version markers during canaries, rollouts and rollbacks. A simulated cluster fails its test on
+ * any divergence.
+ */
 class MarkerRolloutTest {
   private static final Duration MOMENT = Duration.ofMillis(300);
   private static final List<String> CANARY = List.of("n1");
@@ -60,7 +63,9 @@ class MarkerRolloutTest {
   }
 
   private void call(WorkflowContext context, String effect) {
-    context.sideEffect(effect, Boolean.class, call -> effects.add(effect + " " + call.workflowId())).call();
+    context
+        .sideEffect(effect, Boolean.class, call -> effects.add(effect + " " + call.workflowId()))
+        .call();
   }
 
   /** The wait records nothing until the signal arrives. */
@@ -89,7 +94,8 @@ class MarkerRolloutTest {
 
   /** Starts enough runs for every node to own some, and lets them reach their wait. */
   private List<SimulatedRun<String>> start(SimulatedCluster cluster, String prefix) {
-    List<SimulatedRun<String>> runs = IntStream.range(0, 6).mapToObj(i -> cluster.start(unmarked, prefix + i, "")).toList();
+    List<SimulatedRun<String>> runs =
+        IntStream.range(0, 6).mapToObj(i -> cluster.start(unmarked, prefix + i, "")).toList();
     cluster.advance(MOMENT);
     return runs;
   }
@@ -134,7 +140,10 @@ class MarkerRolloutTest {
       assertThat(finish(failedOver)).containsOnly("fee 0");
       cluster.rollBack();
       assertThat(finish(rolledBack)).containsOnly("fee 0");
-      assertThat(IntStream.rangeClosed(1, 3).mapToLong(node -> cluster.engine(node).status().divergences())).containsOnly(0L);
+      assertThat(
+              IntStream.rangeClosed(1, 3)
+                  .mapToLong(node -> cluster.engine(node).status().divergences()))
+          .containsOnly(0L);
     }
   }
 
@@ -188,12 +197,19 @@ class MarkerRolloutTest {
   @MethodSource("owners")
   void runsThatAreQueuedOrDelayedDuringTheRolloutTakeTheMarker(Owners owners) {
     WorkflowType<String, String> before = order((context, id) -> "old");
-    WorkflowType<String, String> after = order((context, id) -> context.changed("first") ? "new" : "old");
+    WorkflowType<String, String> after =
+        order((context, id) -> context.changed("first") ? "new" : "old");
     try (SimulatedCluster cluster = open(owners, before)) {
       cluster.client().queues().put("orders", QueueLimits.NONE);
       cluster.client().queues().pause("orders");
-      var queued = cluster.client().start(before, "queued", "", StartOptions.DEFAULT.withQueue(QueueEntry.in("orders")));
-      var delayed = cluster.client().start(before, "delayed", "", StartOptions.DEFAULT.withDelay(Duration.ofDays(1)));
+      var queued =
+          cluster
+              .client()
+              .start(before, "queued", "", StartOptions.DEFAULT.withQueue(QueueEntry.in("orders")));
+      var delayed =
+          cluster
+              .client()
+              .start(before, "delayed", "", StartOptions.DEFAULT.withDelay(Duration.ofDays(1)));
       cluster.deploy(after);
       cluster.advance(MOMENT);
       cluster.client().queues().resume("orders");
@@ -258,7 +274,8 @@ class MarkerRolloutTest {
 
   @Test
   void aRunWhoseEffectWasInFlightPastTheMarkerKeepsTheOldPath() {
-    try (SimulatedCluster cluster = SimulatedCluster.of(1).register(Before.class, effects).build().open()) {
+    try (SimulatedCluster cluster =
+        SimulatedCluster.of(1).register(Before.class, effects).build().open()) {
       cluster.killLeader(EffectMoment.DURING, "ship");
       var run = cluster.start(Before::run, "old", "");
       cluster.session().await("the crash", () -> !cluster.session().control().isUp(1));
@@ -273,19 +290,25 @@ class MarkerRolloutTest {
 
   @Test
   void aBuildIsFullyDeployedOnceEveryMemberHasIt() {
-    try (SimulatedCluster cluster = SimulatedCluster.of(3).register(Before.class, effects).build().open()) {
+    try (SimulatedCluster cluster =
+        SimulatedCluster.of(3).register(Before.class, effects).build().open()) {
       String first = cluster.engine(3).views().deployments().localBuild();
       cluster.deployTo(CANARY, After.class, effects);
       String second = cluster.engine(1).views().deployments().localBuild();
-      assertThat(cluster.engine(3).views().deployments().buildOf(1)).isEqualTo(second).isNotEqualTo(first);
-      assertThat(cluster.engine(3).views().deployments().fullyDeployedBuilds()).containsExactly(first);
+      assertThat(cluster.engine(3).views().deployments().buildOf(1))
+          .isEqualTo(second)
+          .isNotEqualTo(first);
+      assertThat(cluster.engine(3).views().deployments().fullyDeployedBuilds())
+          .containsExactly(first);
 
       cluster.deployTo(List.of("n2", "n3"), After.class, effects);
-      assertThat(cluster.engine(3).views().deployments().fullyDeployedBuilds()).containsExactly(first, second);
+      assertThat(cluster.engine(3).views().deployments().fullyDeployedBuilds())
+          .containsExactly(first, second);
 
       cluster.rollBack();
       cluster.rollBack();
-      assertThat(cluster.engine(3).views().deployments().fullyDeployedBuilds()).containsExactly(second, first);
+      assertThat(cluster.engine(3).views().deployments().fullyDeployedBuilds())
+          .containsExactly(second, first);
       assertThatThrownBy(cluster::rollBack).hasMessageContaining("no deployment to roll back");
     }
   }

@@ -20,10 +20,13 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Starts of runs, children and schedules while only some members have the workflow type or version. */
+/**
+ * Starts of runs, children and schedules while only some members have the workflow type or version.
+ */
 class MixedBuildStartsTest {
   private static final Duration PATIENCE = Duration.ofMinutes(1);
-  private static final ScheduleTiming EVERY_TEN_SECONDS = ScheduleTiming.every(Duration.ofSeconds(10));
+  private static final ScheduleTiming EVERY_TEN_SECONDS =
+      ScheduleTiming.every(Duration.ofSeconds(10));
   private static final WorkflowType<String, String> V1 = greeting(1);
   private static final WorkflowType<String, String> V2 = greeting(2);
   private static final WorkflowType<String, String> NEW_TYPE =
@@ -38,12 +41,19 @@ class MixedBuildStartsTest {
   }
 
   private static WorkflowType<String, String> greeting(int version) {
-    return WorkflowType.of("greeting", version, String.class, String.class, (context, name) -> "v" + version + " " + name);
+    return WorkflowType.of(
+        "greeting",
+        version,
+        String.class,
+        String.class,
+        (context, name) -> "v" + version + " " + name);
   }
 
   /** Opens a cluster in which n1 and n2 have {@code added}, and whose leader has it or not. */
-  private static SimulatedCluster mixed(Owners owners, boolean leaderIsNew, WorkflowType<?, ?> common, WorkflowType<?, ?>... added) {
-    SimulatedCluster cluster = SimulatedCluster.of(3).owners(owners).register(common).build().open();
+  private static SimulatedCluster mixed(
+      Owners owners, boolean leaderIsNew, WorkflowType<?, ?> common, WorkflowType<?, ?>... added) {
+    SimulatedCluster cluster =
+        SimulatedCluster.of(3).owners(owners).register(common).build().open();
     cluster.deployTo(List.of("n1", "n2"), added);
     MarkerRolloutTest.lead(cluster, leaderIsNew ? 1 : 3);
     return cluster;
@@ -55,15 +65,21 @@ class MixedBuildStartsTest {
     for (boolean leaderIsNew : List.of(true, false)) {
       try (SimulatedCluster cluster = mixed(owners, leaderIsNew, V1, V2)) {
         for (int i = 0; i < 6; i++) {
-          assertThat(cluster.client().start(V2, "r" + i, "ann").result(PATIENCE)).isEqualTo("v1 ann");
-          assertThat(cluster.client().start(V2, "r" + i, "ann").result(PATIENCE)).as("a retry").isEqualTo("v1 ann");
+          assertThat(cluster.client().start(V2, "r" + i, "ann").result(PATIENCE))
+              .isEqualTo("v1 ann");
+          assertThat(cluster.client().start(V2, "r" + i, "ann").result(PATIENCE))
+              .as("a retry")
+              .isEqualTo("v1 ann");
         }
-        StartOptions again = StartOptions.DEFAULT.withIdReuse(IdReuse.IF_ENDED).withSignal("hello", "");
-        assertThat(cluster.client().start(V2, "r0", "bob", again).result(PATIENCE)).isEqualTo("v1 bob");
+        StartOptions again =
+            StartOptions.DEFAULT.withIdReuse(IdReuse.IF_ENDED).withSignal("hello", "");
+        assertThat(cluster.client().start(V2, "r0", "bob", again).result(PATIENCE))
+            .isEqualTo("v1 bob");
 
         cluster.deployTo(List.of("n3"), V2);
         assertThat(cluster.client().start(V2, "new", "ann").result(PATIENCE)).isEqualTo("v2 ann");
-        assertThat(cluster.client().start(V1, "pinned", "ann").result(PATIENCE)).isEqualTo("v1 ann");
+        assertThat(cluster.client().start(V1, "pinned", "ann").result(PATIENCE))
+            .isEqualTo("v1 ann");
       }
     }
   }
@@ -71,17 +87,24 @@ class MixedBuildStartsTest {
   @ParameterizedTest
   @MethodSource("owners")
   void aStartWithoutAFallbackIsRejectedPromptlyAndNamesTheMember(Owners owners) {
-    WorkflowType<Visit, String> otherInput = WorkflowType.of("greeting", 2, Visit.class, String.class, (context, visit) -> "");
+    WorkflowType<Visit, String> otherInput =
+        WorkflowType.of("greeting", 2, Visit.class, String.class, (context, visit) -> "");
     try (SimulatedCluster cluster = mixed(owners, true, V1, NEW_TYPE, otherInput)) {
       for (int i = 0; i < 6; i++) {
         String id = "r" + i;
-        for (Runnable start : List.<Runnable>of(
-            () -> cluster.client().start(NEW_TYPE, id, ""), () -> cluster.client().start(otherInput, id, new Visit("ann", 1)))) {
+        for (Runnable start :
+            List.<Runnable>of(
+                () -> cluster.client().start(NEW_TYPE, id, ""),
+                () -> cluster.client().start(otherInput, id, new Visit("ann", 1)))) {
           Instant before = cluster.now();
           assertThatThrownBy(start::run)
-              .isInstanceOfSatisfying(RefusedException.class, e -> assertThat(e.code()).isEqualTo(RefusedException.Code.UNKNOWN_TYPE))
+              .isInstanceOfSatisfying(
+                  RefusedException.class,
+                  e -> assertThat(e.code()).isEqualTo(RefusedException.Code.UNKNOWN_TYPE))
               .hasMessageContaining("n3");
-          assertThat(Duration.between(before, cluster.now())).as("simulated time").isLessThan(Duration.ofSeconds(2));
+          assertThat(Duration.between(before, cluster.now()))
+              .as("simulated time")
+              .isLessThan(Duration.ofSeconds(2));
         }
       }
     }
@@ -89,8 +112,12 @@ class MixedBuildStartsTest {
 
   private static WorkflowType<String, String> parent() {
     return WorkflowType.of(
-        "parent", 1, String.class, String.class,
-        (context, text) -> context.startChild(NEW_TYPE, context.workflowId() + "/child", text).result());
+        "parent",
+        1,
+        String.class,
+        String.class,
+        (context, text) ->
+            context.startChild(NEW_TYPE, context.workflowId() + "/child", text).result());
   }
 
   @ParameterizedTest
@@ -98,7 +125,8 @@ class MixedBuildStartsTest {
   void aParentWaitsForTheRolloutOfItsChildsTypeAndCanBeCancelledMeanwhile(Owners owners) {
     WorkflowType<String, String> parent = parent();
     try (SimulatedCluster cluster = mixed(owners, true, parent, parent, NEW_TYPE)) {
-      List<SimulatedRun<String>> parents = IntStream.range(0, 6).mapToObj(i -> cluster.start(parent, "p" + i, "x")).toList();
+      List<SimulatedRun<String>> parents =
+          IntStream.range(0, 6).mapToObj(i -> cluster.start(parent, "p" + i, "x")).toList();
       SimulatedRun<String> cancelled = cluster.start(parent, "cancelled", "x");
       cluster.advance(Duration.ofSeconds(10));
       assertThat(parents).allSatisfy(run -> assertThat(run.describe().journal()).isEmpty());
@@ -115,14 +143,21 @@ class MixedBuildStartsTest {
   @ParameterizedTest
   @MethodSource("owners")
   void aMarkedChildOfANewTypeFailsNoParent(Owners owners) {
-    WorkflowType<String, String> before = WorkflowType.of("parent", 1, String.class, String.class, (context, text) -> "none");
+    WorkflowType<String, String> before =
+        WorkflowType.of("parent", 1, String.class, String.class, (context, text) -> "none");
     WorkflowType<String, String> after =
         WorkflowType.of(
-            "parent", 1, String.class, String.class,
+            "parent",
+            1,
+            String.class,
+            String.class,
             (context, text) ->
-                context.changed("report") ? context.startChild(NEW_TYPE, context.workflowId() + "/child", text).result() : "none");
+                context.changed("report")
+                    ? context.startChild(NEW_TYPE, context.workflowId() + "/child", text).result()
+                    : "none");
     try (SimulatedCluster cluster = mixed(owners, true, before, after, NEW_TYPE)) {
-      assertThat(IntStream.range(0, 6).mapToObj(i -> cluster.start(after, "p" + i, "x").result())).containsOnly("none");
+      assertThat(IntStream.range(0, 6).mapToObj(i -> cluster.start(after, "p" + i, "x").result()))
+          .containsOnly("none");
       cluster.deployTo(List.of("n3"), after, NEW_TYPE);
       assertThat(cluster.start(after, "later", "x").result()).isEqualTo("report x");
     }
@@ -130,8 +165,15 @@ class MixedBuildStartsTest {
 
   private <I> WorkflowType<I, Boolean> job(int version, Class<I> input) {
     return WorkflowType.of(
-        "job", version, input, Boolean.class,
-        (context, value) -> context.sideEffect("note", Boolean.class, call -> scheduled.add("v" + version + " " + value)).call());
+        "job",
+        version,
+        input,
+        Boolean.class,
+        (context, value) ->
+            context
+                .sideEffect(
+                    "note", Boolean.class, call -> scheduled.add("v" + version + " " + value))
+                .call());
   }
 
   @ParameterizedTest
@@ -141,13 +183,22 @@ class MixedBuildStartsTest {
     for (boolean leaderIsNew : List.of(true, false)) {
       scheduled.clear();
       try (SimulatedCluster cluster = mixed(owners, leaderIsNew, V1, job)) {
-        cluster.client().schedules().put("nightly", EVERY_TEN_SECONDS, job, "x", ScheduleOptions.DEFAULT);
-        cluster.client().schedules().put("nightly", EVERY_TEN_SECONDS, job, "x", ScheduleOptions.DEFAULT);
+        cluster
+            .client()
+            .schedules()
+            .put("nightly", EVERY_TEN_SECONDS, job, "x", ScheduleOptions.DEFAULT);
+        cluster
+            .client()
+            .schedules()
+            .put("nightly", EVERY_TEN_SECONDS, job, "x", ScheduleOptions.DEFAULT);
         cluster.advance(Duration.ofSeconds(15));
         assertThat(scheduled).isEmpty();
 
         cluster.deployTo(List.of("n3"), job);
-        cluster.client().schedules().put("nightly", EVERY_TEN_SECONDS, job, "x", ScheduleOptions.DEFAULT);
+        cluster
+            .client()
+            .schedules()
+            .put("nightly", EVERY_TEN_SECONDS, job, "x", ScheduleOptions.DEFAULT);
         cluster.advance(Duration.ofSeconds(15));
         assertThat(scheduled).isNotEmpty().containsOnly("v1 x");
       }
@@ -161,7 +212,10 @@ class MixedBuildStartsTest {
     for (boolean leaderIsNew : List.of(true, false)) {
       scheduled.clear();
       try (SimulatedCluster cluster = mixed(owners, leaderIsNew, job(1, String.class), next)) {
-        cluster.client().schedules().put("nightly", EVERY_TEN_SECONDS, next, new Visit("ann", 2), ScheduleOptions.DEFAULT);
+        cluster
+            .client()
+            .schedules()
+            .put("nightly", EVERY_TEN_SECONDS, next, new Visit("ann", 2), ScheduleOptions.DEFAULT);
         cluster.advance(Duration.ofSeconds(15));
         assertThat(scheduled).isEmpty();
 
@@ -177,7 +231,10 @@ class MixedBuildStartsTest {
   void aRunContinuesAsNewInTheOldVersionUntilTheRolloutCompletes(Owners owners) {
     WorkflowType<String, String> loop =
         WorkflowType.of(
-            "greeting", 1, String.class, String.class,
+            "greeting",
+            1,
+            String.class,
+            String.class,
             (context, name) -> context.continueAsNew(context.receive("next", String.class)));
     try (SimulatedCluster cluster = mixed(owners, true, loop, V2)) {
       SimulatedRun<String> run = cluster.start(loop, "r", "ann");

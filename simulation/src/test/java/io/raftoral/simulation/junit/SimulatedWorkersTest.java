@@ -27,7 +27,8 @@ import org.junit.jupiter.api.Test;
 /** What tasks do that local side effects do not: they wait for workers, and lose them. */
 class SimulatedWorkersTest {
   private static final TaskType<String, String> RENDER =
-      TaskType.of("render", String.class, String.class).withRetry(RetryPolicy.exponential(2, Duration.ofMillis(10)));
+      TaskType.of("render", String.class, String.class)
+          .withRetry(RetryPolicy.exponential(2, Duration.ofMillis(10)));
 
   @DistributedWorkflow
   public static class Report {
@@ -58,7 +59,9 @@ class SimulatedWorkersTest {
   }
 
   private Worker startWorker(Duration taskTime) {
-    return cluster.client().worker()
+    return cluster
+        .client()
+        .worker()
         .lease(Duration.ofSeconds(2))
         .handle(
             RENDER,
@@ -76,25 +79,32 @@ class SimulatedWorkersTest {
 
   @Test
   void anAnnotatedWorkflowCallsATask() {
-    cluster = builder.register(Report.class).worker(worker -> worker.handle(RENDER, (title, effect) -> title + ".pdf")).open();
+    cluster =
+        builder
+            .register(Report.class)
+            .worker(worker -> worker.handle(RENDER, (title, effect) -> title + ".pdf"))
+            .open();
     assertThat(cluster.start(Report::run, "w", "sales").result()).isEqualTo("sales.pdf");
   }
 
   @Test
   void waitingForAWorkerUsesNoAttemptAndNoTimeoutAndSurvivesFailovers() {
     var type =
-        open((context, input) ->
-            context.task(RENDER, input)
-                .withDelivery(Delivery.AT_MOST_ONCE)
-                .withTimeout(Duration.ofSeconds(1))
-                .withTotalTimeout(Duration.ofSeconds(1))
-                .call());
+        open(
+            (context, input) ->
+                context
+                    .task(RENDER, input)
+                    .withDelivery(Delivery.AT_MOST_ONCE)
+                    .withTimeout(Duration.ofSeconds(1))
+                    .withTotalTimeout(Duration.ofSeconds(1))
+                    .call());
     SimulatedRun<String> run = cluster.start(type, "w", "a");
     cluster.advance(Duration.ofDays(1));
     cluster.restartAll();
     cluster.advance(Duration.ofDays(1));
 
-    assertThat(run.describe().activities().getFirst().brief()).isEqualTo("waits for a worker for task render");
+    assertThat(run.describe().activities().getFirst().brief())
+        .isEqualTo("waits for a worker for task render");
     TaskStatus.Demand demand = cluster.client().tasks().status().tasks().getFirst();
     assertThat(demand.oldestWorkflowId()).isEqualTo("w");
     assertThat(demand.oldestAge()).isGreaterThan(Duration.ofHours(47));
@@ -122,7 +132,10 @@ class SimulatedWorkersTest {
   @Test
   void aLostWorkerTimesOutItsAttemptAndItsQueuePermitIsRetained() {
     var type = open((context, input) -> context.task(RENDER, input).withLimit("printer").call());
-    cluster.client().queues().put("printer", QueueLimits.atMost(1).withKeptFor(Duration.ofMinutes(1)));
+    cluster
+        .client()
+        .queues()
+        .put("printer", QueueLimits.atMost(1).withKeptFor(Duration.ofMinutes(1)));
     var _ = startWorker(Duration.ofHours(1));
     SimulatedRun<String> run = cluster.start(type, "w", "a");
     awaitBegun(1);
@@ -132,12 +145,16 @@ class SimulatedWorkersTest {
 
     assertThat(run.result()).isEqualTo("a2");
     assertThat(Duration.between(lost, cluster.now())).isGreaterThan(Duration.ofSeconds(59));
-    assertThat(run.describe().journal()).anyMatch(entry -> entry.value().contains("sent no heartbeat within its lease of PT2S"));
+    assertThat(run.describe().journal())
+        .anyMatch(entry -> entry.value().contains("sent no heartbeat within its lease of PT2S"));
   }
 
   @Test
   void aLostWorkerLeavesAnAtMostOnceOutcomeUnknown() {
-    var type = open((context, input) -> context.task(RENDER, input).withDelivery(Delivery.AT_MOST_ONCE).call());
+    var type =
+        open(
+            (context, input) ->
+                context.task(RENDER, input).withDelivery(Delivery.AT_MOST_ONCE).call());
     var _ = startWorker(Duration.ofHours(1));
     SimulatedRun<String> run = cluster.start(type, "w", "a");
     awaitBegun(1);
@@ -149,9 +166,14 @@ class SimulatedWorkersTest {
 
   @Test
   void scalingToZeroAndBackFailsNoAttempt() {
-    var type = open((context, input) -> context.task(RENDER, input).withDelivery(Delivery.AT_MOST_ONCE).call());
-    List<SimulatedRun<String>> runs = IntStream.range(0, 40).mapToObj(i -> cluster.start(type, "w" + i, i + "-")).toList();
-    List<Worker> workers = List.of(startWorker(Duration.ofMillis(200)), startWorker(Duration.ofMillis(200)));
+    var type =
+        open(
+            (context, input) ->
+                context.task(RENDER, input).withDelivery(Delivery.AT_MOST_ONCE).call());
+    List<SimulatedRun<String>> runs =
+        IntStream.range(0, 40).mapToObj(i -> cluster.start(type, "w" + i, i + "-")).toList();
+    List<Worker> workers =
+        List.of(startWorker(Duration.ofMillis(200)), startWorker(Duration.ofMillis(200)));
     awaitBegun(10);
     workers.forEach(Worker::close);
     assertThat(begun.size()).isLessThan(runs.size());
@@ -168,23 +190,35 @@ class SimulatedWorkersTest {
     List<String> ids = IntStream.range(0, 90).mapToObj(i -> "w" + i).toList();
     ids.forEach(id -> cluster.start(type, id, id));
     cluster.advance(Duration.ofSeconds(1));
-    String isolated = cluster.nodes().stream().filter(node -> !node.equals(cluster.leader())).findFirst().orElseThrow();
+    String isolated =
+        cluster.nodes().stream()
+            .filter(node -> !node.equals(cluster.leader()))
+            .findFirst()
+            .orElseThrow();
     cluster.partition(isolated);
     cluster.session().runFor(Duration.ofSeconds(2), () -> false);
 
     var _ = startWorker(Duration.ofMillis(20));
     // 240 ms of work, and one take that the isolated node holds for 200 ms.
-    assertThat(cluster.session().runFor(Duration.ofMillis(700), () -> begun.size() >= ids.size())).isTrue();
+    assertThat(cluster.session().runFor(Duration.ofMillis(700), () -> begun.size() >= ids.size()))
+        .isTrue();
     assertThat(begun).containsExactlyInAnyOrderElementsOf(ids);
   }
 
   @Test
   void aLocalEffectCanBecomeATaskWhileRunsAreOpen() {
     var type =
-        open((context, input) -> context.sideEffect("render", String.class, effect -> "local").call() + context.receive("go", String.class));
+        open(
+            (context, input) ->
+                context.sideEffect("render", String.class, effect -> "local").call()
+                    + context.receive("go", String.class));
     SimulatedRun<String> run = cluster.start(type, "w", "a");
     cluster.advance(Duration.ofSeconds(1));
-    cluster.deploy(type((context, input) -> context.task(RENDER, input).withRetry(RetryPolicy.NONE).call() + context.receive("go", String.class)));
+    cluster.deploy(
+        type(
+            (context, input) ->
+                context.task(RENDER, input).withRetry(RetryPolicy.NONE).call()
+                    + context.receive("go", String.class)));
     run.signal("go", "!");
     assertThat(run.result()).isEqualTo("local!");
   }
@@ -199,7 +233,11 @@ class SimulatedWorkersTest {
 
   @Test
   void aTaskNeedsARetryPolicy() {
-    var type = open((context, input) -> context.task(TaskType.of("bare", String.class, String.class), input).call());
-    assertThatThrownBy(cluster.start(type, "w", "a")::result).hasMessageContaining("task bare has no retry policy");
+    var type =
+        open(
+            (context, input) ->
+                context.task(TaskType.of("bare", String.class, String.class), input).call());
+    assertThatThrownBy(cluster.start(type, "w", "a")::result)
+        .hasMessageContaining("task bare has no retry policy");
   }
 }

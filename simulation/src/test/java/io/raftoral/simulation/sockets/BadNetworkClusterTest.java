@@ -15,8 +15,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * What clients see while the network between the nodes is bad: every answer is one that a single register could have given,
- * and as long as a majority can talk, there are answers.
+ * What clients see while the network between the nodes is bad: every answer is one that a single
+ * register could have given, and as long as a majority can talk, there are answers.
  */
 @Timeout(180)
 @Order(2)
@@ -38,7 +38,8 @@ class BadNetworkClusterTest {
 
   @Test
   void aLeaderThatIsCutOffIsReplacedAndServesNothingOld() {
-    try (ProxiedCluster cluster = new ProxiedCluster(directory, USUAL_LOG, RegisterClients.REGISTER);
+    try (ProxiedCluster cluster =
+            new ProxiedCluster(directory, USUAL_LOG, RegisterClients.REGISTER);
         RegisterClients clients = new RegisterClients(cluster)) {
       String leader = "";
       for (int round = 0; round < 3; round++) {
@@ -61,7 +62,8 @@ class BadNetworkClusterTest {
 
   @Test
   void aLeaderThatIsHeardButHearsNobodyGivesWay() {
-    try (ProxiedCluster cluster = new ProxiedCluster(directory, USUAL_LOG, RegisterClients.REGISTER);
+    try (ProxiedCluster cluster =
+            new ProxiedCluster(directory, USUAL_LOG, RegisterClients.REGISTER);
         RegisterClients clients = new RegisterClients(cluster)) {
       clients.awaitProgress(SERVES);
       String leader = cluster.leader("");
@@ -81,7 +83,8 @@ class BadNetworkClusterTest {
 
   @Test
   void linksThatFlapAndDelayStopNobody() {
-    try (ProxiedCluster cluster = new ProxiedCluster(directory, USUAL_LOG, RegisterClients.REGISTER);
+    try (ProxiedCluster cluster =
+            new ProxiedCluster(directory, USUAL_LOG, RegisterClients.REGISTER);
         RegisterClients clients = new RegisterClients(cluster)) {
       for (int round = 0; round < 9; round++) {
         String from = ProxiedCluster.NAMES.get(round % 3);
@@ -105,24 +108,39 @@ class BadNetworkClusterTest {
         RaftoralClient client = cluster.client(ProxiedCluster.PATIENCE)) {
       clients.awaitProgress(SERVES);
       String leader = cluster.leader("");
-      String slow = ProxiedCluster.NAMES.stream().filter(name -> !name.equals(leader)).findFirst().orElseThrow();
+      String slow =
+          ProxiedCluster.NAMES.stream()
+              .filter(name -> !name.equals(leader))
+              .findFirst()
+              .orElseThrow();
       cluster.silence(slow);
       long applied = cluster.node(slow).status().appliedIndex();
-      // Signals that nobody receives: they stay in the state, which is what makes the snapshot large.
+      // Signals that nobody receives: they stay in the state, which is what makes the snapshot
+      // large.
       String ballast = "x".repeat(BALLAST_BYTES);
       for (int i = 0; i < BALLAST; i++) {
         client.handle("k0").signal("ballast", ballast);
       }
-      await().atMost(ProxiedCluster.PATIENCE).until(() -> measured(cluster, leader, m -> m.raft().firstIndex()) > applied + 1);
+      await()
+          .atMost(ProxiedCluster.PATIENCE)
+          .until(() -> measured(cluster, leader, m -> m.raft().firstIndex()) > applied + 1);
 
       cluster.heal();
       cluster.links(slow, link -> link.forward(Faults.rate(SLOW_LINE)));
       await().atMost(ProxiedCluster.PATIENCE).until(() -> partsReceived(cluster, slow) > 5);
       cluster.links(slow, FaultProxy::reset);
-      await().atMost(ProxiedCluster.PATIENCE).until(() -> cluster.node(slow).status().appliedIndex() > applied + BALLAST);
-      assertThat(partsReceived(cluster, slow)).isGreaterThan(BALLAST * (long) BALLAST_BYTES / (512 << 10));
+      await()
+          .atMost(ProxiedCluster.PATIENCE)
+          .until(() -> cluster.node(slow).status().appliedIndex() > applied + BALLAST);
+      assertThat(partsReceived(cluster, slow))
+          .isGreaterThan(BALLAST * (long) BALLAST_BYTES / (512 << 10));
       // What the line could not take waited, and held back the core, instead of being thrown away.
-      assertThat(measured(cluster, leader, m -> m.transport().messagesDropped().getOrDefault("queue_full", 0L))).isZero();
+      assertThat(
+              measured(
+                  cluster,
+                  leader,
+                  m -> m.transport().messagesDropped().getOrDefault("queue_full", 0L)))
+          .isZero();
       cluster.heal();
       clients.awaitProgress(SERVES);
       clients.check();
@@ -131,11 +149,14 @@ class BadNetworkClusterTest {
   }
 
   private static long partsReceived(ProxiedCluster cluster, String name) {
-    return measured(cluster, name, m -> m.transport().messagesReceived().getOrDefault("snapshot_part", 0L));
+    return measured(
+        cluster, name, m -> m.transport().messagesReceived().getOrDefault("snapshot_part", 0L));
   }
 
   private static long measured(
-      ProxiedCluster cluster, String name, ToLongFunction<io.raftoral.workflow.node.Measurements> value) {
+      ProxiedCluster cluster,
+      String name,
+      ToLongFunction<io.raftoral.workflow.node.Measurements> value) {
     return value.applyAsLong(((MetricsSource) cluster.node(name)).measurements());
   }
 }

@@ -16,7 +16,8 @@ class DeploymentSimulationTest {
   void runsTakeBothPathsAndParentsWaitWhileBuildsAreRolledOutAndBack() {
     List<String> lines = new ArrayList<>();
     for (long seed = 1; seed <= 3; seed++) {
-      RunResult result = Simulation.run(PlanGenerator.generate(seed, Profile.DEPLOY, 3), Trace.full());
+      RunResult result =
+          Simulation.run(PlanGenerator.generate(seed, Profile.DEPLOY, 3), Trace.full());
       assertThat(result.violation()).as("seed %d", seed).isNull();
       result.trace().stream()
           .map(line -> String.valueOf(line.subject()))

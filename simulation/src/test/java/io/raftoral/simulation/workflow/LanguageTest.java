@@ -34,28 +34,54 @@ class LanguageTest {
   /** What workflow code is given. */
   private static final List<Class<?>> API =
       List.of(
-          WorkflowContext.class, Effect.class, EffectContext.class, EffectProgress.class, ReplicatedVar.class,
-          ReplicatedList.class, ReplicatedMap.class, ChildWorkflow.class, Completion.class, Saga.class);
+          WorkflowContext.class,
+          Effect.class,
+          EffectContext.class,
+          EffectProgress.class,
+          ReplicatedVar.class,
+          ReplicatedList.class,
+          ReplicatedMap.class,
+          ChildWorkflow.class,
+          Completion.class,
+          Saga.class);
 
   /** Those that call the API on behalf of programs. */
-  private static final List<Class<?>> SPEAKERS = List.of(TaskProgram.class, ProgramRun.class, CompletionWorkload.class, RandomWorkflows.class, EffectLedger.class);
+  private static final List<Class<?>> SPEAKERS =
+      List.of(
+          TaskProgram.class,
+          ProgramRun.class,
+          CompletionWorkload.class,
+          RandomWorkflows.class,
+          EffectLedger.class);
 
   /** What programs do not do, and why not. */
   private static final Map<String, String> LEFT_OUT =
       Map.ofEntries(
           Map.entry("WorkflowContext.onUpdate/4", "its default calls the one with a validator"),
-          Map.entry("WorkflowContext.sleepUntil/1", "its default sleeps for what is left until then"),
+          Map.entry(
+              "WorkflowContext.sleepUntil/1", "its default sleeps for what is left until then"),
           Map.entry("Effect.name/0", "what was asked for"),
-          Map.entry("Effect.withPlatformThread/0", "the simulator has one kind of thread, and effects in branches already take the same path: see PlatformThreadEffectsTest"),
-          Map.entry("EffectContext.counts/0", "of no influence on the run: EffectCountsTest shows what becomes of them"),
+          Map.entry(
+              "Effect.withPlatformThread/0",
+              "the simulator has one kind of thread, and effects in branches already take the same path: see PlatformThreadEffectsTest"),
+          Map.entry(
+              "EffectContext.counts/0",
+              "of no influence on the run: EffectCountsTest shows what becomes of them"),
           Map.entry("ReplicatedVar.name/0", "what was asked for"),
           Map.entry("ReplicatedVar.get/0", "the program remembers what it has assigned"),
-          Map.entry("ReplicatedList", "one kind of change stands for all: each assigns the whole list"),
+          Map.entry(
+              "ReplicatedList", "one kind of change stands for all: each assigns the whole list"),
           Map.entry("ReplicatedMap", "likewise"),
-          Map.entry("WorkflowContext.nextEffectIs/1", "needs journals of two builds: see UnmarkedStepTest"));
+          Map.entry(
+              "WorkflowContext.nextEffectIs/1",
+              "needs journals of two builds: see UnmarkedStepTest"));
 
   private static String name(String type, String method, int parameters) {
-    return type.substring(type.lastIndexOf('/') + 1).replaceAll(".*\\.", "") + "." + method + "/" + parameters;
+    return type.substring(type.lastIndexOf('/') + 1).replaceAll(".*\\.", "")
+        + "."
+        + method
+        + "/"
+        + parameters;
   }
 
   private static Set<String> spoken() {
@@ -74,7 +100,9 @@ class LanguageTest {
       Set<String> calls = new TreeSet<>();
       for (PoolEntry entry : ClassFile.of().parse(in.readAllBytes()).constantPool()) {
         if (entry instanceof MemberRefEntry member && member.type().stringValue().startsWith("(")) {
-          int parameters = java.lang.constant.MethodTypeDesc.ofDescriptor(member.type().stringValue()).parameterCount();
+          int parameters =
+              java.lang.constant.MethodTypeDesc.ofDescriptor(member.type().stringValue())
+                  .parameterCount();
           calls.add(name(member.owner().asInternalName(), member.name().stringValue(), parameters));
         }
       }
@@ -103,8 +131,10 @@ class LanguageTest {
   void randomProgramsDoWhateverWorkflowCodeCanDo() {
     Set<String> missing = api();
     missing.removeAll(spoken());
-    missing.removeIf(method ->
-        LEFT_OUT.containsKey(method) || LEFT_OUT.containsKey(method.substring(0, method.indexOf('.'))));
+    missing.removeIf(
+        method ->
+            LEFT_OUT.containsKey(method)
+                || LEFT_OUT.containsKey(method.substring(0, method.indexOf('.'))));
     assertThat(missing).as("add them to Program and ProgramRun, or say why not").isEmpty();
   }
 
@@ -112,7 +142,13 @@ class LanguageTest {
   void whatIsLeftOutIsThereAndIsNotDone() {
     Set<String> api = api();
     api.removeAll(spoken());
-    assertThat(api.stream().map(method -> LEFT_OUT.containsKey(method) ? method : method.substring(0, method.indexOf('.'))))
+    assertThat(
+            api.stream()
+                .map(
+                    method ->
+                        LEFT_OUT.containsKey(method)
+                            ? method
+                            : method.substring(0, method.indexOf('.'))))
         .containsAll(LEFT_OUT.keySet());
   }
 }

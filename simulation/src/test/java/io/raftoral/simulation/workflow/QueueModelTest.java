@@ -13,10 +13,12 @@ import org.junit.jupiter.api.Test;
 
 class QueueModelTest {
   private static final QueueEntry PLAIN = QueueEntry.in("queue");
-  private static final QueueLimits TEN_A_SECOND = QueueLimits.NONE.withRate(10, Duration.ofSeconds(1)).withBurst(2);
+  private static final QueueLimits TEN_A_SECOND =
+      QueueLimits.NONE.withRate(10, Duration.ofSeconds(1)).withBurst(2);
 
   private final List<String> broken = new ArrayList<>();
-  private final QueueModel model = new QueueModel((invariant, node, expected, actual) -> broken.add(expected), new Marks());
+  private final QueueModel model =
+      new QueueModel((invariant, node, expected, actual) -> broken.add(expected), new Marks());
 
   private void take(QueueEntry entry, String... ids) {
     for (String id : ids) {

@@ -1,6 +1,6 @@
 /**
- * The disks of the simulator: tables and files in memory that lose, fail and flip what they are told to, and a state store
- * on them. No thread, no clock, no randomness.
+ * The disks of the simulator: tables and files in memory that lose, fail and flip what they are
+ * told to, and a state store on them. No thread, no clock, no randomness.
  */
 @ApiStatus.Internal
 @NullMarked

@@ -30,7 +30,10 @@ import org.rocksdb.Status;
 import org.rocksdb.WALRecoveryMode;
 import org.rocksdb.util.StdErrLogger;
 
-/** How the two databases are set up, and the native objects that hold it. Every choice is explained where it is made. */
+/**
+ * How the two databases are set up, and the native objects that hold it. Every choice is explained
+ * where it is made.
+ */
 final class RocksTuning implements AutoCloseable {
   static {
     RocksLibrary.load();
@@ -38,6 +41,7 @@ final class RocksTuning implements AutoCloseable {
 
   /** RocksDB's own notes on what it does ({@code LOG} files): a few, and small. */
   private static final long MAX_INFO_LOG_BYTES = 1 << 20;
+
   private static final int KEPT_INFO_LOGS = 3;
 
   /** Threads of each database that write out and merge tables. */
@@ -65,8 +69,9 @@ final class RocksTuning implements AutoCloseable {
   private static final double BLOOM_BITS_PER_KEY = 10;
 
   /**
-   * Keys that have so many bytes in common, group and slot, are written near one another: all of a run, and its journal in ascending
-   * order. With a longer prefix RocksDB would remember a place for each run, at more cost than a short one saves.
+   * Keys that have so many bytes in common, group and slot, are written near one another: all of a
+   * run, and its journal in ascending order. With a longer prefix RocksDB would remember a place
+   * for each run, at more cost than a short one saves.
    */
   private static final int ORDERED_PREFIX_BYTES = 10;
 
@@ -83,25 +88,35 @@ final class RocksTuning implements AutoCloseable {
 
   private RocksTuning(DBOptions options) {
     this.options = options;
-    // All databases of a process share the threads that write tables out, and RocksDB starts one. Where a table waits for
+    // All databases of a process share the threads that write tables out, and RocksDB starts one.
+    // Where a table waits for
     // those of other stores or nodes, so do writes in the end.
-    Env.getDefault().incBackgroundThreadsIfNeeded(Math.min(OPEN.incrementAndGet(), MAX_FLUSHING_THREADS), Priority.HIGH);
+    Env.getDefault()
+        .incBackgroundThreadsIfNeeded(
+            Math.min(OPEN.incrementAndGet(), MAX_FLUSHING_THREADS), Priority.HIGH);
   }
 
   /** For the log: written once in order, read at its end, dropped from its beginning. */
   static RocksTuning forLog(LogStoreOptions wanted) {
     RocksTuning tuning = new RocksTuning(missingCompleteLogs());
     tuning.common();
-    // Tables of all families are written out together, so that they hold whole batches and tell where the write-ahead log
-    // has to be read from: ours (see SegmentBackend), or RocksDB's, of which none is then kept for a family that rests.
+    // Tables of all families are written out together, so that they hold whole batches and tell
+    // where the write-ahead log
+    // has to be read from: ours (see SegmentBackend), or RocksDB's, of which none is then kept for
+    // a family that rests.
     tuning.options.setAtomicFlush(true);
-    // Whichever store wrote it: a record that is cut off at the end of RocksDB's own log was never acknowledged and is
-    // dropped. All else that is wrong there stops the node, where RocksDB by itself would drop what follows, votes included.
+    // Whichever store wrote it: a record that is cut off at the end of RocksDB's own log was never
+    // acknowledged and is
+    // dropped. All else that is wrong there stops the node, where RocksDB by itself would drop what
+    // follows, votes included.
     tuning.options.setWalRecoveryMode(WALRecoveryMode.TolerateCorruptedTailRecords);
     LRUCache cache = tuning.own(new LRUCache(LOG_BLOCK_CACHE_BYTES));
     // Bloom filters are of no use: reads walk.
     BlockBasedTableConfig table =
-        new BlockBasedTableConfig().setBlockCache(cache).setBlockSize(LOG_BLOCK_BYTES).setFormatVersion(5);
+        new BlockBasedTableConfig()
+            .setBlockCache(cache)
+            .setBlockSize(LOG_BLOCK_BYTES)
+            .setFormatVersion(5);
     tuning.family(Family.STATE, tuning.small(table));
     tuning.family(
         Family.LOG,
@@ -110,11 +125,13 @@ final class RocksTuning implements AutoCloseable {
             .setWriteBufferSize(wanted.writeBufferBytes())
             .setMaxWriteBufferNumber(LOG_WRITE_BUFFERS)
             .setTableFormatConfig(table)
-            // Entries live for some tables only. Merging few of them writes everything once more that will be dropped soon.
+            // Entries live for some tables only. Merging few of them writes everything once more
+            // that will be dropped soon.
             .setLevel0FileNumCompactionTrigger(LOG_TABLES_BEFORE_MERGE)
             .setLevel0SlowdownWritesTrigger(4 * LOG_TABLES_BEFORE_MERGE)
             .setLevel0StopWritesTrigger(8 * LOG_TABLES_BEFORE_MERGE)
-            // The flush writes each entry a second time, and competes for the disk with the log's syncs. Entries are
+            // The flush writes each entry a second time, and competes for the disk with the log's
+            // syncs. Entries are
             // mostly JSON, and LZ4 quickly gives up on blocks that it cannot compress.
             .setCompressionType(CompressionType.LZ4_COMPRESSION));
     tuning.family(Family.META, tuning.small(table));
@@ -122,8 +139,8 @@ final class RocksTuning implements AutoCloseable {
   }
 
   /**
-   * RocksDB notes in its manifest which of its write-ahead logs are complete, and how long they are, and misses them when
-   * they are gone or cut. The Java API has no setter for it.
+   * RocksDB notes in its manifest which of its write-ahead logs are complete, and how long they
+   * are, and misses them when they are gone or cut. The Java API has no setter for it.
    */
   private static DBOptions missingCompleteLogs() {
     Properties properties = new Properties();
@@ -141,15 +158,18 @@ final class RocksTuning implements AutoCloseable {
     options
         .setListeners(listeners)
         .setMaxTotalWalSize(maxWalBytes)
-        // A batch stays in this process until it is synced, which is nearly always at once: fewer system calls.
+        // A batch stays in this process until it is synced, which is nearly always at once: fewer
+        // system calls.
         .setManualWalFlush(true);
     return this;
   }
 
   /** For the state: point reads and short walks, written in place. */
   static RocksTuning forState(long writeBufferBytes) {
-    // The state may open at any prefix of what was written: the Raft log is applied again from there. So a write-ahead
-    // log of its own would only write everything twice. What is durable is in table files, and RocksDB misses each of
+    // The state may open at any prefix of what was written: the Raft log is applied again from
+    // there. So a write-ahead
+    // log of its own would only write everything twice. What is durable is in table files, and
+    // RocksDB misses each of
     // those that is gone; of a write-ahead log it misses some.
     RocksTuning tuning = new RocksTuning(new DBOptions());
     tuning.common();
@@ -169,27 +189,33 @@ final class RocksTuning implements AutoCloseable {
             .setMaxWriteBufferNumber(STATE_WRITE_BUFFERS)
             .setTableFormatConfig(table)
             .setCompressionPerLevel(compression())
-            // Their values lie apart, so tables are small when they are written out. Merging few of them with all that is
+            // Their values lie apart, so tables are small when they are written out. Merging few of
+            // them with all that is
             // there took a fifth of the processor after a minute of workflows.
             .setLevel0FileNumCompactionTrigger(STATE_TABLES_BEFORE_MERGE)
             .setLevel0SlowdownWritesTrigger(4 * STATE_TABLES_BEFORE_MERGE)
             .setLevel0StopWritesTrigger(8 * STATE_TABLES_BEFORE_MERGE)
             // Reads pay for every range deletion that is still in memory.
             .setMemtableMaxRangeDeletions(MAX_RANGE_DELETIONS_IN_MEMORY));
-    // The first of these is empty: families are numbered in the order of their creation, and meta is number 2 everywhere.
-    BlockBasedTableConfig small = new BlockBasedTableConfig().setBlockCache(cache).setFormatVersion(5);
+    // The first of these is empty: families are numbered in the order of their creation, and meta
+    // is number 2 everywhere.
+    BlockBasedTableConfig small =
+        new BlockBasedTableConfig().setBlockCache(cache).setFormatVersion(5);
     tuning.family(Family.LOG, tuning.small(small));
     tuning.family(Family.META, tuning.small(small));
     return tuning;
   }
 
   /**
-   * The memory table looks for the place of a key beside the last one with the same prefix, and not from its beginning:
-   * twice as fast, and without that it is a fifth of what a workflow's step costs. The Java API has no setter for it.
+   * The memory table looks for the place of a key beside the last one with the same prefix, and not
+   * from its beginning: twice as fast, and without that it is a fifth of what a workflow's step
+   * costs. The Java API has no setter for it.
    */
   private static ColumnFamilyOptions insertedWhereTheLastOneWas() {
     Properties properties = new Properties();
-    properties.setProperty("memtable_insert_with_hint_prefix_extractor", "rocksdb.FixedPrefix." + ORDERED_PREFIX_BYTES);
+    properties.setProperty(
+        "memtable_insert_with_hint_prefix_extractor",
+        "rocksdb.FixedPrefix." + ORDERED_PREFIX_BYTES);
     ColumnFamilyOptions made = ColumnFamilyOptions.getColumnFamilyOptionsFromProps(properties);
     if (made == null) {
       throw new IllegalStateException("RocksDB does not know its own options " + properties);
@@ -198,10 +224,11 @@ final class RocksTuning implements AutoCloseable {
   }
 
   /**
-   * Values lie in files of their own, to which the tables refer. So merging tables moves keys alone: of all that workflows
-   * wrote to the disk that was a quarter to a third, and of what they read nearly everything. What is written together mostly
-   * goes together, and a file goes with the last reference to it, or when {@link RocksStateStore} has it emptied. What is shorter
-   * than a reference is worth stays in the tables.
+   * Values lie in files of their own, to which the tables refer. So merging tables moves keys
+   * alone: of all that workflows wrote to the disk that was a quarter to a third, and of what they
+   * read nearly everything. What is written together mostly goes together, and a file goes with the
+   * last reference to it, or when {@link RocksStateStore} has it emptied. What is shorter than a
+   * reference is worth stays in the tables.
    */
   private static ColumnFamilyOptions valuesApart(ColumnFamilyOptions options) {
     return options
@@ -217,7 +244,8 @@ final class RocksTuning implements AutoCloseable {
     return new BlockBasedTableConfig()
         .setBlockSize(STATE_BLOCK_BYTES)
         .setFilterPolicy(own(new BloomFilter(BLOOM_BITS_PER_KEY)))
-        // A large table's filter in one piece has more than a MiB: no part of the cache takes it, and each look for a key
+        // A large table's filter in one piece has more than a MiB: no part of the cache takes it,
+        // and each look for a key
         // that is not there reads it again.
         .setPartitionFilters(true)
         .setIndexType(IndexType.kTwoLevelIndexSearch)
@@ -231,13 +259,15 @@ final class RocksTuning implements AutoCloseable {
         .setMaxBackgroundJobs(BACKGROUND_JOBS)
         // What was not written to table files is written again, from one log or the other.
         .setAvoidFlushDuringShutdown(true)
-        // A disk that fails stops the node. Left alone, RocksDB tries again by itself, and lets writes wait meanwhile.
+        // A disk that fails stops the node. Left alone, RocksDB tries again by itself, and lets
+        // writes wait meanwhile.
         .setListeners(listeners)
         .setMaxBgErrorResumeCount(0)
         // One thread writes at a time.
         .setAllowConcurrentMemtableWrite(false)
         .setEnableWriteThreadAdaptiveYield(false)
-        // Table files are synced as they grow, not in one long stall at their end that a log sync would wait behind.
+        // Table files are synced as they grow, not in one long stall at their end that a log sync
+        // would wait behind.
         .setBytesPerSync(1 << 20)
         .setMaxOpenFiles(-1)
         .setMaxLogFileSize(MAX_INFO_LOG_BYTES)
@@ -268,7 +298,10 @@ final class RocksTuning implements AutoCloseable {
         .setTableFormatConfig(table);
   }
 
-  /** Young levels are rewritten or dropped soon, and compressing them costs a core that the node needs. */
+  /**
+   * Young levels are rewritten or dropped soon, and compressing them costs a core that the node
+   * needs.
+   */
   private static List<CompressionType> compression() {
     return List.of(
         CompressionType.NO_COMPRESSION,
@@ -282,7 +315,8 @@ final class RocksTuning implements AutoCloseable {
 
   private void family(Family family, ColumnFamilyOptions familyOptions) {
     families.add(
-        new ColumnFamilyDescriptor(family.storedName().getBytes(StandardCharsets.US_ASCII), familyOptions));
+        new ColumnFamilyDescriptor(
+            family.storedName().getBytes(StandardCharsets.US_ASCII), familyOptions));
   }
 
   private <T extends AbstractNativeReference> T own(T object) {
@@ -290,7 +324,10 @@ final class RocksTuning implements AutoCloseable {
     return object;
   }
 
-  /** For table files that are written outside of the database and then taken over by it. They last: compressed. */
+  /**
+   * For table files that are written outside of the database and then taken over by it. They last:
+   * compressed.
+   */
   Options forIncomingFiles() {
     return new Options()
         .setCompressionType(CompressionType.LZ4_COMPRESSION)
@@ -299,16 +336,18 @@ final class RocksTuning implements AutoCloseable {
   }
 
   /**
-   * Table files are written past the page cache, where that is possible: copying them there costs more of the processor than
-   * all else about them, and what the kernel writes back at its own time is in the way of the log's syncs.
+   * Table files are written past the page cache, where that is possible: copying them there costs
+   * more of the processor than all else about them, and what the kernel writes back at its own time
+   * is in the way of the log's syncs.
    */
   void writeDirectly(Path directory) {
     options.setUseDirectIoForFlushAndCompaction(directIoIsPossible(directory));
   }
 
   /**
-   * Whether a file system lets RocksDB write and read past the page cache. Some do not, such as those in memory, and some say
-   * so only when something is written or read. So it is tried with a file in {@code directory}, which is gone afterwards.
+   * Whether a file system lets RocksDB write and read past the page cache. Some do not, such as
+   * those in memory, and some say so only when something is written or read. So it is tried with a
+   * file in {@code directory}, which is gone afterwards.
    */
   static boolean directIoIsPossible(Path directory) {
     Path file = directory.resolve(DIRECT_IO_PROBE);

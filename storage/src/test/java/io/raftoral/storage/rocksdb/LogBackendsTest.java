@@ -7,9 +7,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.raft.driver.LogStore.GroupLog;
 import io.raftoral.raft.driver.LogStore.LogWrite;
+import io.raftoral.raft.message.Entry;
 import io.raftoral.raft.message.HardState;
 import io.raftoral.storage.Answer;
-import io.raftoral.raft.message.Entry;
 import io.raftoral.storage.LogLayout;
 import io.raftoral.storage.disk.DiskLogStore;
 import io.raftoral.storage.log.LogFormat;
@@ -43,7 +43,9 @@ class LogBackendsTest {
     DiskLogStore store = DiskLogStore.open(directory, type, OPTIONS);
     store.open(GROUP);
     for (LogWrite write :
-        List.of(append(GROUP, term, from, to), new LogWrite(GROUP, new HardState(term, 2, to), null, List.of(), true))) {
+        List.of(
+            append(GROUP, term, from, to),
+            new LogWrite(GROUP, new HardState(term, 2, to), null, List.of(), true))) {
       Answer answer = new Answer();
       store.write(List.of(write), answer);
       answer.await();
@@ -56,7 +58,8 @@ class LogBackendsTest {
     GroupLog log = store.open(GROUP);
     assertThat(log.hardState()).isEqualTo(new HardState(term, 2, last));
     assertThat(log.lastIndex()).isEqualTo(last);
-    assertThat(log.entries(last - 9, last + 1, Long.MAX_VALUE)).isEqualTo(entries(term, last - 9, last));
+    assertThat(log.entries(last - 9, last + 1, Long.MAX_VALUE))
+        .isEqualTo(entries(term, last - 9, last));
     store.abandon();
   }
 
@@ -102,8 +105,9 @@ class LogBackendsTest {
     DiskLogStore.open(directory, LogLayout.ROCKSDB, OPTIONS).abandon();
     assertThat(stamp()).isEqualTo(LogFormat.PLAIN);
     try (Stream<Path> left = Files.list(temporary.resolve("log.wal"))) {
-      assertThat(left).as("what 0.1.0 looks for before it reads the stamp").containsExactly(
-          temporary.resolve("log.wal/segments"));
+      assertThat(left)
+          .as("what 0.1.0 looks for before it reads the stamp")
+          .containsExactly(temporary.resolve("log.wal/segments"));
     }
   }
 
@@ -111,17 +115,23 @@ class LogBackendsTest {
   void flushedEntriesAreCompressed() {
     write(LogLayout.ROCKSDB, 1, 1, 5_000);
     long payloadBytes = entries(1, 1, 5_000).stream().mapToLong(Entry::sizeBytes).sum();
-    try (RocksTable flushed = RocksTable.open(directory, "log", RocksTuning.forLog(OPTIONS), RocksTable.Mode.EXISTING)) {
+    try (RocksTable flushed =
+        RocksTable.open(directory, "log", RocksTuning.forLog(OPTIONS), RocksTable.Mode.EXISTING)) {
       assertThat(flushed.sizeBytes(Family.LOG)).isBetween(1L, payloadBytes / 2);
     }
     assertHolds(LogLayout.ROCKSDB, 1, 5_000);
   }
 
-  /** After a failed sync, Linux may show the next process what is not on the disk, and sync it without an error. */
+  /**
+   * After a failed sync, Linux may show the next process what is not on the disk, and sync it
+   * without an error.
+   */
   @Test
   void whatRocksDbFindsInItsLogIsInTableFilesBeforeAnybodyReliesOnIt() {
     write(LogLayout.ROCKSDB, 1, 1, 100);
-    RocksTuning tuning = RocksTuning.forLog(OPTIONS).writingAhead(new NewestWal(directory, "log"), OPTIONS.maxWalBytes());
+    RocksTuning tuning =
+        RocksTuning.forLog(OPTIONS)
+            .writingAhead(new NewestWal(directory, "log"), OPTIONS.maxWalBytes());
     try (RocksTable found = RocksTable.open(directory, "log", tuning, RocksTable.Mode.EXISTING)) {
       for (Family family : List.of(Family.LOG, Family.META)) {
         assertThat(found.property(family, "rocksdb.estimate-num-keys")).isPositive();
@@ -147,7 +157,8 @@ class LogBackendsTest {
     write(LogLayout.SEGMENTS, 3, 1, 100);
     RocksTable rocks =
         RocksTable.open(directory, "log", RocksTuning.forLog(OPTIONS), RocksTable.Mode.EXISTING);
-    new LogBackends(directory, "log", OPTIONS, true, true).takeOverSegments(new TableBackend(rocks));
+    new LogBackends(directory, "log", OPTIONS, true, true)
+        .takeOverSegments(new TableBackend(rocks));
     rocks.close();
     assertThat(stamp()).isEqualTo(LogFormat.SEGMENTS);
     assertHolds(next, 3, 100);

@@ -43,11 +43,17 @@ import javax.net.ssl.SSLPeerUnverifiedException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
-/** One connection of a client: takes a request, has it answered on a thread of its own, and only then reads the next one. */
+/**
+ * One connection of a client: takes a request, has it answered on a thread of its own, and only
+ * then reads the next one.
+ */
 final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> {
   private static final Logger LOG = QueuedLog.of(HttpConnection.class);
 
-  /** Larger bodies are sent in pieces of this size, so that a slow client has no more than a few in the node's buffers. */
+  /**
+   * Larger bodies are sent in pieces of this size, so that a slow client has no more than a few in
+   * the node's buffers.
+   */
   private static final int PIECE_BYTES = 32 << 10;
 
   private final HttpServer.Limits limits;
@@ -64,7 +70,8 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
     this.tooMany = tooMany;
   }
 
-  // ------------------------------------------------------------------------------------------ on the loop
+  // ------------------------------------------------------------------------------------------ on
+  // the loop
 
   @Override
   public void channelActive(ChannelHandlerContext ctx) {
@@ -78,9 +85,18 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
     }
   }
 
-  /** Waits for a request, but not for ever: a connection that sends one byte a minute costs a place. */
+  /**
+   * Waits for a request, but not for ever: a connection that sends one byte a minute costs a place.
+   */
   private void next(ChannelHandlerContext ctx) {
-    patience = ctx.executor().schedule(() -> { var ignored = ctx.close(); }, limits.requestTime().toMillis(), TimeUnit.MILLISECONDS);
+    patience =
+        ctx.executor()
+            .schedule(
+                () -> {
+                  var ignored = ctx.close();
+                },
+                limits.requestTime().toMillis(),
+                TimeUnit.MILLISECONDS);
     waits = true;
     ctx.read();
   }
@@ -109,7 +125,8 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
       boolean chunks = request.protocolVersion().isKeepAliveDefault();
       ChannelSink body = new ChannelSink(ctx.channel(), limits.stallTime());
       sink = body;
-      answering = Thread.ofVirtual().name("raftoral-http").start(() -> answer(ctx, plain, body, chunks));
+      answering =
+          Thread.ofVirtual().name("raftoral-http").start(() -> answer(ctx, plain, body, chunks));
       if (handler.isCancelledOnDisconnect(plain)) {
         ReadAhead.begin(ctx);
       }
@@ -127,7 +144,9 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
   private static void refuse(ChannelHandlerContext ctx, HttpResponseStatus status, String why) {
     FullHttpResponse response =
         new DefaultFullHttpResponse(
-            HttpVersion.HTTP_1_1, status, Unpooled.copiedBuffer(why + "\n", StandardCharsets.UTF_8));
+            HttpVersion.HTTP_1_1,
+            status,
+            Unpooled.copiedBuffer(why + "\n", StandardCharsets.UTF_8));
     response.headers().set(HttpHeaderNames.CONTENT_TYPE, HttpHeaderValues.TEXT_PLAIN);
     response.headers().set(HttpHeaderNames.CONNECTION, HttpHeaderValues.CLOSE);
     HttpUtil.setContentLength(response, response.content().readableBytes());
@@ -152,7 +171,10 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
 
   private static @Nullable X509Certificate certificate(SslHandler tls) {
     try {
-      return tls.engine().getSession().getPeerCertificates()[0] instanceof X509Certificate certificate ? certificate : null;
+      return tls.engine().getSession().getPeerCertificates()[0]
+              instanceof X509Certificate certificate
+          ? certificate
+          : null;
     } catch (SSLPeerUnverifiedException nobodyWasAsked) {
       return null;
     }
@@ -186,9 +208,11 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
     var ignored = ctx.close();
   }
 
-  // --------------------------------------------------------------------------------- on the answer's thread
+  // --------------------------------------------------------------------------------- on the
+  // answer's thread
 
-  private void answer(ChannelHandlerContext ctx, HttpRequest request, ChannelSink sink, boolean chunks) {
+  private void answer(
+      ChannelHandlerContext ctx, HttpRequest request, ChannelSink sink, boolean chunks) {
     try {
       HttpAnswer answer = handler.handle(request);
       send(ctx, answer, sink, chunks, request.method().equals("HEAD"));
@@ -197,13 +221,25 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
       cut(ctx);
     } catch (RuntimeException | Error e) {
       LOG.error("{} {} cannot be answered", request.method(), request.path(), e);
-      ctx.executor().execute(() -> refuse(ctx, HttpResponseStatus.INTERNAL_SERVER_ERROR, "this failed; see the server's log"));
+      ctx.executor()
+          .execute(
+              () ->
+                  refuse(
+                      ctx,
+                      HttpResponseStatus.INTERNAL_SERVER_ERROR,
+                      "this failed; see the server's log"));
     }
   }
 
-  private void send(ChannelHandlerContext ctx, HttpAnswer answer, ChannelSink sink, boolean chunks, boolean headAlone)
+  private void send(
+      ChannelHandlerContext ctx,
+      HttpAnswer answer,
+      ChannelSink sink,
+      boolean chunks,
+      boolean headAlone)
       throws IOException {
-    HttpResponse head = new DefaultHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.valueOf(answer.status()));
+    HttpResponse head =
+        new DefaultHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.valueOf(answer.status()));
     answer.headers().forEach((name, value) -> head.headers().set(name, value));
     switch (answer.body()) {
       case HttpAnswer.Whole whole -> {
@@ -229,20 +265,22 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
       }
     }
     ChannelPromise sent = ctx.newPromise();
-    sent.addListener(done -> {
-      if (done.isSuccess() && ctx.channel().isActive()) {
-        if (!chunks) {
-          endOnlyWhenWhole(ctx.channel(), false);
-        }
-        next(ctx);
-      }
-    });
+    sent.addListener(
+        done -> {
+          if (done.isSuccess() && ctx.channel().isActive()) {
+            if (!chunks) {
+              endOnlyWhenWhole(ctx.channel(), false);
+            }
+            next(ctx);
+          }
+        });
     var ignored = ctx.writeAndFlush(LastHttpContent.EMPTY_LAST_CONTENT, sent);
   }
 
   /**
-   * A client of HTTP/1.0, as nginx is one by default, takes everything up to the end of the connection for the whole answer. Until it is
-   * that, the connection does not end but is reset, also by the kernel if this process dies: half of a list must not look like all of it.
+   * A client of HTTP/1.0, as nginx is one by default, takes everything up to the end of the
+   * connection for the whole answer. Until it is that, the connection does not end but is reset,
+   * also by the kernel if this process dies: half of a list must not look like all of it.
    */
   private static void endOnlyWhenWhole(Channel channel, boolean resets) {
     try {
@@ -277,7 +315,9 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
 
     void write(byte[] bytes, int from, int length) throws IOException {
       awaitRoom();
-      var ignored = channel.writeAndFlush(new DefaultHttpContent(Unpooled.wrappedBuffer(bytes, from, length)));
+      var ignored =
+          channel.writeAndFlush(
+              new DefaultHttpContent(Unpooled.wrappedBuffer(bytes, from, length)));
     }
 
     private void awaitRoom() throws IOException {
@@ -286,7 +326,10 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
         long leftNs = stallTime.toNanos();
         while (channel.isActive() && !channel.isWritable()) {
           if (leftNs <= 0) {
-            throw new IOException("the client has read nothing for " + TimeUnit.NANOSECONDS.toSeconds(stallTime.toNanos()) + " s");
+            throw new IOException(
+                "the client has read nothing for "
+                    + TimeUnit.NANOSECONDS.toSeconds(stallTime.toNanos())
+                    + " s");
           }
           leftNs = mayHaveRoom.awaitNanos(leftNs);
         }

@@ -38,8 +38,9 @@ import javax.net.ssl.SSLEngine;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves HTTP/1.1 on a port, one request after the other on each connection. One thread moves the bytes of all connections;
- * what answers them runs on virtual threads, so neither a slow client nor a slow answer holds up other clients.
+ * Serves HTTP/1.1 on a port, one request after the other on each connection. One thread moves the
+ * bytes of all connections; what answers them runs on virtual threads, so neither a slow client nor
+ * a slow answer holds up other clients.
  */
 public final class HttpServer implements AutoCloseable {
   /** The largest body of a request that is handed on. */
@@ -52,15 +53,19 @@ public final class HttpServer implements AutoCloseable {
 
   private static final int CLOSE_MS = 1_000;
 
-  /** Answers requests, each on a virtual thread of its own, which may block and is interrupted when the connection is gone. */
+  /**
+   * Answers requests, each on a virtual thread of its own, which may block and is interrupted when
+   * the connection is gone.
+   */
   @FunctionalInterface
   public interface Handler {
     /** Answers a request. What it throws becomes status 500, and is logged. */
     HttpAnswer handle(HttpRequest request);
 
     /**
-     * Returns whether the server watches the connection during a request, and interrupts {@link #handle} as soon as the
-     * client disconnects. By default a request that may change something runs to its end. Must not block.
+     * Returns whether the server watches the connection during a request, and interrupts {@link
+     * #handle} as soon as the client disconnects. By default a request that may change something
+     * runs to its end. Must not block.
      */
     default boolean isCancelledOnDisconnect(HttpRequest request) {
       return request.method().equals("GET");
@@ -86,7 +91,13 @@ public final class HttpServer implements AutoCloseable {
       Duration stallTime) {
     /** For a few people and programs at a time. */
     static final Limits DEFAULTS =
-        new Limits(256, 16 << 10, 16 << 10, MAX_BODY_BYTES, Duration.ofSeconds(60), Duration.ofSeconds(30));
+        new Limits(
+            256,
+            16 << 10,
+            16 << 10,
+            MAX_BODY_BYTES,
+            Duration.ofSeconds(60),
+            Duration.ofSeconds(30));
   }
 
   private final EventLoopGroup loop;
@@ -101,13 +112,21 @@ public final class HttpServer implements AutoCloseable {
    * @param tls makes the engine of a new connection, for the accepting side; null for plaintext
    * @throws TransportException if the port is in use or cannot be bound
    */
-  public HttpServer(String name, String host, int port, @Nullable Supplier<SSLEngine> tls, Handler handler) {
+  public HttpServer(
+      String name, String host, int port, @Nullable Supplier<SSLEngine> tls, Handler handler) {
     this(name, host, port, tls, handler, Limits.DEFAULTS);
   }
 
   HttpServer(
-      String name, String host, int port, @Nullable Supplier<SSLEngine> tls, Handler handler, Limits limits) {
-    loop = new MultiThreadIoEventLoopGroup(1, new DefaultThreadFactory(name, true), NioIoHandler.newFactory());
+      String name,
+      String host,
+      int port,
+      @Nullable Supplier<SSLEngine> tls,
+      Handler handler,
+      Limits limits) {
+    loop =
+        new MultiThreadIoEventLoopGroup(
+            1, new DefaultThreadFactory(name, true), NioIoHandler.newFactory());
     ServerBootstrap bootstrap =
         new ServerBootstrap()
             .group(loop)
@@ -128,14 +147,17 @@ public final class HttpServer implements AutoCloseable {
     if (!bound.isSuccess()) {
       shutdown();
       throw new TransportException(
-          bound.cause() instanceof BindException ? TransportException.Kind.ADDRESS_IN_USE : TransportException.Kind.BAD_ADDRESS,
+          bound.cause() instanceof BindException
+              ? TransportException.Kind.ADDRESS_IN_USE
+              : TransportException.Kind.BAD_ADDRESS,
           "cannot listen on " + host + ":" + port + ": " + bound.cause().getMessage(),
           bound.cause());
     }
     listener = bound.channel();
   }
 
-  private void accepted(Channel channel, @Nullable Supplier<SSLEngine> tls, Handler handler, Limits limits) {
+  private void accepted(
+      Channel channel, @Nullable Supplier<SSLEngine> tls, Handler handler, Limits limits) {
     channels.add(channel);
     ChannelPipeline pipeline = channel.pipeline();
     if (tls != null) {
@@ -173,7 +195,10 @@ public final class HttpServer implements AutoCloseable {
     loop.shutdownGracefully(0, CLOSE_MS, TimeUnit.MILLISECONDS).awaitUninterruptibly(CLOSE_MS);
   }
 
-  /** Tells a browser that speaks plaintext to a port with TLS what to do, in plaintext, which is what it understands. */
+  /**
+   * Tells a browser that speaks plaintext to a port with TLS what to do, in plaintext, which is
+   * what it understands.
+   */
   private static final class PlaintextGuard extends ChannelInboundHandlerAdapter {
     /** The content type with which every TLS connection begins (RFC 8446, 5.1). */
     private static final byte HANDSHAKE_RECORD = 0x16;
@@ -181,13 +206,17 @@ public final class HttpServer implements AutoCloseable {
     private static final String TEXT = "This port speaks TLS: write https:// in place of http://\n";
 
     private static final byte[] ANSWER =
-        ("HTTP/1.1 400 Bad Request\r\nContent-Type: text/plain\r\nContent-Length: " + TEXT.length()
-                + "\r\nConnection: close\r\n\r\n" + TEXT)
+        ("HTTP/1.1 400 Bad Request\r\nContent-Type: text/plain\r\nContent-Length: "
+                + TEXT.length()
+                + "\r\nConnection: close\r\n\r\n"
+                + TEXT)
             .getBytes(StandardCharsets.US_ASCII);
 
     @Override
     public void channelRead(ChannelHandlerContext ctx, Object message) {
-      if (message instanceof ByteBuf bytes && bytes.isReadable() && bytes.getByte(bytes.readerIndex()) != HANDSHAKE_RECORD) {
+      if (message instanceof ByteBuf bytes
+          && bytes.isReadable()
+          && bytes.getByte(bytes.readerIndex()) != HANDSHAKE_RECORD) {
         ReferenceCountUtil.release(message);
         ctx.writeAndFlush(Unpooled.wrappedBuffer(ANSWER)).addListener(ChannelFutureListener.CLOSE);
         return;

@@ -1,6 +1,7 @@
 /**
- * HTTP/1.1 for people and programs that speak no protocol of ours: requests, answers and streams as plain values, so that
- * no other package needs to know Netty. Depends on nothing else of the transport but its exceptions.
+ * HTTP/1.1 for people and programs that speak no protocol of ours: requests, answers and streams as
+ * plain values, so that no other package needs to know Netty. Depends on nothing else of the
+ * transport but its exceptions.
  */
 @ApiStatus.Internal
 @NullMarked

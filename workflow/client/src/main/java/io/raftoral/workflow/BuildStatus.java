@@ -13,7 +13,8 @@ import java.util.List;
  * @param inconclusiveRuns how many of the checked runs timed out or could not be replayed safely
  * @param blockedRuns how many runs the build cannot replay, including the regressions
  * @param regressions how many of those a reachable node with another build can replay
- * @param pendingMarkers the version markers that are inactive because some members lack them, as this node knows
+ * @param pendingMarkers the version markers that are inactive because some members lack them, as
+ *     this node knows
  */
 public record BuildStatus(
     String id,
@@ -37,7 +38,10 @@ public record BuildStatus(
   /** The build has regressions. */
   public static final String FAILED = "failed";
 
-  /** An operator has {@linkplain RaftoralClient#acceptBuild accepted} the build although it has not passed. */
+  /**
+   * An operator has {@linkplain RaftoralClient#acceptBuild accepted} the build although it has not
+   * passed.
+   */
   public static final String ACCEPTED = "accepted";
 
   /**

@@ -23,20 +23,26 @@ public final class ClientCall {
   }
 
   /**
-   * Returns the name of the client method being called. It is one of {@code start}, {@code signal}, {@code update},
-   * {@code query}, {@code result}, {@code cancel}, {@code terminate}, {@code restart}, {@code delete},
-   * {@code complete}, {@code fail}, {@code describe}, {@code history} and {@code list}. Later releases may add others.
+   * Returns the name of the client method being called. It is one of {@code start}, {@code signal},
+   * {@code update}, {@code query}, {@code result}, {@code cancel}, {@code terminate}, {@code
+   * restart}, {@code delete}, {@code complete}, {@code fail}, {@code describe}, {@code history} and
+   * {@code list}. Later releases may add others.
    */
   public String operation() {
     return operation;
   }
 
-  /** Returns the target workflow ID, or an empty string for calls without one, such as {@code list}. */
+  /**
+   * Returns the target workflow ID, or an empty string for calls without one, such as {@code list}.
+   */
   public String workflowId() {
     return workflowId;
   }
 
-  /** Returns the workflow type of a start, or the name of a signal, update or query. Empty for other calls. */
+  /**
+   * Returns the workflow type of a start, or the name of a signal, update or query. Empty for other
+   * calls.
+   */
   public String name() {
     return name;
   }
@@ -49,10 +55,11 @@ public final class ClientCall {
   /**
    * Adds or replaces a header of the run being started. Has no effect on other calls.
    *
-   * <p>While a cluster member runs release 0.1.0, headers added by interceptors are dropped, and a start whose
-   * {@link StartOptions} contain headers is refused.
+   * <p>While a cluster member runs release 0.1.0, headers added by interceptors are dropped, and a
+   * start whose {@link StartOptions} contain headers is refused.
    *
-   * @throws ConfigurationException if the headers exceed their limits; see {@link StartOptions#withHeader}
+   * @throws ConfigurationException if the headers exceed their limits; see {@link
+   *     StartOptions#withHeader}
    */
   public void header(String header, String value) {
     Map<String, String> more = new TreeMap<>(headers);
@@ -62,6 +69,8 @@ public final class ClientCall {
 
   @Override
   public String toString() {
-    return operation + (name.isEmpty() ? "" : " " + name) + (workflowId.isEmpty() ? "" : " of " + workflowId);
+    return operation
+        + (name.isEmpty() ? "" : " " + name)
+        + (workflowId.isEmpty() ? "" : " of " + workflowId);
   }
 }

@@ -4,13 +4,14 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * A result that an external system delivers later, such as a webhook or a job that takes hours. The workflow passes the
- * {@linkplain #token token} to that system in a side effect and then waits. The system responds with
- * {@link RaftoralClient#complete} or {@link RaftoralClient#fail}.
+ * A result that an external system delivers later, such as a webhook or a job that takes hours. The
+ * workflow passes the {@linkplain #token token} to that system in a side effect and then waits. The
+ * system responds with {@link RaftoralClient#complete} or {@link RaftoralClient#fail}.
  *
- * <p>The first response wins. It is kept if it arrives before the wait, and it never completes another completion, even
- * one with the same name. Like a signal, it is delivered to one branch, which may read it repeatedly. A completion ends
- * with its run: it does not survive continue-as-new.
+ * <p>The first response wins. It is kept if it arrives before the wait, and it never completes
+ * another completion, even one with the same name. Like a signal, it is delivered to one branch,
+ * which may read it repeatedly. A completion ends with its run: it does not survive
+ * continue-as-new.
  *
  * @param <T> the result type
  * @see WorkflowContext#completion(String, Class)
@@ -18,8 +19,9 @@ import java.util.Optional;
 public interface Completion<T> {
 
   /**
-   * Returns the URL-safe token that identifies this completion. It is the same on every replica and may be read inside
-   * a side effect. A token is an address, not a credential, and it reveals the workflow ID.
+   * Returns the URL-safe token that identifies this completion. It is the same on every replica and
+   * may be read inside a side effect. A token is an address, not a credential, and it reveals the
+   * workflow ID.
    */
   String token();
 
@@ -33,8 +35,8 @@ public interface Completion<T> {
   T await();
 
   /**
-   * Waits up to {@code timeout} for the result; see {@link #await()}. The token stays valid after a timeout, so the
-   * workflow may wait again.
+   * Waits up to {@code timeout} for the result; see {@link #await()}. The token stays valid after a
+   * timeout, so the workflow may wait again.
    *
    * @return the result, or empty on timeout
    */

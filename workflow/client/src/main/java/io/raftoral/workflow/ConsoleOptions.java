@@ -6,28 +6,37 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The listen address and access control settings of the web console; see {@link NodeBuilder#console(ConsoleOptions)}.
- * On loopback, every local process has full access unless tokens are configured. Any other address requires TLS, and
- * clients must present a certificate or a token. The {@code with…} methods return a modified copy.
+ * The listen address and access control settings of the web console; see {@link
+ * NodeBuilder#console(ConsoleOptions)}. On loopback, every local process has full access unless
+ * tokens are configured. Any other address requires TLS, and clients must present a certificate or
+ * a token. The {@code with…} methods return a modified copy.
  *
  * @param listen the listen address as {@code host:port}; port 0 picks a free port
- * @param tls the console's certificate, which must match its host name for browsers, and the CA of client certificates.
- *     Null for plaintext, which is allowed only on loopback
- * @param tokens a file with one token per line, as {@code ROLE NAME TOKEN} where the role is operator, reader or
- *     worker; null for none
+ * @param tls the console's certificate, which must match its host name for browsers, and the CA of
+ *     client certificates. Null for plaintext, which is allowed only on loopback
+ * @param tokens a file with one token per line, as {@code ROLE NAME TOKEN} where the role is
+ *     operator, reader or worker; null for none
  * @param readers the names of clients whose certificates grant read-only access
- * @param hosts additional host names through which browsers reach the console, such as that of a reverse proxy
- * @param values whether to show values encrypted by the node's {@link ValueCodec}; if false, they are only marked as
- *     encrypted
+ * @param hosts additional host names through which browsers reach the console, such as that of a
+ *     reverse proxy
+ * @param values whether to show values encrypted by the node's {@link ValueCodec}; if false, they
+ *     are only marked as encrypted
  */
 public record ConsoleOptions(
-    String listen, @Nullable Tls tls, @Nullable Path tokens, Set<String> readers, List<String> hosts, boolean values) {
+    String listen,
+    @Nullable Tls tls,
+    @Nullable Path tokens,
+    Set<String> readers,
+    List<String> hosts,
+    boolean values) {
   /** Validates the address and copies the collections. */
   public ConsoleOptions {
     HostPort address = HostPort.parse("console", listen);
     if (tls == null && !address.isLoopback()) {
       throw new ConfigurationException(
-          "console: " + listen + " can be reached from other machines: give it certificates (--console-tls), or use an address on"
+          "console: "
+              + listen
+              + " can be reached from other machines: give it certificates (--console-tls), or use an address on"
               + " loopback");
     }
     readers = Set.copyOf(readers);
@@ -35,7 +44,12 @@ public record ConsoleOptions(
   }
 
   /** Creates options that hide encrypted values. */
-  public ConsoleOptions(String listen, @Nullable Tls tls, @Nullable Path tokens, Set<String> readers, List<String> hosts) {
+  public ConsoleOptions(
+      String listen,
+      @Nullable Tls tls,
+      @Nullable Path tokens,
+      Set<String> readers,
+      List<String> hosts) {
     this(listen, tls, tokens, readers, hosts, false);
   }
 

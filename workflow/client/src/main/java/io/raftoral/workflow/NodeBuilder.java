@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Configures and starts a node; see {@link Raftoral#node}. This class is not thread-safe.
  *
- * <p>Each method rejects a malformed setting immediately. {@link #start()} checks that the settings are consistent with
- * each other and usable on this host.
+ * <p>Each method rejects a malformed setting immediately. {@link #start()} checks that the settings
+ * are consistent with each other and usable on this host.
  */
 public final class NodeBuilder {
   private static final Duration MAX_RETENTION = Duration.ofDays(365_000);
@@ -65,8 +65,9 @@ public final class NodeBuilder {
   }
 
   /**
-   * Sets the listen address as {@code host:port}, with IPv6 addresses in brackets. Required. {@code 0.0.0.0} or
-   * {@code [::]} listens on all interfaces. Port 0 picks a free port and is allowed only in a single-node cluster.
+   * Sets the listen address as {@code host:port}, with IPv6 addresses in brackets. Required. {@code
+   * 0.0.0.0} or {@code [::]} listens on all interfaces. Port 0 picks a free port and is allowed
+   * only in a single-node cluster.
    *
    * @throws ConfigurationException if the address is malformed
    */
@@ -76,8 +77,8 @@ public final class NodeBuilder {
   }
 
   /**
-   * Sets the address at which other nodes and clients reach this node. It defaults to this node's entry in
-   * {@link #peers(String)} and must match that entry.
+   * Sets the address at which other nodes and clients reach this node. It defaults to this node's
+   * entry in {@link #peers(String)} and must match that entry.
    *
    * @throws ConfigurationException if the address is malformed
    */
@@ -87,9 +88,10 @@ public final class NodeBuilder {
   }
 
   /**
-   * Sets the cluster's initial members, including this node, as {@code n1=host:port,n2=host:port}. Each address is the
-   * one at which this node reaches that member. Semicolons, spaces and line breaks are also accepted as separators.
-   * Every node must list the same names. Required unless the node {@linkplain #join joins} an existing cluster.
+   * Sets the cluster's initial members, including this node, as {@code n1=host:port,n2=host:port}.
+   * Each address is the one at which this node reaches that member. Semicolons, spaces and line
+   * breaks are also accepted as separators. Every node must list the same names. Required unless
+   * the node {@linkplain #join joins} an existing cluster.
    *
    * @throws ConfigurationException if the list is malformed or names a node twice
    */
@@ -99,7 +101,9 @@ public final class NodeBuilder {
       int equals = peer.indexOf('=');
       if (equals < 0) {
         throw new ConfigurationException(
-            "peers: \"" + peer + "\" is not name=host:port. Write n1=host:port,n2=host:port,… with all nodes");
+            "peers: \""
+                + peer
+                + "\" is not name=host:port. Write n1=host:port,n2=host:port,… with all nodes");
       }
       addPeer(parsed, peer.substring(0, equals).strip(), peer.substring(equals + 1));
     }
@@ -111,12 +115,17 @@ public final class NodeBuilder {
     List<String> items = Texts.items(list);
     if (items.contains("")) {
       throw new ConfigurationException(
-          what + ": \"" + list + "\" lacks a node: nothing is not name=host:port. Is a variable not set?");
+          what
+              + ": \""
+              + list
+              + "\" lacks a node: nothing is not name=host:port. Is a variable not set?");
     }
     return items;
   }
 
-  /** Sets the cluster's initial members as a map from name to address; see {@link #peers(String)}. */
+  /**
+   * Sets the cluster's initial members as a map from name to address; see {@link #peers(String)}.
+   */
   public NodeBuilder peers(Map<String, String> peers) {
     SortedMap<String, HostPort> parsed = new TreeMap<>();
     peers.forEach((peer, address) -> addPeer(parsed, peer, address));
@@ -125,11 +134,12 @@ public final class NodeBuilder {
   }
 
   /**
-   * Joins an existing cluster to which this node was added with {@link RaftoralClient#addNode}. Use this instead of
-   * {@link #peers(String)}. The node becomes a voter once it has caught up, unless it was added as a learner.
+   * Joins an existing cluster to which this node was added with {@link RaftoralClient#addNode}. Use
+   * this instead of {@link #peers(String)}. The node becomes a voter once it has caught up, unless
+   * it was added as a learner.
    *
-   * @param addresses the {@code host:port} addresses of cluster nodes, at least one of which must be reachable; name
-   *     prefixes, as in {@code n1=host:port}, are allowed
+   * @param addresses the {@code host:port} addresses of cluster nodes, at least one of which must
+   *     be reachable; name prefixes, as in {@code n1=host:port}, are allowed
    * @throws ConfigurationException if an address is malformed
    */
   public NodeBuilder join(String addresses) {
@@ -154,26 +164,35 @@ public final class NodeBuilder {
   }
 
   /**
-   * Enables mutual TLS for all connections, using {@code ca.pem}, {@code NAME.pem} and {@code NAME.key} in a directory.
-   * NAME is the node's name. The files are checked for changes once per second, and new connections use the updated
-   * certificates.
+   * Enables mutual TLS for all connections, using {@code ca.pem}, {@code NAME.pem} and {@code
+   * NAME.key} in a directory. NAME is the node's name. The files are checked for changes once per
+   * second, and new connections use the updated certificates.
    */
   public NodeBuilder tls(Path directory) {
     return tls(Tls.in(directory, name));
   }
 
-  /** Enables mutual TLS for all connections, using the given certificate files; see {@link #tls(Path)}. */
+  /**
+   * Enables mutual TLS for all connections, using the given certificate files; see {@link
+   * #tls(Path)}.
+   */
   public NodeBuilder tls(Tls files) {
     return tls((TlsSource) files);
   }
 
-  /** Enables mutual TLS for all connections, using certificates from a key store, an {@code SSLContext} or files. */
+  /**
+   * Enables mutual TLS for all connections, using certificates from a key store, an {@code
+   * SSLContext} or files.
+   */
   public NodeBuilder tls(TlsSource source) {
     tls = source;
     return this;
   }
 
-  /** Allows unencrypted connections to other hosts. Not needed on loopback or with {@link #tls(Path)}. */
+  /**
+   * Allows unencrypted connections to other hosts. Not needed on loopback or with {@link
+   * #tls(Path)}.
+   */
   public NodeBuilder insecure() {
     return insecure(true);
   }
@@ -185,9 +204,10 @@ public final class NodeBuilder {
   }
 
   /**
-   * Starts the node without executing workflow code, side effects or queries, so that an operator can inspect and terminate runs that
-   * kill the process. The node still votes, replicates and serves requests. It hands its runs to nodes that are not in safe mode, and
-   * its {@linkplain RaftoralNode#health() health} reports the problem {@code safe-mode}. Off by default.
+   * Starts the node without executing workflow code, side effects or queries, so that an operator
+   * can inspect and terminate runs that kill the process. The node still votes, replicates and
+   * serves requests. It hands its runs to nodes that are not in safe mode, and its {@linkplain
+   * RaftoralNode#health() health} reports the problem {@code safe-mode}. Off by default.
    */
   public NodeBuilder safeMode(boolean enabled) {
     safeMode = enabled;
@@ -195,9 +215,9 @@ public final class NodeBuilder {
   }
 
   /**
-   * Sets what the node does when it starts with a new build of the workflow code. Unless the check is off, it replays
-   * the open runs, including sleeping ones, without side effects, and reports the result in
-   * {@link NodeStatus#build()}. Default: {@link ReplayCheck#REPORT}.
+   * Sets what the node does when it starts with a new build of the workflow code. Unless the check
+   * is off, it replays the open runs, including sleeping ones, without side effects, and reports
+   * the result in {@link NodeStatus#build()}. Default: {@link ReplayCheck#REPORT}.
    */
   public NodeBuilder replayCheck(ReplayCheck check) {
     replayCheck = Objects.requireNonNull(check, "check");
@@ -205,9 +225,10 @@ public final class NodeBuilder {
   }
 
   /**
-   * Sets how long followers wait without contact from the leader before one starts an election. The leader sends ten
-   * heartbeats per timeout. A failed leader is replaced after slightly more than one timeout, or up to two if an
-   * election fails. Use the same value on every node, from 100 ms to 60 s. Default: 1 s.
+   * Sets how long followers wait without contact from the leader before one starts an election. The
+   * leader sends ten heartbeats per timeout. A failed leader is replaced after slightly more than
+   * one timeout, or up to two if an election fails. Use the same value on every node, from 100 ms
+   * to 60 s. Default: 1 s.
    */
   public NodeBuilder electionTimeout(Duration timeout) {
     electionTimeout = timeout;
@@ -220,7 +241,10 @@ public final class NodeBuilder {
     return this;
   }
 
-  /** Sets the maximum JSON size of an input, value or result, in bytes; 1 KiB to 2 MiB. Default: 1 MiB. */
+  /**
+   * Sets the maximum JSON size of an input, value or result, in bytes; 1 KiB to 2 MiB. Default: 1
+   * MiB.
+   */
   public NodeBuilder maxPayloadBytes(int bytes) {
     limits = limits.withMaxPayloadBytes(bytes);
     return this;
@@ -228,8 +252,8 @@ public final class NodeBuilder {
 
   /**
    * Sets the maximum number of open runs, including suspended ones. Further starts are refused with
-   * {@link RefusedException.Code#OVERLOADED}, except for children of running workflows. Use the same value on every
-   * node. Default: 1,000,000.
+   * {@link RefusedException.Code#OVERLOADED}, except for children of running workflows. Use the
+   * same value on every node. Default: 1,000,000.
    */
   public NodeBuilder maxOpenRuns(int runs) {
     limits = limits.withMaxOpenRuns(runs);
@@ -237,10 +261,11 @@ public final class NodeBuilder {
   }
 
   /**
-   * Sets the heap budget for this node's runs, in bytes; at least 1 MiB. Above it the node evicts shadows, then evicts runs that are
-   * waiting and replays them when they can continue, and finally rejects starts with {@link RefusedException.Code#OVERLOADED}. Sizes
-   * are estimated from the JSON of inputs, results, signals and variables. Use the same value on every node. Default: a quarter of
-   * the maximum heap.
+   * Sets the heap budget for this node's runs, in bytes; at least 1 MiB. Above it the node evicts
+   * shadows, then evicts runs that are waiting and replays them when they can continue, and finally
+   * rejects starts with {@link RefusedException.Code#OVERLOADED}. Sizes are estimated from the JSON
+   * of inputs, results, signals and variables. Use the same value on every node. Default: a quarter
+   * of the maximum heap.
    */
   public NodeBuilder maxRunMemoryBytes(long bytes) {
     limits = limits.withMaxRunMemoryBytes(bytes);
@@ -248,8 +273,9 @@ public final class NodeBuilder {
   }
 
   /**
-   * Sets the heap budget of the search index; at least 1 MiB. Above it the index omits the runs that finished first, and search results say so
-   * ({@link RunMatches.IndexState}). Default: an eighth of the maximum heap.
+   * Sets the heap budget of the search index; at least 1 MiB. Above it the index omits the runs
+   * that finished first, and search results say so ({@link RunMatches.IndexState}). Default: an
+   * eighth of the maximum heap.
    */
   public NodeBuilder maxIndexBytes(long bytes) {
     limits = limits.withMaxIndexBytes(bytes);
@@ -257,9 +283,9 @@ public final class NodeBuilder {
   }
 
   /**
-   * Sets the maximum number of starts in flight on this node; 1 to 1,000,000. The same number of signals, updates and
-   * cancellations may be in flight. Further requests are refused with {@link RefusedException.Code#OVERLOADED}.
-   * Default: 10,000.
+   * Sets the maximum number of starts in flight on this node; 1 to 1,000,000. The same number of
+   * signals, updates and cancellations may be in flight. Further requests are refused with {@link
+   * RefusedException.Code#OVERLOADED}. Default: 10,000.
    */
   public NodeBuilder maxOutstandingStarts(int starts) {
     limits = limits.withMaxOutstandingStarts(starts);
@@ -267,10 +293,11 @@ public final class NodeBuilder {
   }
 
   /**
-   * Sets the maximum number of durable operations per run, across all its branches; 100 to 1,000,000. Further
-   * operations throw {@link LimitExceededException}, but saga compensations may use the same number again. Replay
-   * processes the whole journal, so a run that never ends should {@linkplain WorkflowContext#continueAsNew continue as
-   * new}. Use the same value on every node. Default: 50,000.
+   * Sets the maximum number of durable operations per run, across all its branches; 100 to
+   * 1,000,000. Further operations throw {@link LimitExceededException}, but saga compensations may
+   * use the same number again. Replay processes the whole journal, so a run that never ends should
+   * {@linkplain WorkflowContext#continueAsNew continue as new}. Use the same value on every node.
+   * Default: 50,000.
    */
   public NodeBuilder maxJournal(int positions) {
     limits = limits.withMaxJournal(positions);
@@ -278,9 +305,9 @@ public final class NodeBuilder {
   }
 
   /**
-   * Sets the maximum number of requests that this node processes concurrently; 1 to 1,000,000. Sixteen times as many
-   * may be waiting for results. Further requests are refused with {@link RefusedException.Code#OVERLOADED}. Default:
-   * 4096.
+   * Sets the maximum number of requests that this node processes concurrently; 1 to 1,000,000.
+   * Sixteen times as many may be waiting for results. Further requests are refused with {@link
+   * RefusedException.Code#OVERLOADED}. Default: 4096.
    */
   public NodeBuilder maxConcurrentRequests(int requests) {
     maxConcurrentRequests = requests;
@@ -288,8 +315,9 @@ public final class NodeBuilder {
   }
 
   /**
-   * Sets the maximum number of clients connected to this node; 1 to 1,000,000. Further clients are refused and try
-   * another node. Most processes have one client, and all clients may connect to the leader. Default: 5000.
+   * Sets the maximum number of clients connected to this node; 1 to 1,000,000. Further clients are
+   * refused and try another node. Most processes have one client, and all clients may connect to
+   * the leader. Default: 5000.
    */
   public NodeBuilder maxClients(int clients) {
     maxClients = clients;
@@ -297,9 +325,9 @@ public final class NodeBuilder {
   }
 
   /**
-   * Sets how many bytes the log grows by before the state is persisted and the log is compacted. The same amount is
-   * retained for slightly lagging followers; followers further behind receive a snapshot. At least 1 MiB. Default: 64
-   * MiB.
+   * Sets how many bytes the log grows by before the state is persisted and the log is compacted.
+   * The same amount is retained for slightly lagging followers; followers further behind receive a
+   * snapshot. At least 1 MiB. Default: 64 MiB.
    */
   public NodeBuilder logBytes(long bytes) {
     logBytes = bytes;
@@ -307,8 +335,9 @@ public final class NodeBuilder {
   }
 
   /**
-   * Sets the storage format of this node's log. An existing log in the other format is migrated at startup. The nodes
-   * of a cluster may use different formats. Default: {@link LogStoreType#SEGMENTS}.
+   * Sets the storage format of this node's log. An existing log in the other format is migrated at
+   * startup. The nodes of a cluster may use different formats. Default: {@link
+   * LogStoreType#SEGMENTS}.
    */
   public NodeBuilder logStore(LogStoreType type) {
     logStore = type;
@@ -316,8 +345,9 @@ public final class NodeBuilder {
   }
 
   /**
-   * Sets which nodes own and execute workflows. {@link Owners#EVERY_NODE} is in effect only while all members are
-   * configured with it. Open workflows continue when the policy changes. Default: {@link Owners#LEADER}.
+   * Sets which nodes own and execute workflows. {@link Owners#EVERY_NODE} is in effect only while
+   * all members are configured with it. Open workflows continue when the policy changes. Default:
+   * {@link Owners#LEADER}.
    */
   public NodeBuilder owners(Owners policy) {
     owners = policy;
@@ -326,8 +356,8 @@ public final class NodeBuilder {
 
   /**
    * Adds labels that describe this node's capabilities, such as {@code gpu}. Workflow types that
-   * {@linkplain WorkflowType#withRunsOn require a label} are executed only on nodes that have it. Repeated calls
-   * accumulate labels.
+   * {@linkplain WorkflowType#withRunsOn require a label} are executed only on nodes that have it.
+   * Repeated calls accumulate labels.
    */
   public NodeBuilder label(String... names) {
     for (String each : names) {
@@ -337,32 +367,43 @@ public final class NodeBuilder {
   }
 
   /**
-   * Sets how long finished runs are kept; at least one second. After that the workflow ID can be reused, and a repeated start begins another
-   * run. Use the same retention settings on every node: the leader's apply. Default: forever.
+   * Sets how long finished runs are kept; at least one second. After that the workflow ID can be
+   * reused, and a repeated start begins another run. Use the same retention settings on every node:
+   * the leader's apply. Default: forever.
    */
   public NodeBuilder retention(Duration time) {
     retention = checkRetention(time);
     return this;
   }
 
-  /** Sets how long runs with this final status are kept, unless a rule names their workflow type. */
+  /**
+   * Sets how long runs with this final status are kept, unless a rule names their workflow type.
+   */
   public NodeBuilder retention(RunStatus status, Duration time) {
     return addRetentionRule(null, Objects.requireNonNull(status, "status"), time);
   }
 
-  /** Sets how long finished runs of this workflow type are kept, unless a rule names both their type and their status. */
+  /**
+   * Sets how long finished runs of this workflow type are kept, unless a rule names both their type
+   * and their status.
+   */
   public NodeBuilder retention(String type, Duration time) {
     return addRetentionRule(Objects.requireNonNull(type, "type"), null, time);
   }
 
   /** Sets how long runs of this workflow type with this final status are kept. */
   public NodeBuilder retention(String type, RunStatus status, Duration time) {
-    return addRetentionRule(Objects.requireNonNull(type, "type"), Objects.requireNonNull(status, "status"), time);
+    return addRetentionRule(
+        Objects.requireNonNull(type, "type"), Objects.requireNonNull(status, "status"), time);
   }
 
-  private NodeBuilder addRetentionRule(@Nullable String type, @Nullable RunStatus status, Duration time) {
+  private NodeBuilder addRetentionRule(
+      @Nullable String type, @Nullable RunStatus status, Duration time) {
     if (status != null && !status.ended()) {
-      throw new ConfigurationException("retention applies to finished runs, not to status " + status + "; use a run timeout to end open runs");
+      throw new ConfigurationException(
+          "retention applies to finished runs, not to status "
+              + status
+              + "; use a run timeout to end open runs");
     }
     retentionRules.add(new NodeSettings.RetentionRule(type, status, checkRetention(time)));
     return this;
@@ -377,8 +418,8 @@ public final class NodeBuilder {
   }
 
   /**
-   * Registers a workflow type. Register the same types on every node, unless {@link WorkflowType#withRunsOn} restricts
-   * a type to some nodes.
+   * Registers a workflow type. Register the same types on every node, unless {@link
+   * WorkflowType#withRunsOn} restricts a type to some nodes.
    */
   public NodeBuilder register(WorkflowType<?, ?> type) {
     Providers.annotated().checkValues(type, lint);
@@ -387,12 +428,13 @@ public final class NodeBuilder {
   }
 
   /**
-   * Registers a class annotated with {@link io.raftoral.workflow.annotation.DistributedWorkflow}, and weaves it unless
-   * it was woven at build time.
+   * Registers a class annotated with {@link io.raftoral.workflow.annotation.DistributedWorkflow},
+   * and weaves it unless it was woven at build time.
    *
-   * @param dependencies the constructor arguments, typically services that its side effects call; they are shared by
-   *     all runs
-   * @throws ConfigurationException if the class is not a valid workflow; the message lists every problem
+   * @param dependencies the constructor arguments, typically services that its side effects call;
+   *     they are shared by all runs
+   * @throws ConfigurationException if the class is not a valid workflow; the message lists every
+   *     problem
    */
   public NodeBuilder register(Class<?> workflow, Object... dependencies) {
     Object[] given = dependencies.length == 0 ? resolved(workflow) : dependencies;
@@ -408,10 +450,10 @@ public final class NodeBuilder {
   }
 
   /**
-   * Sets a resolver for the constructor arguments of workflow classes that are registered without explicit
-   * dependencies. Example: {@code parameter -> injector.getInstance(parameter.getType())}. Call this before
-   * {@link #register(Class, Object...)}. A class with several constructors must be registered with explicit
-   * dependencies.
+   * Sets a resolver for the constructor arguments of workflow classes that are registered without
+   * explicit dependencies. Example: {@code parameter -> injector.getInstance(parameter.getType())}.
+   * Call this before {@link #register(Class, Object...)}. A class with several constructors must be
+   * registered with explicit dependencies.
    */
   public NodeBuilder dependencies(Function<Parameter, Object> resolver) {
     dependencies = resolver;
@@ -425,8 +467,9 @@ public final class NodeBuilder {
   }
 
   /**
-   * Sets a codec, such as {@link AesGcm}, that encrypts values before they are stored or sent. All nodes and clients of
-   * the cluster need the same codec. By default, values are stored unencrypted.
+   * Sets a codec, such as {@link AesGcm}, that encrypts values before they are stored or sent. All
+   * nodes and clients of the cluster need the same codec. By default, values are stored
+   * unencrypted.
    */
   public NodeBuilder valueCodec(ValueCodec codec) {
     valueCodec = codec;
@@ -434,8 +477,8 @@ public final class NodeBuilder {
   }
 
   /**
-   * Adds an interceptor for calls made through {@link RaftoralNode#client()} and {@link #client()}. The first one added
-   * is outermost.
+   * Adds an interceptor for calls made through {@link RaftoralNode#client()} and {@link #client()}.
+   * The first one added is outermost.
    */
   public NodeBuilder clientInterceptor(ClientInterceptor interceptor) {
     clientInterceptors.add(interceptor);
@@ -443,9 +486,10 @@ public final class NodeBuilder {
   }
 
   /**
-   * Returns a client for the node that {@link #start()} will start, so that it can be passed to workflow dependencies
-   * in advance. Its methods throw {@link NodeStoppedException} before the node starts and after it closes. It uses the
-   * timeout and interceptors configured at the time of this call.
+   * Returns a client for the node that {@link #start()} will start, so that it can be passed to
+   * workflow dependencies in advance. Its methods throw {@link NodeStoppedException} before the
+   * node starts and after it closes. It uses the timeout and interceptors configured at the time of
+   * this call.
    */
   public RaftoralClient client() {
     return client(valueCodec);
@@ -467,8 +511,9 @@ public final class NodeBuilder {
   }
 
   /**
-   * Sets how {@link #register(Class, Object...)} handles nondeterministic code. Call this before registering. Default:
-   * {@link LintPolicy#DEFAULT}, which rejects some findings and logs the rest.
+   * Sets how {@link #register(Class, Object...)} handles nondeterministic code. Call this before
+   * registering. Default: {@link LintPolicy#DEFAULT}, which rejects some findings and logs the
+   * rest.
    */
   public NodeBuilder lint(LintPolicy policy) {
     lint = policy;
@@ -476,8 +521,9 @@ public final class NodeBuilder {
   }
 
   /**
-   * Sets whether {@link #register(Class, Object...)} weaves classes that were not woven at build time. Call this before
-   * registering. If false, such classes are rejected, which enforces build-time weaving. Default: true.
+   * Sets whether {@link #register(Class, Object...)} weaves classes that were not woven at build
+   * time. Call this before registering. If false, such classes are rejected, which enforces
+   * build-time weaving. Default: true.
    */
   public NodeBuilder weaveAtRegistration(boolean weave) {
     weaving = weave;
@@ -485,8 +531,8 @@ public final class NodeBuilder {
   }
 
   /**
-   * Starts the web console and its HTTP API together with the node, accessible only from this host. Requires the
-   * {@code raftoral-console} artifact.
+   * Starts the web console and its HTTP API together with the node, accessible only from this host.
+   * Requires the {@code raftoral-console} artifact.
    *
    * @param address a loopback {@code host:port}
    */
@@ -494,7 +540,10 @@ public final class NodeBuilder {
     return console(ConsoleOptions.on(address));
   }
 
-  /** Starts the web console together with the node, using the given options; see {@link #console(String)}. */
+  /**
+   * Starts the web console together with the node, using the given options; see {@link
+   * #console(String)}.
+   */
   public NodeBuilder console(ConsoleOptions options) {
     console = options;
     return this;
@@ -507,53 +556,61 @@ public final class NodeBuilder {
   }
 
   /**
-   * Starts the node and returns once it is listening. The cluster elects a leader once a majority of nodes has started.
+   * Starts the node and returns once it is listening. The cluster elects a leader once a majority
+   * of nodes has started.
    *
-   * @throws ConfigurationException if a setting is missing or invalid, a port is in use, or the data directory is
-   *     locked or belongs to another node or cluster; no resources are left open
+   * @throws ConfigurationException if a setting is missing or invalid, a port is in use, or the
+   *     data directory is locked or belongs to another node or cluster; no resources are left open
    */
   public RaftoralNode start() {
     SortedMap<String, HostPort> members =
         join.isEmpty() || peers != null
             ? required(peers, "peers", "all nodes of the cluster, such as n1=127.0.0.1:7101,n2=…")
             : new TreeMap<>();
-    HostPort address = required(listen, "listen", "where to accept connections, such as 127.0.0.1:7101");
+    HostPort address =
+        required(listen, "listen", "where to accept connections, such as 127.0.0.1:7101");
     HostPort own = members.get(name);
     if (advertise != null && own != null && !advertise.equals(own)) {
       throw new ConfigurationException(
-          "advertise: " + advertise + " is not the address that peers gives for " + name + ", " + own
+          "advertise: "
+              + advertise
+              + " is not the address that peers gives for "
+              + name
+              + ", "
+              + own
               + ": all nodes must find it in the same place; leave advertise out, or make them equal");
     }
     HostPort reachedAt = advertise != null ? advertise : own != null ? own : address;
-    RaftoralNode node = start(
-        new NodeSettings(
-            cluster,
-            name,
-            address,
-            reachedAt,
-            members,
-            join,
-            required(dataDir, "dataDir", "a directory for the node's log and state"),
-            tls,
-            insecure,
-            electionTimeout,
-            clientTimeout,
-            limits,
-            maxConcurrentRequests,
-            maxClients,
-            logBytes,
-            logStore,
-            retention,
-            retentionRules,
-            owners,
-            labels,
-            types,
-            listener,
-            interceptors,
-            clientInterceptors,
-            valueCodec,
-            safeMode,
-            replayCheck));
+    RaftoralNode node =
+        start(
+            new NodeSettings(
+                cluster,
+                name,
+                address,
+                reachedAt,
+                members,
+                join,
+                required(dataDir, "dataDir", "a directory for the node's log and state"),
+                tls,
+                insecure,
+                electionTimeout,
+                clientTimeout,
+                limits,
+                maxConcurrentRequests,
+                maxClients,
+                logBytes,
+                logStore,
+                retention,
+                retentionRules,
+                owners,
+                labels,
+                types,
+                listener,
+                interceptors,
+                clientInterceptors,
+                valueCodec,
+                safeMode,
+                replayCheck));
     started = node;
     return node;
   }
@@ -564,8 +621,14 @@ public final class NodeBuilder {
     }
     // First the console, so that nothing has begun if its port is taken.
     ConsoleProvider.Home home =
-        new ConsoleProvider.Home(cluster, name, settings.advertise().host(), settings.dataDir().resolve("console"), valueCodec);
-    ConsoleProvider.Console open = Providers.consoles().open(console, client(console.values() ? valueCodec : null), home);
+        new ConsoleProvider.Home(
+            cluster,
+            name,
+            settings.advertise().host(),
+            settings.dataDir().resolve("console"),
+            valueCodec);
+    ConsoleProvider.Console open =
+        Providers.consoles().open(console, client(console.values() ? valueCodec : null), home);
     try {
       return Providers.nodes().start(settings, open);
     } catch (RuntimeException e) {
@@ -575,13 +638,13 @@ public final class NodeBuilder {
   }
 
   /**
-   * Restores a backup into the data directory, without starting the node. Restore the same backup on every node of a
-   * new cluster, which then starts from the backed-up state. First set the {@link #peers}, {@link #dataDir} and
-   * {@link #cluster} with which the node will be started. The number and names of the nodes may differ from the old
-   * cluster's.
+   * Restores a backup into the data directory, without starting the node. Restore the same backup
+   * on every node of a new cluster, which then starts from the backed-up state. First set the
+   * {@link #peers}, {@link #dataDir} and {@link #cluster} with which the node will be started. The
+   * number and names of the nodes may differ from the old cluster's.
    *
-   * <p>Open runs resume from their last checkpoint in the backup. Side effects executed after that checkpoint are
-   * executed again, with the same idempotency keys if the cluster name is unchanged.
+   * <p>Open runs resume from their last checkpoint in the backup. Side effects executed after that
+   * checkpoint are executed again, with the same idempotency keys if the cluster name is unchanged.
    *
    * @param backup a file written by {@link RaftoralClient#backup}
    * @throws ConfigurationException if the backup is corrupt or the directory is not empty
@@ -591,8 +654,9 @@ public final class NodeBuilder {
   }
 
   /**
-   * Restores a node that lost its data from a backup of its running cluster, so that it can rejoin. The node no longer
-   * knows its votes or the entries it acknowledged, so do this only while all other nodes are up.
+   * Restores a node that lost its data from a backup of its running cluster, so that it can rejoin.
+   * The node no longer knows its votes or the entries it acknowledged, so do this only while all
+   * other nodes are up.
    *
    * @param backup a file written by {@link RaftoralClient#backup}
    * @throws ConfigurationException if the backup is corrupt or the directory is not empty
@@ -603,11 +667,15 @@ public final class NodeBuilder {
 
   private NodeProvider.Restored restored() {
     SortedMap<String, Long> ids =
-        NodeSettings.ids(required(peers, "peers", "all nodes of the cluster, such as n1=127.0.0.1:7101,n2=…").keySet());
+        NodeSettings.ids(
+            required(peers, "peers", "all nodes of the cluster, such as n1=127.0.0.1:7101,n2=…")
+                .keySet());
     if (!ids.containsKey(name)) {
-      throw new ConfigurationException("peers: this node is called \"" + name + "\", but the peers are " + ids.keySet());
+      throw new ConfigurationException(
+          "peers: this node is called \"" + name + "\", but the peers are " + ids.keySet());
     }
-    return new NodeProvider.Restored(required(dataDir, "dataDir", "the directory to fill"), cluster, name, ids);
+    return new NodeProvider.Restored(
+        required(dataDir, "dataDir", "the directory to fill"), cluster, name, ids);
   }
 
   private static void addPeer(SortedMap<String, HostPort> peers, String peer, String address) {
@@ -619,7 +687,8 @@ public final class NodeBuilder {
 
   private <T> T required(@Nullable T value, String setting, String meaning) {
     if (value == null) {
-      throw new ConfigurationException("node " + name + ": " + setting + " is not set: it is " + meaning);
+      throw new ConfigurationException(
+          "node " + name + ": " + setting + " is not set: it is " + meaning);
     }
     return value;
   }

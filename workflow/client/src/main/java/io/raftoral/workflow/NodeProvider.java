@@ -7,8 +7,8 @@ import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Starts and restores nodes on behalf of {@link NodeBuilder}. This is a service provider interface, implemented by the
- * {@code raftoral-workflow} artifact and not intended for applications.
+ * Starts and restores nodes on behalf of {@link NodeBuilder}. This is a service provider interface,
+ * implemented by the {@code raftoral-workflow} artifact and not intended for applications.
  */
 public interface NodeProvider {
   /** Starts a node; see {@link NodeBuilder#start()}. */
@@ -16,7 +16,8 @@ public interface NodeProvider {
 
   /** Starts a node with a console, which is closed together with the node. */
   default RaftoralNode start(NodeSettings settings, ConsoleProvider.Console console) {
-    throw new UnsupportedOperationException("this provider starts nodes alone, and does not close " + console.url());
+    throw new UnsupportedOperationException(
+        "this provider starts nodes alone, and does not close " + console.url());
   }
 
   /**

@@ -14,19 +14,21 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The complete, validated configuration of a node. The settings of an instance are consistent with each other, but the
- * port or data directory may still turn out to be unavailable.
+ * The complete, validated configuration of a node. The settings of an instance are consistent with
+ * each other, but the port or data directory may still turn out to be unavailable.
  *
  * @param listen the listen address; port 0 is allowed only in a single-node cluster
  * @param advertise the address at which other nodes and clients reach this node
  * @param peers the cluster's initial members, by name; empty for a joining node
- * @param join the nodes to contact in order to join an existing cluster; empty for an initial member
+ * @param join the nodes to contact in order to join an existing cluster; empty for an initial
+ *     member
  * @param tls the source of certificates; null for plaintext
  * @param insecure whether unencrypted connections to other hosts are allowed
  * @param electionTimeout see {@code NodeBuilder.electionTimeout}
  * @param clientTimeout the request timeout of the node's own client
  * @param limits the resource limits for workflows
- * @param maxConcurrentRequests the maximum number of requests in flight; 16 times as many may wait for results
+ * @param maxConcurrentRequests the maximum number of requests in flight; 16 times as many may wait
+ *     for results
  * @param maxClients the maximum number of connected clients
  * @param logBytes see {@code NodeBuilder.logBytes}
  * @param logStore the storage format of the log
@@ -69,16 +71,22 @@ public record NodeSettings(
     boolean safeMode,
     ReplayCheck replayCheck) {
 
-  /** The maximum number of initial members. More voters would slow every commit without a practical gain in safety. */
+  /**
+   * The maximum number of initial members. More voters would slow every commit without a practical
+   * gain in safety.
+   */
   public static final int MAX_PEERS = 15;
 
   /**
-   * The minimum election timeout. With a shorter one, a normal fsync or GC pause would be mistaken for a leader
-   * failure.
+   * The minimum election timeout. With a shorter one, a normal fsync or GC pause would be mistaken
+   * for a leader failure.
    */
   public static final Duration MIN_ELECTION_TIMEOUT = Duration.ofMillis(100);
 
-  /** The maximum election timeout. A longer one would leave the cluster without a leader for minutes. */
+  /**
+   * The maximum election timeout. A longer one would leave the cluster without a leader for
+   * minutes.
+   */
   public static final Duration MAX_ELECTION_TIMEOUT = Duration.ofSeconds(60);
 
   /** The largest payload, in bytes, that fits within the limits of the transport and the log. */
@@ -88,8 +96,8 @@ public record NodeSettings(
   public static final int MAX_JOURNAL = 1_000_000;
 
   /**
-   * The minimum {@code logBytes}. A shorter log would be compacted constantly, and even slightly lagging followers
-   * would need a snapshot.
+   * The minimum {@code logBytes}. A shorter log would be compacted constantly, and even slightly
+   * lagging followers would need a snapshot.
    */
   public static final long MIN_LOG_BYTES = 1 << 20;
 
@@ -132,21 +140,30 @@ public record NodeSettings(
     checkRange("maxOpenRuns", limits.maxOpenRuns(), 1, Integer.MAX_VALUE);
     checkRange("maxOutstandingStarts", limits.maxOutstandingStarts(), 1, 1_000_000);
     if (limits.maxRunMemoryBytes() < MIN_RUN_MEMORY_BYTES) {
-      throw new ConfigurationException("maxRunMemoryBytes must be at least " + MIN_RUN_MEMORY_BYTES + ", but is " + limits.maxRunMemoryBytes());
+      throw new ConfigurationException(
+          "maxRunMemoryBytes must be at least "
+              + MIN_RUN_MEMORY_BYTES
+              + ", but is "
+              + limits.maxRunMemoryBytes());
     }
     if (limits.maxIndexBytes() < MIN_INDEX_BYTES) {
-      throw new ConfigurationException("maxIndexBytes must be at least " + MIN_INDEX_BYTES + ", but is " + limits.maxIndexBytes());
+      throw new ConfigurationException(
+          "maxIndexBytes must be at least "
+              + MIN_INDEX_BYTES
+              + ", but is "
+              + limits.maxIndexBytes());
     }
     if (logBytes < MIN_LOG_BYTES) {
-      throw new ConfigurationException("logBytes must be at least " + MIN_LOG_BYTES + ", but is " + logBytes);
+      throw new ConfigurationException(
+          "logBytes must be at least " + MIN_LOG_BYTES + ", but is " + logBytes);
     }
     checkRange("maxConcurrentRequests", maxConcurrentRequests, 1, 1_000_000);
     checkRange("maxClients", maxClients, 1, 1_000_000);
   }
 
   /**
-   * Returns the node IDs of the initial members, numbered from 1 in name order so that all nodes agree without
-   * coordination.
+   * Returns the node IDs of the initial members, numbered from 1 in name order so that all nodes
+   * agree without coordination.
    */
   public SortedMap<String, Long> ids() {
     return ids(peers.keySet());
@@ -168,11 +185,15 @@ public record NodeSettings(
 
   private static void checkPeers(String name, SortedMap<String, HostPort> peers) {
     if (peers.size() > MAX_PEERS) {
-      throw new ConfigurationException("peers: at most " + MAX_PEERS + " nodes, but there are " + peers.size());
+      throw new ConfigurationException(
+          "peers: at most " + MAX_PEERS + " nodes, but there are " + peers.size());
     }
     if (!peers.containsKey(name)) {
       throw new ConfigurationException(
-          "peers: this node is called \"" + name + "\", but the peers are " + peers.keySet()
+          "peers: this node is called \""
+              + name
+              + "\", but the peers are "
+              + peers.keySet()
               + ": name all nodes of the cluster, this one included");
     }
     Map<HostPort, String> seen = new HashMap<>();
@@ -180,27 +201,42 @@ public record NodeSettings(
       String other = seen.putIfAbsent(peer.getValue(), peer.getKey());
       if (other != null) {
         throw new ConfigurationException(
-            "peers: " + other + " and " + peer.getKey() + " have the same address, " + peer.getValue());
+            "peers: "
+                + other
+                + " and "
+                + peer.getKey()
+                + " have the same address, "
+                + peer.getValue());
       }
     }
   }
 
   private static void checkPorts(
-      String name, HostPort listen, HostPort advertise, SortedMap<String, HostPort> peers, List<HostPort> join) {
+      String name,
+      HostPort listen,
+      HostPort advertise,
+      SortedMap<String, HostPort> peers,
+      List<HostPort> join) {
     if (join.isEmpty() && peers.size() == 1) {
       return;
     }
     for (Map.Entry<String, HostPort> peer : peers.entrySet()) {
       if (peer.getValue().port() == 0) {
         throw new ConfigurationException(
-            "peers: " + peer.getKey() + "=" + peer.getValue() + ": port 0 cannot be connected to;"
+            "peers: "
+                + peer.getKey()
+                + "="
+                + peer.getValue()
+                + ": port 0 cannot be connected to;"
                 + " it is allowed for a node that is alone");
       }
     }
     if (advertise.port() == 0 || listen.port() == 0) {
       throw new ConfigurationException(
           (listen.port() == 0 ? "listen: " + listen : "advertise: " + advertise)
-              + ": the other nodes could not find " + name + " on port 0; choose a port");
+              + ": the other nodes could not find "
+              + name
+              + " on port 0; choose a port");
     }
   }
 
@@ -224,7 +260,8 @@ public record NodeSettings(
     for (HostPort address : addresses) {
       if (!address.isLoopback()) {
         throw new ConfigurationException(
-            address + " can be reached from other machines, and connections are not encrypted: give certificates"
+            address
+                + " can be reached from other machines, and connections are not encrypted: give certificates"
                 + " with tls(...) (--tls), allow it with insecure() (--insecure), or use addresses on loopback");
       }
     }
@@ -235,11 +272,14 @@ public record NodeSettings(
         types.stream()
             .collect(
                 Collectors.groupingBy(
-                    type -> type.name() + " version " + type.version(), TreeMap::new, Collectors.counting()));
+                    type -> type.name() + " version " + type.version(),
+                    TreeMap::new,
+                    Collectors.counting()));
     counts.forEach(
         (type, count) -> {
           if (count > 1) {
-            throw new ConfigurationException("workflow type " + type + " is registered " + count + " times");
+            throw new ConfigurationException(
+                "workflow type " + type + " is registered " + count + " times");
           }
         });
   }
@@ -247,14 +287,21 @@ public record NodeSettings(
   private static void checkRange(String what, Duration value, Duration least, Duration most) {
     if (value.compareTo(least) < 0 || value.compareTo(most) > 0) {
       throw new ConfigurationException(
-          what + " must be " + least.toMillis() + " ms to " + most.toMillis() + " ms, but is " + value.toMillis()
+          what
+              + " must be "
+              + least.toMillis()
+              + " ms to "
+              + most.toMillis()
+              + " ms, but is "
+              + value.toMillis()
               + " ms");
     }
   }
 
   private static void checkRange(String what, int value, int least, int most) {
     if (value < least || value > most) {
-      throw new ConfigurationException(what + " must be " + least + " to " + most + ", but is " + value);
+      throw new ConfigurationException(
+          what + " must be " + least + " to " + most + ", but is " + value);
     }
   }
 }

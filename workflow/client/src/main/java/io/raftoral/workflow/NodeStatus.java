@@ -9,20 +9,22 @@ import org.jspecify.annotations.Nullable;
  * @param reachable whether the node responded; if not, only its name and address are set
  * @param role {@code leader}, {@code follower} or {@code candidate}
  * @param leader the name of the leader known to the node; null if it knows none
- * @param active whether the node is the leader and has applied everything it needs to serve as such. It then owns all
- *     workflows, unless they are distributed (see {@link Owners})
- * @param stateDigest the hexadecimal SHA-256 digest of the replicated state at {@code digestIndex}; it is equal on all
- *     nodes at the same index
+ * @param active whether the node is the leader and has applied everything it needs to serve as
+ *     such. It then owns all workflows, unless they are distributed (see {@link Owners})
+ * @param stateDigest the hexadecimal SHA-256 digest of the replicated state at {@code digestIndex};
+ *     it is equal on all nodes at the same index
  * @param openRuns the number of runs that have not ended
  * @param freeDiskBytes the free space on the node's data disk; -1 if unknown, as for release 0.1.0
- * @param warnings descriptions of problems that need an operator's attention; empty if there are none
- * @param clockAheadMs how many milliseconds the node's clock is ahead of the median of the voters' clocks; null if
- *     unknown
+ * @param warnings descriptions of problems that need an operator's attention; empty if there are
+ *     none
+ * @param clockAheadMs how many milliseconds the node's clock is ahead of the median of the voters'
+ *     clocks; null if unknown
  * @param blockedRuns the number of runs that are blocked on the node; 0 for release 0.1.0
- * @param console the URL of the node's console, such as {@code http://127.0.0.1:7180}; null if it has none
+ * @param console the URL of the node's console, such as {@code http://127.0.0.1:7180}; null if it
+ *     has none
  * @param share the fraction of workflows that the node owns, from 0 to 1; see {@link Owners}
- * @param format the format version of the log and state, which increases once every member supports a newer one; 0 for
- *     older releases
+ * @param format the format version of the log and state, which increases once every member supports
+ *     a newer one; 0 for older releases
  * @param labels the node's {@linkplain NodeBuilder#label labels}, sorted; empty for older releases
  * @param build the node's build and replay check; null for older releases
  */
@@ -74,11 +76,34 @@ public record NodeStatus(
       int format,
       List<String> labels) {
     this(
-        node, address, reachable, role, term, leader, active, commitIndex, appliedIndex, digestIndex, stateDigest, openRuns,
-        endedRuns, freeDiskBytes, warnings, clockAheadMs, blockedRuns, console, share, format, labels, null);
+        node,
+        address,
+        reachable,
+        role,
+        term,
+        leader,
+        active,
+        commitIndex,
+        appliedIndex,
+        digestIndex,
+        stateDigest,
+        openRuns,
+        endedRuns,
+        freeDiskBytes,
+        warnings,
+        clockAheadMs,
+        blockedRuns,
+        console,
+        share,
+        format,
+        labels,
+        null);
   }
 
-  /** Creates a status without a format or labels, whose share is 1 if the node is active and 0 otherwise. */
+  /**
+   * Creates a status without a format or labels, whose share is 1 if the node is active and 0
+   * otherwise.
+   */
   public NodeStatus(
       String node,
       String address,
@@ -99,8 +124,27 @@ public record NodeStatus(
       long blockedRuns,
       @Nullable String console) {
     this(
-        node, address, reachable, role, term, leader, active, commitIndex, appliedIndex, digestIndex, stateDigest, openRuns,
-        endedRuns, freeDiskBytes, warnings, clockAheadMs, blockedRuns, console, active ? 1 : 0, 0, List.of());
+        node,
+        address,
+        reachable,
+        role,
+        term,
+        leader,
+        active,
+        commitIndex,
+        appliedIndex,
+        digestIndex,
+        stateDigest,
+        openRuns,
+        endedRuns,
+        freeDiskBytes,
+        warnings,
+        clockAheadMs,
+        blockedRuns,
+        console,
+        active ? 1 : 0,
+        0,
+        List.of());
   }
 
   /** Creates a status without a clock offset, blocked runs or a console. */
@@ -121,8 +165,24 @@ public record NodeStatus(
       long freeDiskBytes,
       List<String> warnings) {
     this(
-        node, address, reachable, role, term, leader, active, commitIndex, appliedIndex, digestIndex, stateDigest, openRuns,
-        endedRuns, freeDiskBytes, warnings, null, 0, null);
+        node,
+        address,
+        reachable,
+        role,
+        term,
+        leader,
+        active,
+        commitIndex,
+        appliedIndex,
+        digestIndex,
+        stateDigest,
+        openRuns,
+        endedRuns,
+        freeDiskBytes,
+        warnings,
+        null,
+        0,
+        null);
   }
 
   /** Copies the lists. */
@@ -147,7 +207,20 @@ public record NodeStatus(
       long openRuns,
       long endedRuns) {
     this(
-        node, address, reachable, role, term, leader, active, commitIndex, appliedIndex, digestIndex, stateDigest, openRuns,
-        endedRuns, -1, List.of());
+        node,
+        address,
+        reachable,
+        role,
+        term,
+        leader,
+        active,
+        commitIndex,
+        appliedIndex,
+        digestIndex,
+        stateDigest,
+        openRuns,
+        endedRuns,
+        -1,
+        List.of());
   }
 }

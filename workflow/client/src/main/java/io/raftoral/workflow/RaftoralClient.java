@@ -1,14 +1,14 @@
 package io.raftoral.workflow;
 
-import java.time.Duration;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client that starts, signals, queries and inspects workflows through any node of a cluster. It retries requests on
- * other nodes when that is safe. Methods block, and the client is thread-safe.
+ * A client that starts, signals, queries and inspects workflows through any node of a cluster. It
+ * retries requests on other nodes when that is safe. Methods block, and the client is thread-safe.
  */
 public interface RaftoralClient extends AutoCloseable {
 
@@ -26,43 +26,51 @@ public interface RaftoralClient extends AutoCloseable {
   /**
    * Creates a remote client with the given options. It connects on first use.
    *
-   * @throws ConfigurationException if an address is malformed, or would be an unencrypted connection to another host
-   *     without {@code insecure}
+   * @throws ConfigurationException if an address is malformed, or would be an unencrypted
+   *     connection to another host without {@code insecure}
    */
   static RaftoralClient connect(ClientOptions options) {
     return Providers.clients().connect(options);
   }
 
   /**
-   * Starts a run, or returns the existing run with this workflow ID. When this method returns, the start is committed
-   * and survives the failure of any minority of nodes.
+   * Starts a run, or returns the existing run with this workflow ID. When this method returns, the
+   * start is committed and survives the failure of any minority of nodes.
    *
    * @param id the workflow ID: any characters, at most 256 bytes of UTF-8
-   * @throws RefusedException with code {@code ID_IN_USE} if a run with this ID has a different type or input
+   * @throws RefusedException with code {@code ID_IN_USE} if a run with this ID has a different type
+   *     or input
    */
-  default <I, O extends @Nullable Object> WorkflowHandle<O> start(WorkflowType<I, O> type, String id, I input) {
+  default <I, O extends @Nullable Object> WorkflowHandle<O> start(
+      WorkflowType<I, O> type, String id, I input) {
     return start(type, id, input, StartOptions.DEFAULT);
   }
 
-  /** Starts a run with the given options. An existing run with this ID keeps its original options. */
+  /**
+   * Starts a run with the given options. An existing run with this ID keeps its original options.
+   */
   <I, O extends @Nullable Object> WorkflowHandle<O> start(
       WorkflowType<I, O> type, String id, I input, StartOptions options);
 
-  /** Starts a run of the newest version of the named workflow type. The input and result are JSON. */
+  /**
+   * Starts a run of the newest version of the named workflow type. The input and result are JSON.
+   */
   default WorkflowHandle<String> start(String type, String id, String inputJson) {
     return start(type, id, inputJson, StartOptions.DEFAULT);
   }
 
   /**
-   * Starts a run of the newest version of the named workflow type, with the given options. The input and result are
-   * JSON.
+   * Starts a run of the newest version of the named workflow type, with the given options. The
+   * input and result are JSON.
    */
   WorkflowHandle<String> start(String type, String id, String inputJson, StartOptions options);
 
   /**
-   * Starts a run of a workflow class. The arguments are checked against the entry method before the request is sent.
+   * Starts a run of a workflow class. The arguments are checked against the entry method before the
+   * request is sent.
    *
-   * @param workflow a class annotated with {@link io.raftoral.workflow.annotation.DistributedWorkflow}
+   * @param workflow a class annotated with {@link
+   *     io.raftoral.workflow.annotation.DistributedWorkflow}
    * @param input the arguments of its entry method
    * @throws ConfigurationException if the arguments do not match, or the class is not a workflow
    */
@@ -71,29 +79,36 @@ public interface RaftoralClient extends AutoCloseable {
   }
 
   /**
-   * Starts a run from a reference to a workflow's entry method, such as {@code Checkout::run}. The compiler checks the
-   * input and result types.
+   * Starts a run from a reference to a workflow's entry method, such as {@code Checkout::run}. The
+   * compiler checks the input and result types.
    */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   default <W, R extends @Nullable Object> TypedRun<W, R> start(Entry.None<W, R> entry, String id) {
     return Providers.annotated().start(this, entry, id);
   }
 
-  /** Starts a run from an entry method with one parameter; see {@link #start(Entry.None, String)}. */
+  /**
+   * Starts a run from an entry method with one parameter; see {@link #start(Entry.None, String)}.
+   */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   default <W, A extends @Nullable Object, R extends @Nullable Object> TypedRun<W, R> start(
       Entry.One<W, A, R> entry, String id, A input) {
     return Providers.annotated().start(this, entry, id, input);
   }
 
-  /** Starts a run from an entry method with two parameters; see {@link #start(Entry.None, String)}. */
+  /**
+   * Starts a run from an entry method with two parameters; see {@link #start(Entry.None, String)}.
+   */
   @SuppressWarnings("overloads") // a method reference says which one is meant
-  default <W, A extends @Nullable Object, B extends @Nullable Object, R extends @Nullable Object> TypedRun<W, R> start(
-      Entry.Two<W, A, B, R> entry, String id, A first, B second) {
+  default <W, A extends @Nullable Object, B extends @Nullable Object, R extends @Nullable Object>
+      TypedRun<W, R> start(Entry.Two<W, A, B, R> entry, String id, A first, B second) {
     return Providers.annotated().start(this, entry, id, first, second);
   }
 
-  /** Starts a run from an entry method with three parameters; see {@link #start(Entry.None, String)}. */
+  /**
+   * Starts a run from an entry method with three parameters; see {@link #start(Entry.None,
+   * String)}.
+   */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   default <
           W,
@@ -101,74 +116,92 @@ public interface RaftoralClient extends AutoCloseable {
           B extends @Nullable Object,
           C extends @Nullable Object,
           R extends @Nullable Object>
-      TypedRun<W, R> start(Entry.Three<W, A, B, C, R> entry, String id, A first, B second, C third) {
+      TypedRun<W, R> start(
+          Entry.Three<W, A, B, C, R> entry, String id, A first, B second, C third) {
     return Providers.annotated().start(this, entry, id, first, second, third);
   }
 
-  /** Starts a run from a void entry method with no parameters; see {@link #start(Entry.None, String)}. */
+  /**
+   * Starts a run from a void entry method with no parameters; see {@link #start(Entry.None,
+   * String)}.
+   */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   default <W> TypedRun<W, @Nullable Void> start(Entry.NoneVoid<W> entry, String id) {
     return Providers.annotated().start(this, entry, id);
   }
 
-  /** Starts a run from a void entry method with one parameter; see {@link #start(Entry.None, String)}. */
+  /**
+   * Starts a run from a void entry method with one parameter; see {@link #start(Entry.None,
+   * String)}.
+   */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   default <W, A extends @Nullable Object> TypedRun<W, @Nullable Void> start(
       Entry.OneVoid<W, A> entry, String id, A input) {
     return Providers.annotated().start(this, entry, id, input);
   }
 
-  /** Starts a run from a void entry method with two parameters; see {@link #start(Entry.None, String)}. */
+  /**
+   * Starts a run from a void entry method with two parameters; see {@link #start(Entry.None,
+   * String)}.
+   */
   @SuppressWarnings("overloads") // a method reference says which one is meant
-  default <W, A extends @Nullable Object, B extends @Nullable Object> TypedRun<W, @Nullable Void> start(
-      Entry.TwoVoid<W, A, B> entry, String id, A first, B second) {
+  default <W, A extends @Nullable Object, B extends @Nullable Object>
+      TypedRun<W, @Nullable Void> start(
+          Entry.TwoVoid<W, A, B> entry, String id, A first, B second) {
     return Providers.annotated().start(this, entry, id, first, second);
   }
 
-  /** Starts a run from a void entry method with three parameters; see {@link #start(Entry.None, String)}. */
+  /**
+   * Starts a run from a void entry method with three parameters; see {@link #start(Entry.None,
+   * String)}.
+   */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   default <W, A extends @Nullable Object, B extends @Nullable Object, C extends @Nullable Object>
-      TypedRun<W, @Nullable Void> start(Entry.ThreeVoid<W, A, B, C> entry, String id, A first, B second, C third) {
+      TypedRun<W, @Nullable Void> start(
+          Entry.ThreeVoid<W, A, B, C> entry, String id, A first, B second, C third) {
     return Providers.annotated().start(this, entry, id, first, second, third);
   }
 
   /**
-   * Returns a client that applies the given options to every start that has no explicit options. Example:
-   * {@code client.with(StartOptions.DEFAULT.withSignal("add", item)).start(Cart::run, id)}. The two clients share
-   * connections, so closing either closes both.
+   * Returns a client that applies the given options to every start that has no explicit options.
+   * Example: {@code client.with(StartOptions.DEFAULT.withSignal("add", item)).start(Cart::run,
+   * id)}. The two clients share connections, so closing either closes both.
    */
   default RaftoralClient with(StartOptions options) {
-    throw new UnsupportedOperationException("this client cannot be given options for all starts, such as " + options);
+    throw new UnsupportedOperationException(
+        "this client cannot be given options for all starts, such as " + options);
   }
 
   /**
-   * Returns a client that refuses unknown JSON fields with {@link RefusedException.Code#BAD_REQUEST} instead of
-   * ignoring them. Use it for JSON written by people or other programs. The two clients share connections, so closing
-   * either closes both.
+   * Returns a client that refuses unknown JSON fields with {@link
+   * RefusedException.Code#BAD_REQUEST} instead of ignoring them. Use it for JSON written by people
+   * or other programs. The two clients share connections, so closing either closes both.
    */
   default RaftoralClient strict() {
     throw new UnsupportedOperationException("this client cannot ask for fields to be checked");
   }
 
   /**
-   * Returns a client whose requests apply only to one specific run, such as the run that an operator has just
-   * inspected. Signals, updates, cancellations, terminations and restarts are refused with
-   * {@link RefusedException.Code#RUN_ENDED} if the workflow ID has since been restarted or reused. A continue-as-new
-   * successor counts as the same run, except for a restart from a position, because positions belong to one journal.
+   * Returns a client whose requests apply only to one specific run, such as the run that an
+   * operator has just inspected. Signals, updates, cancellations, terminations and restarts are
+   * refused with {@link RefusedException.Code#RUN_ENDED} if the workflow ID has since been
+   * restarted or reused. A continue-as-new successor counts as the same run, except for a restart
+   * from a position, because positions belong to one journal.
    *
-   * <p>All these requests are refused while a cluster member runs an older release. The two clients share connections,
-   * so closing either closes both.
+   * <p>All these requests are refused while a cluster member runs an older release. The two clients
+   * share connections, so closing either closes both.
    *
    * @param run the run number; see {@link RunSummary#run}
    */
   default RaftoralClient forRun(long run) {
-    throw new UnsupportedOperationException("this client cannot tell run " + run + " from others of its id");
+    throw new UnsupportedOperationException(
+        "this client cannot tell run " + run + " from others of its id");
   }
 
   /**
-   * Returns a client that attributes its operations on runs to the named user. They are recorded under that name in
-   * {@link RunDescription#actions}. The cluster does not verify the name. The two clients share connections, so closing
-   * either closes both.
+   * Returns a client that attributes its operations on runs to the named user. They are recorded
+   * under that name in {@link RunDescription#actions}. The cluster does not verify the name. The
+   * two clients share connections, so closing either closes both.
    *
    * @param somebody the user's name, truncated to 200 characters
    */
@@ -176,41 +209,48 @@ public interface RaftoralClient extends AutoCloseable {
     throw new UnsupportedOperationException("this client cannot say that it acts for " + somebody);
   }
 
-  /** Returns a handle to an existing run of a workflow class, without checking that the run exists. */
+  /**
+   * Returns a handle to an existing run of a workflow class, without checking that the run exists.
+   */
   default <W> WorkflowRun<W> find(Class<W> workflow, String id) {
     return Providers.annotated().find(this, workflow, id);
   }
 
   /**
-   * Sends a signal to a run. When this method returns, the signal is committed to the run's inbox and survives the
-   * failure of any minority of nodes.
+   * Sends a signal to a run. When this method returns, the signal is committed to the run's inbox
+   * and survives the failure of any minority of nodes.
    *
-   * @param requestId the deduplication ID, 1 to 256 bytes; calls with the same ID deliver the signal only once
+   * @param requestId the deduplication ID, 1 to 256 bytes; calls with the same ID deliver the
+   *     signal only once
    * @throws RefusedException with code {@code UNKNOWN_WORKFLOW} or {@code RUN_ENDED}
    */
   void signal(String id, String signal, String requestId, String json);
 
   /**
-   * Delivers the result of a {@link Completion}. When this method returns, the response is committed. Repeating the
-   * same response has no effect.
+   * Delivers the result of a {@link Completion}. When this method returns, the response is
+   * committed. Repeating the same response has no effect.
    *
    * @param token the value of {@link Completion#token}
    * @param result the result, sent as JSON
-   * @throws RefusedException with code {@code BAD_REQUEST} if the token or the result is malformed, {@code ID_IN_USE}
-   *     if the completion already has a different response, {@code RUN_ENDED} or {@code UNKNOWN_WORKFLOW}
+   * @throws RefusedException with code {@code BAD_REQUEST} if the token or the result is malformed,
+   *     {@code ID_IN_USE} if the completion already has a different response, {@code RUN_ENDED} or
+   *     {@code UNKNOWN_WORKFLOW}
    */
   default void complete(String token, Object result) {
     throw new UnsupportedOperationException("this client does not support completions");
   }
 
-  /** Delivers the result of a completion as JSON, which must not be {@code null}; see {@link #complete}. */
+  /**
+   * Delivers the result of a completion as JSON, which must not be {@code null}; see {@link
+   * #complete}.
+   */
   default void completeJson(String token, String resultJson) {
     throw new UnsupportedOperationException("this client does not support completions");
   }
 
   /**
-   * Fails a completion: {@link Completion#await} throws a {@link SideEffectFailedException} with the message. See
-   * {@link #complete}.
+   * Fails a completion: {@link Completion#await} throws a {@link SideEffectFailedException} with
+   * the message. See {@link #complete}.
    */
   default void fail(String token, String message) {
     throw new UnsupportedOperationException("this client does not support completions");
@@ -220,24 +260,24 @@ public interface RaftoralClient extends AutoCloseable {
    * Sends an update to a run and returns the handler's result as JSON.
    *
    * @throws UpdateFailedException if the workflow rejected the update or its handler failed
-   * @throws RequestOutcomeUnknownException if no response arrived in time; retry with the same request ID to wait for
-   *     it again
-   * @throws RefusedException with code {@code UNKNOWN_WORKFLOW}, or {@code RUN_ENDED} if the run ended without
-   *     responding
+   * @throws RequestOutcomeUnknownException if no response arrived in time; retry with the same
+   *     request ID to wait for it again
+   * @throws RefusedException with code {@code UNKNOWN_WORKFLOW}, or {@code RUN_ENDED} if the run
+   *     ended without responding
    */
   String update(String id, String update, String requestId, String json);
 
   /**
-   * Queries a run, with the argument and result as JSON. The result is computed from committed state that includes
-   * everything acknowledged before the call.
+   * Queries a run, with the argument and result as JSON. The result is computed from committed
+   * state that includes everything acknowledged before the call.
    *
    * @param query the name of a query handler or of a replicated variable
    */
   String query(String id, String query, String json);
 
   /**
-   * Requests cancellation of a run and returns once the request is committed. The workflow code receives a
-   * {@link WorkflowCancelledException} where it is waiting, and can compensate.
+   * Requests cancellation of a run and returns once the request is committed. The workflow code
+   * receives a {@link WorkflowCancelledException} where it is waiting, and can compensate.
    */
   void cancel(String id, String reason);
 
@@ -245,50 +285,60 @@ public interface RaftoralClient extends AutoCloseable {
   void terminate(String id, String reason);
 
   /**
-   * Requests cancellation of a run idempotently; see {@link #cancel(String, String)}. Repeating the call with the same
-   * request ID does not cancel a later run with the same workflow ID.
+   * Requests cancellation of a run idempotently; see {@link #cancel(String, String)}. Repeating the
+   * call with the same request ID does not cancel a later run with the same workflow ID.
    */
   default void cancel(String id, String reason, String requestId) {
-    throw new UnsupportedOperationException("this client cannot repeat the cancellation " + requestId + " of " + id + ": " + reason);
-  }
-
-  /** Terminates a run immediately, deduplicating by request ID; see {@link #terminate(String, String)}. */
-  default void terminate(String id, String reason, String requestId) {
-    throw new UnsupportedOperationException("this client cannot repeat the termination " + requestId + " of " + id + ": " + reason);
+    throw new UnsupportedOperationException(
+        "this client cannot repeat the cancellation " + requestId + " of " + id + ": " + reason);
   }
 
   /**
-   * Restarts a workflow from a journal position, as a new run with the same ID. This is an operator action, which ends
-   * the old run if it is still open. Operations recorded up to the position are kept and not executed again. Signals
-   * received after it are redelivered. The new run keeps the original headers and queue, and gets its full timeout
-   * again.
+   * Terminates a run immediately, deduplicating by request ID; see {@link #terminate(String,
+   * String)}.
+   */
+  default void terminate(String id, String reason, String requestId) {
+    throw new UnsupportedOperationException(
+        "this client cannot repeat the termination " + requestId + " of " + id + ": " + reason);
+  }
+
+  /**
+   * Restarts a workflow from a journal position, as a new run with the same ID. This is an operator
+   * action, which ends the old run if it is still open. Operations recorded up to the position are
+   * kept and not executed again. Signals received after it are redelivered. The new run keeps the
+   * original headers and queue, and gets its full timeout again.
    *
-   * @param position the last position of the main branch to keep, as shown by {@link #history}; 0 restarts from the
-   *     beginning
-   * @throws RefusedException with code {@code UNKNOWN_WORKFLOW}, or {@code BAD_REQUEST} if the position does not exist
-   *     or parallel branches are active at that position
+   * @param position the last position of the main branch to keep, as shown by {@link #history}; 0
+   *     restarts from the beginning
+   * @throws RefusedException with code {@code UNKNOWN_WORKFLOW}, or {@code BAD_REQUEST} if the
+   *     position does not exist or parallel branches are active at that position
    */
   void restart(String id, long position);
 
-  /** Restarts a workflow from a journal position, deduplicating by request ID; see {@link #restart(String, long)}. */
+  /**
+   * Restarts a workflow from a journal position, deduplicating by request ID; see {@link
+   * #restart(String, long)}.
+   */
   default void restart(String id, long position, String requestId) {
-    throw new UnsupportedOperationException("this client cannot repeat the restart " + requestId + " of " + id);
+    throw new UnsupportedOperationException(
+        "this client cannot repeat the restart " + requestId + " of " + id);
   }
 
   /**
-   * Restarts a workflow from a journal position, choosing whether later signals are redelivered or dropped. Calls are
-   * deduplicated by request ID. See {@link #restart(String, long)}.
+   * Restarts a workflow from a journal position, choosing whether later signals are redelivered or
+   * dropped. Calls are deduplicated by request ID. See {@link #restart(String, long)}.
    */
   default void restart(String id, long position, LaterSignals later, String requestId) {
-    throw new UnsupportedOperationException("this client cannot choose the signals for the restart " + requestId + " of " + id);
+    throw new UnsupportedOperationException(
+        "this client cannot choose the signals for the restart " + requestId + " of " + id);
   }
 
   /**
-   * Deletes the latest run of a workflow ID with its history, so that the ID can be started again. Earlier runs of the ID are kept. A client
-   * {@linkplain #forRun for one run} deletes that run.
+   * Deletes the latest run of a workflow ID with its history, so that the ID can be started again.
+   * Earlier runs of the ID are kept. A client {@linkplain #forRun for one run} deletes that run.
    *
-   * <p>The client's own retries never delete a second run. To repeat the call yourself while the ID may be reused, use {@link
-   * #delete(String, long)}.
+   * <p>The client's own retries never delete a second run. To repeat the call yourself while the ID
+   * may be reused, use {@link #delete(String, long)}.
    *
    * @return false if the ID had no run
    * @throws RefusedException as {@link #delete(String, long)} does
@@ -302,24 +352,27 @@ public interface RaftoralClient extends AutoCloseable {
    *
    * @param run its number, {@link RunSummary#run}
    * @return false if the ID had no such run, for example because an earlier call deleted it
-   * @throws RefusedException with code {@code BAD_REQUEST} if the run is open, if its parent is open, if the latest run of the ID was restarted
-   *     from it or took over its children, or while a member of the cluster runs release 0.3.0 or older
+   * @throws RefusedException with code {@code BAD_REQUEST} if the run is open, if its parent is
+   *     open, if the latest run of the ID was restarted from it or took over its children, or while
+   *     a member of the cluster runs release 0.3.0 or older
    */
   default boolean delete(String id, long run) {
-    throw new UnsupportedOperationException("this client cannot delete run " + run + " of workflow " + id);
+    throw new UnsupportedOperationException(
+        "this client cannot delete run " + run + " of workflow " + id);
   }
 
   /**
-   * Returns the position from which to {@linkplain #restart(String, long) restart} a run in order to retry its last
-   * failed side effect. This is the position before that side effect's first attempt. If no side effect failed, the
-   * position keeps the whole journal.
+   * Returns the position from which to {@linkplain #restart(String, long) restart} a run in order
+   * to retry its last failed side effect. This is the position before that side effect's first
+   * attempt. If no side effect failed, the position keeps the whole journal.
    */
   default long restartPoint(String id) {
     return RestartPoint.of(history(id));
   }
 
   /**
-   * Returns the {@linkplain #restartPoint(String) restart point} of the run with the given workflow ID and run number.
+   * Returns the {@linkplain #restartPoint(String) restart point} of the run with the given workflow
+   * ID and run number.
    */
   default long restartPoint(String id, long run) {
     return RestartPoint.of(history(id, run));
@@ -328,7 +381,10 @@ public interface RaftoralClient extends AutoCloseable {
   /** Returns a handle to an existing run, without checking that the run exists. */
   <O extends @Nullable Object> WorkflowHandle<O> handle(String id, Class<O> resultClass);
 
-  /** Returns a handle to an existing run that provides the result as JSON. Does not check that the run exists. */
+  /**
+   * Returns a handle to an existing run that provides the result as JSON. Does not check that the
+   * run exists.
+   */
   WorkflowHandle<String> handle(String id);
 
   /** Returns a handle to an existing run with a generic result type. */
@@ -344,71 +400,80 @@ public interface RaftoralClient extends AutoCloseable {
   RunDescription describe(String id);
 
   /**
-   * Returns the status and details of a specific run of a workflow ID, such as one that has continued as new. Use
-   * {@link RunFilter#withWorkflowId} to list the runs of an ID.
+   * Returns the status and details of a specific run of a workflow ID, such as one that has
+   * continued as new. Use {@link RunFilter#withWorkflowId} to list the runs of an ID.
    *
    * @param run the run number; see {@link RunSummary#run}
-   * @throws RefusedException with code {@code UNKNOWN_WORKFLOW} if the run does not exist or is no longer retained
+   * @throws RefusedException with code {@code UNKNOWN_WORKFLOW} if the run does not exist or is no
+   *     longer retained
    */
   default RunDescription describe(String id, long run) {
-    throw new UnsupportedOperationException("this client knows only the newest run of " + id + ", and not " + run);
+    throw new UnsupportedOperationException(
+        "this client knows only the newest run of " + id + ", and not " + run);
   }
 
   /**
-   * Returns a page of the runs that match a filter, reflecting everything acknowledged before the call. Normally only
-   * the last page is partial. If few of very many runs match, the scan stops after half the client's timeout and
-   * returns the matches so far; continue with {@link RunPage#nextPageToken}.
+   * Returns a page of the runs that match a filter, reflecting everything acknowledged before the
+   * call. Normally only the last page is partial. If few of very many runs match, the scan stops
+   * after half the client's timeout and returns the matches so far; continue with {@link
+   * RunPage#nextPageToken}.
    */
   RunPage list(RunFilter filter);
 
   /**
-   * Searches the serving node's index and returns a page of runs with the total match count. The index supports sorting
-   * and stays fast with millions of runs. The node builds it in the background on first use, with about 80 bytes of
-   * memory per run. Conditions on variables or stuck runs require a scan, which stops after one second and returns the
-   * matches so far.
+   * Searches the serving node's index and returns a page of runs with the total match count. The
+   * index supports sorting and stays fast with millions of runs. The node builds it in the
+   * background on first use, with about 80 bytes of memory per run. Conditions on variables or
+   * stuck runs require a scan, which stops after one second and returns the matches so far.
    */
   default RunMatches search(RunSearch search) {
     throw new UnsupportedOperationException("this client cannot search for " + search);
   }
 
   /**
-   * Returns the workflow types registered on the serving node, sorted by name, with the messages that their runs
-   * accept.
+   * Returns the workflow types registered on the serving node, sorted by name, with the messages
+   * that their runs accept.
    */
   default List<TypeDescription> types() {
     throw new UnsupportedOperationException("this client cannot ask for workflow types");
   }
 
   /**
-   * Returns run counts and recent activity from the serving node, using the same index as {@link #search}.
+   * Returns run counts and recent activity from the serving node, using the same index as {@link
+   * #search}.
    *
    * @param seconds the length of the period to report, at most {@value RunStatistics#MAX_SECONDS}
    */
   default RunStatistics statistics(int seconds) {
-    throw new UnsupportedOperationException("this client cannot count what happened in " + seconds + " seconds");
+    throw new UnsupportedOperationException(
+        "this client cannot count what happened in " + seconds + " seconds");
   }
 
   /**
-   * Streams all runs that match a filter, fetching pages lazily. A run that starts or ends during iteration may be
-   * omitted.
+   * Streams all runs that match a filter, fetching pages lazily. A run that starts or ends during
+   * iteration may be omitted.
    */
   default Stream<RunSummary> stream(RunFilter filter) {
     return Pages.contents(
-        filter.pageToken(), token -> list(filter.withPageToken(token)), RunPage::runs, RunPage::nextPageToken);
+        filter.pageToken(),
+        token -> list(filter.withPageToken(token)),
+        RunPage::runs,
+        RunPage::nextPageToken);
   }
 
   /**
    * Returns a page of a run's journal, reflecting everything acknowledged before the call.
    *
-   * @param pageToken the previous page's {@link HistoryPage#nextPageToken}, empty for the first page of the ID's
-   *     current run, or a run number and a dot, such as {@code "17."}, for the first page of that run
+   * @param pageToken the previous page's {@link HistoryPage#nextPageToken}, empty for the first
+   *     page of the ID's current run, or a run number and a dot, such as {@code "17."}, for the
+   *     first page of that run
    * @throws RefusedException with code {@code UNKNOWN_WORKFLOW} if no run has this ID
    */
   HistoryPage history(String id, String pageToken);
 
   /**
-   * Returns a page of a run's journal with at most {@code limit} entries, which is cheaper for the node. Nodes running
-   * release 0.2.0 or older return full pages.
+   * Returns a page of a run's journal with at most {@code limit} entries, which is cheaper for the
+   * node. Nodes running release 0.2.0 or older return full pages.
    *
    * @param limit 1 to {@value HistoryPage#MAX_PAGE_SIZE}
    */
@@ -419,29 +484,34 @@ public interface RaftoralClient extends AutoCloseable {
   /**
    * Streams a run's entire journal, fetching pages lazily.
    *
-   * @throws RefusedException with code {@code UNKNOWN_WORKFLOW} if no run has this ID; thrown when the stream is
-   *     consumed
+   * @throws RefusedException with code {@code UNKNOWN_WORKFLOW} if no run has this ID; thrown when
+   *     the stream is consumed
    */
   default Stream<HistoryEntry> history(String id) {
-    return Pages.contents("", token -> history(id, token), HistoryPage::entries, HistoryPage::nextPageToken);
-  }
-
-  /** Streams the entire journal of a specific run of a workflow ID, such as one that has continued as new. */
-  default Stream<HistoryEntry> history(String id, long run) {
-    return Pages.contents(run + ".", token -> history(id, token), HistoryPage::entries, HistoryPage::nextPageToken);
+    return Pages.contents(
+        "", token -> history(id, token), HistoryPage::entries, HistoryPage::nextPageToken);
   }
 
   /**
-   * Returns the state of a run's replica on every node, including what blocks it. Unresponsive nodes are marked as
-   * such.
+   * Streams the entire journal of a specific run of a workflow ID, such as one that has continued
+   * as new.
+   */
+  default Stream<HistoryEntry> history(String id, long run) {
+    return Pages.contents(
+        run + ".", token -> history(id, token), HistoryPage::entries, HistoryPage::nextPageToken);
+  }
+
+  /**
+   * Returns the state of a run's replica on every node, including what blocks it. Unresponsive
+   * nodes are marked as such.
    *
    * @throws RefusedException with code {@code UNKNOWN_WORKFLOW} if no responding node knows the run
    */
   List<RunReplica> replicas(String id);
 
   /**
-   * Returns the stack traces of a run's threads on its owner, for example to diagnose a hanging side effect. The list
-   * is empty if the run is only waiting.
+   * Returns the stack traces of a run's threads on its owner, for example to diagnose a hanging
+   * side effect. The list is empty if the run is only waiting.
    *
    * @throws RefusedException with code {@code UNKNOWN_WORKFLOW} if no responding node knows the run
    */
@@ -450,16 +520,17 @@ public interface RaftoralClient extends AutoCloseable {
   }
 
   /**
-   * Replays a run's blocked replicas from the journal, on every node. Operators call this after fixing the cause. A
-   * replica that diverges again is blocked again. This also releases a quarantined run on every node that is up.
+   * Replays a run's blocked replicas from the journal, on every node. Operators call this after
+   * fixing the cause. A replica that diverges again is blocked again. This also releases a
+   * quarantined run on every node that is up.
    *
    * @return the state of the replicas afterwards
    */
   List<RunReplica> retry(String id);
 
   /**
-   * Stops executing a run's code on the nodes where it is blocked, until they become its owner. This is an operator
-   * action. The nodes still store the run's journal.
+   * Stops executing a run's code on the nodes where it is blocked, until they become its owner.
+   * This is an operator action. The nodes still store the run's journal.
    *
    * @return the state of the replicas afterwards
    */
@@ -467,12 +538,14 @@ public interface RaftoralClient extends AutoCloseable {
 
   /** Replays a run's blocked replica on one node; see {@link #retry(String)}. */
   default List<RunReplica> retry(String id, String node) {
-    throw new UnsupportedOperationException("this client cannot rebuild the replica of " + id + " on " + node + " alone");
+    throw new UnsupportedOperationException(
+        "this client cannot rebuild the replica of " + id + " on " + node + " alone");
   }
 
   /** Stops executing a blocked run's code on one node; see {@link #skip(String)}. */
   default List<RunReplica> skip(String id, String node) {
-    throw new UnsupportedOperationException("this client cannot make " + node + " alone leave " + id + " out");
+    throw new UnsupportedOperationException(
+        "this client cannot make " + node + " alone leave " + id + " out");
   }
 
   /** Returns the API for managing schedules, which start runs on a recurring basis. */
@@ -483,7 +556,10 @@ public interface RaftoralClient extends AutoCloseable {
     throw new UnsupportedOperationException("this client knows no queues");
   }
 
-  /** Returns a builder for a worker that executes tasks through this client. Close the worker before the client. */
+  /**
+   * Returns a builder for a worker that executes tasks through this client. Close the worker before
+   * the client.
+   */
   default Worker.Builder worker() {
     throw new UnsupportedOperationException("this client cannot run a worker");
   }
@@ -494,10 +570,11 @@ public interface RaftoralClient extends AutoCloseable {
   }
 
   /**
-   * Writes an online backup of the cluster that contains everything acknowledged before the call. The nodes keep
-   * running. Use {@link NodeBuilder#restore} to create a new cluster from it.
+   * Writes an online backup of the cluster that contains everything acknowledged before the call.
+   * The nodes keep running. Use {@link NodeBuilder#restore} to create a new cluster from it.
    *
-   * @param file the destination, which must not exist; it appears only once the backup is complete and durable
+   * @param file the destination, which must not exist; it appears only once the backup is complete
+   *     and durable
    * @param stale whether to accept one node's possibly stale state if no majority is available
    * @throws ConfigurationException if the file cannot be written
    * @throws RefusedException if no node can provide a backup
@@ -505,8 +582,8 @@ public interface RaftoralClient extends AutoCloseable {
   Backup backup(Path file, boolean stale);
 
   /**
-   * Adds a node to the cluster. Then start the node with {@link NodeBuilder#join}; it becomes a voter once it has
-   * caught up. Adding an existing member again has no effect.
+   * Adds a node to the cluster. Then start the node with {@link NodeBuilder#join}; it becomes a
+   * voter once it has caught up. Adding an existing member again has no effect.
    *
    * @param name a name that no other node has ever used
    * @param address the {@code host:port} at which the other nodes reach it
@@ -519,7 +596,8 @@ public interface RaftoralClient extends AutoCloseable {
   /**
    * Adds a node to the cluster as a voter or a learner; see {@link #addNode(String, String)}.
    *
-   * @param vote false to add a learner, which replicates but does not vote until {@link #promoteNode} is called
+   * @param vote false to add a learner, which replicates but does not vote until {@link
+   *     #promoteNode} is called
    */
   void addNode(String name, String address, boolean vote);
 
@@ -527,17 +605,18 @@ public interface RaftoralClient extends AutoCloseable {
   void promoteNode(String name);
 
   /**
-   * Permanently removes a node from the cluster, even if it is down. Stop the node afterwards; its data directory
-   * cannot be reused. A leader transfers leadership before removing itself. Removing a node again has no effect.
+   * Permanently removes a node from the cluster, even if it is down. Stop the node afterwards; its
+   * data directory cannot be reused. A leader transfers leadership before removing itself. Removing
+   * a node again has no effect.
    *
    * @throws RefusedException if too many of the remaining nodes are unresponsive to form a majority
    */
   void removeNode(String name);
 
   /**
-   * Lets a node take work although its {@linkplain ReplayCheck#ENFORCE replay check} has failed. Runs that its build
-   * cannot replay will block. Other nodes that start with the same build are accepted too, while a node that has
-   * accepted it is running.
+   * Lets a node take work although its {@linkplain ReplayCheck#ENFORCE replay check} has failed.
+   * Runs that its build cannot replay will block. Other nodes that start with the same build are
+   * accepted too, while a node that has accepted it is running.
    *
    * @throws RefusedException with code {@code BAD_REQUEST} if the node is not a member
    */
@@ -545,14 +624,17 @@ public interface RaftoralClient extends AutoCloseable {
     throw new UnsupportedOperationException("this client cannot accept the build of " + node);
   }
 
-  /** Returns the status that each node reports for itself. Unresponsive nodes are marked as such. */
+  /**
+   * Returns the status that each node reports for itself. Unresponsive nodes are marked as such.
+   */
   ClusterStatus clusterStatus();
 
   /**
-   * Returns the status of every node, optionally skipping state digests so that it can be polled frequently.
+   * Returns the status of every node, optionally skipping state digests so that it can be polled
+   * frequently.
    *
-   * @param digests whether each node reads its entire state to compute a fresh digest; if false, the last digest is
-   *     reported
+   * @param digests whether each node reads its entire state to compute a fresh digest; if false,
+   *     the last digest is reported
    */
   default ClusterStatus clusterStatus(boolean digests) {
     return clusterStatus();

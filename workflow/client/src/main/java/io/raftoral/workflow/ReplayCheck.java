@@ -1,8 +1,8 @@
 package io.raftoral.workflow;
 
 /**
- * Determines whether a node with a new build replays the open runs at startup, and what it does about runs that it
- * cannot replay. See {@link NodeBuilder#replayCheck}.
+ * Determines whether a node with a new build replays the open runs at startup, and what it does
+ * about runs that it cannot replay. See {@link NodeBuilder#replayCheck}.
  */
 public enum ReplayCheck {
   /** The node does not check its build. It still replays runs for the checks of other nodes. */
@@ -10,8 +10,8 @@ public enum ReplayCheck {
   /** The node reports the result in its log, status and metrics, and takes work regardless. */
   REPORT,
   /**
-   * The node also takes no work and {@linkplain NodeHealth#gated() is not ready} while it checks a sample of the runs,
-   * and while it cannot replay a run that a node with another build can.
+   * The node also takes no work and {@linkplain NodeHealth#gated() is not ready} while it checks a
+   * sample of the runs, and while it cannot replay a run that a node with another build can.
    */
   ENFORCE
 }

@@ -6,7 +6,8 @@ import java.util.List;
  * The result of {@link Replayer#replay()}.
  *
  * @param replayedRuns the number of runs whose whole journal the code matched
- * @param failedRuns the number of runs that the code could not replay, including those that timed out
+ * @param failedRuns the number of runs that the code could not replay, including those that timed
+ *     out
  * @param failures the first {@value #MAX_FAILURES} of the failed runs
  */
 public record ReplayReport(long replayedRuns, long failedRuns, List<Failure> failures) {
@@ -18,7 +19,8 @@ public record ReplayReport(long replayedRuns, long failedRuns, List<Failure> fai
   /**
    * A run that the code could not replay.
    *
-   * @param problem why a node with this code would block the run; of kind {@code STUCK} if the replay timed out
+   * @param problem why a node with this code would block the run; of kind {@code STUCK} if the
+   *     replay timed out
    */
   public record Failure(String workflowId, String type, int version, RunProblem problem) {}
 
@@ -31,11 +33,18 @@ public record ReplayReport(long replayedRuns, long failedRuns, List<Failure> fai
   @Override
   public String toString() {
     StringBuilder text = new StringBuilder();
-    text.append(failedRuns).append(" of ").append(replayedRuns + failedRuns).append(" runs cannot be replayed");
+    text.append(failedRuns)
+        .append(" of ")
+        .append(replayedRuns + failedRuns)
+        .append(" runs cannot be replayed");
     for (Failure failure : failures.subList(0, Math.min(FAILURES_SHOWN, failures.size()))) {
-      text.append("\n  %s (%s, version %s): ".formatted(failure.workflowId(), failure.type(), failure.version()));
+      text.append(
+          "\n  %s (%s, version %s): "
+              .formatted(failure.workflowId(), failure.type(), failure.version()));
       text.append(failure.problem().message());
     }
-    return failedRuns > FAILURES_SHOWN ? text + "\n  and " + (failedRuns - FAILURES_SHOWN) + " more" : text.toString();
+    return failedRuns > FAILURES_SHOWN
+        ? text + "\n  and " + (failedRuns - FAILURES_SHOWN) + " more"
+        : text.toString();
   }
 }

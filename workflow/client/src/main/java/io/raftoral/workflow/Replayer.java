@@ -7,15 +7,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Replays recorded runs with the current workflow code, without a cluster and without executing side effects. Use it in
- * a test to check that a build is compatible with production runs, or in a debugger to step through one of them:
+ * Replays recorded runs with the current workflow code, without a cluster and without executing
+ * side effects. Use it in a test to check that a build is compatible with production runs, or in a
+ * debugger to step through one of them:
  *
  * <pre>{@code
  * Replayer.ofBackup(Path.of("nightly.backup")).register(Checkout.class, bank).assertCompatible();
  * }</pre>
  *
- * <p>The file is not changed. It is unpacked into a temporary directory, which is deleted afterwards. Requires the
- * {@code raftoral-workflow} artifact. This class is not thread-safe.
+ * <p>The file is not changed. It is unpacked into a temporary directory, which is deleted
+ * afterwards. Requires the {@code raftoral-workflow} artifact. This class is not thread-safe.
  */
 public final class Replayer {
   private final Path file;
@@ -32,7 +33,10 @@ public final class Replayer {
     this.export = export;
   }
 
-  /** Replays all open runs in a file written by {@link RaftoralClient#backup} or {@code raftoral backup}. */
+  /**
+   * Replays all open runs in a file written by {@link RaftoralClient#backup} or {@code raftoral
+   * backup}.
+   */
   public static Replayer ofBackup(Path file) {
     return new Replayer(file, false);
   }
@@ -42,7 +46,10 @@ public final class Replayer {
     return new Replayer(file, true);
   }
 
-  /** Registers a workflow type. A run whose type and version are not registered fails, as it would block a node. */
+  /**
+   * Registers a workflow type. A run whose type and version are not registered fails, as it would
+   * block a node.
+   */
   public Replayer register(WorkflowType<?, ?> type) {
     types.add(type);
     return this;
@@ -51,20 +58,26 @@ public final class Replayer {
   /**
    * Registers an annotated workflow class.
    *
-   * @param dependencies the constructor arguments. Side effects are not executed, so services may be stubs
+   * @param dependencies the constructor arguments. Side effects are not executed, so services may
+   *     be stubs
    * @throws ConfigurationException if the class is not a valid workflow
    */
   public Replayer register(Class<?> workflow, Object... dependencies) {
     return register(WorkflowType.of(workflow, dependencies));
   }
 
-  /** Adds an interceptor; see {@link NodeBuilder#interceptor}. Needed if the workflow code depends on it. */
+  /**
+   * Adds an interceptor; see {@link NodeBuilder#interceptor}. Needed if the workflow code depends
+   * on it.
+   */
   public Replayer interceptor(WorkflowInterceptor interceptor) {
     interceptors.add(interceptor);
     return this;
   }
 
-  /** Sets the codec with the cluster's encryption keys. Runs whose values cannot be decrypted fail. */
+  /**
+   * Sets the codec with the cluster's encryption keys. Runs whose values cannot be decrypted fail.
+   */
   public Replayer valueCodec(ValueCodec codec) {
     valueCodec = codec;
     return this;
@@ -82,7 +95,10 @@ public final class Replayer {
     return this;
   }
 
-  /** Sets the time limit for each run. Default: 30 s, or none if the JVM was started with a debugger. */
+  /**
+   * Sets the time limit for each run. Default: 30 s, or none if the JVM was started with a
+   * debugger.
+   */
   public Replayer timeout(Duration timeout) {
     if (!timeout.isPositive()) {
       throw new ConfigurationException("the replay timeout must be positive, but is " + timeout);
@@ -100,7 +116,14 @@ public final class Replayer {
     return Providers.nodes()
         .replay(
             new NodeProvider.Replay(
-                file, export, List.copyOf(types), List.copyOf(interceptors), valueCodec, limits, workflowId, timeout));
+                file,
+                export,
+                List.copyOf(types),
+                List.copyOf(interceptors),
+                valueCodec,
+                limits,
+                workflowId,
+                timeout));
   }
 
   /**

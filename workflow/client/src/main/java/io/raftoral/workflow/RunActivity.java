@@ -10,23 +10,29 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Describes what one branch of an open run is executing or waiting for. All times are in cluster time.
+ * Describes what one branch of an open run is executing or waiting for. All times are in cluster
+ * time.
  *
  * @param branch the branch path, as in {@link HistoryEntry}; empty for the main branch
  * @param kind "effect", "compute" or "code" while executing; "retry" while a failed side effect
- *     awaits its next attempt; "timer", "signal", "child", "condition" or "branches"
- *     while waiting for one of those; "queue" while waiting for a permit; "worker" while a task waits for a worker;
- *     "memory" while waiting for the memory budget; or "blocked". Later releases may add kinds
- * @param name the name of the side effect, signal, child, queue or computation; empty for other kinds
- * @param attempt the number of the side effect's current or next attempt, starting at 1; 0 for other kinds
+ *     awaits its next attempt; "timer", "signal", "child", "condition" or "branches" while waiting
+ *     for one of those; "queue" while waiting for a permit; "worker" while a task waits for a
+ *     worker; "memory" while waiting for the memory budget; or "blocked". Later releases may add
+ *     kinds
+ * @param name the name of the side effect, signal, child, queue or computation; empty for other
+ *     kinds
+ * @param attempt the number of the side effect's current or next attempt, starting at 1; 0 for
+ *     other kinds
  * @param since when this activity started
- * @param until when the attempt times out, the retry is due or the wait ends; null if there is no such time
- * @param node the node that executes the branch; empty if the run is suspended or the node is unknown
+ * @param until when the attempt times out, the retry is due or the wait ends; null if there is no
+ *     such time
+ * @param node the node that executes the branch; empty if the run is suspended or the node is
+ *     unknown
  * @param failingSince when the first attempt started, if an attempt has failed
  * @param error the last attempt's error, or what blocks the run; empty if there is none
  * @param reportedAt when the side effect last reported progress; null if it has not
- * @param reported the last progress report as JSON, truncated to {@value #MAX_REPORTED} bytes; null if there is none,
- *     in lists, and from nodes of older releases
+ * @param reported the last progress report as JSON, truncated to {@value #MAX_REPORTED} bytes; null
+ *     if there is none, in lists, and from nodes of older releases
  */
 public record RunActivity(
     String branch,
@@ -63,14 +69,16 @@ public record RunActivity(
 
   /** Returns a copy with the given progress value. */
   public RunActivity withReported(@Nullable String json) {
-    return new RunActivity(branch, kind, name, attempt, since, until, node, failingSince, error, reportedAt, json);
+    return new RunActivity(
+        branch, kind, name, attempt, since, until, node, failingSince, error, reportedAt, json);
   }
 
   /**
-   * Returns the time since which this branch has made no progress, or null if it is waiting normally. A branch makes no
-   * progress while a side effect runs without reporting or keeps failing, while a task waits for a worker, or while its
-   * code does not finish or is blocked. Waiting for a timer, signal, child, permit or other branches is normal, unless the wait is deadlocked or
-   * names a queue that does not exist.
+   * Returns the time since which this branch has made no progress, or null if it is waiting
+   * normally. A branch makes no progress while a side effect runs without reporting or keeps
+   * failing, while a task waits for a worker, or while its code does not finish or is blocked.
+   * Waiting for a timer, signal, child, permit or other branches is normal, unless the wait is
+   * deadlocked or names a queue that does not exist.
    */
   public @Nullable Instant stuckSince() {
     return switch (kind) {
@@ -84,33 +92,42 @@ public record RunActivity(
 
   /** An error without a failed attempt explains why a wait for a child or a permit cannot end. */
   private boolean isBlockedWait() {
-    return (kind.equals("child") || kind.equals("queue")) && failingSince == null && !error.isEmpty();
+    return (kind.equals("child") || kind.equals("queue"))
+        && failingSince == null
+        && !error.isEmpty();
   }
 
-  /** Returns whether this branch has made no progress for at least the given duration; see {@link #stuckSince}. */
+  /**
+   * Returns whether this branch has made no progress for at least the given duration; see {@link
+   * #stuckSince}.
+   */
   public boolean isStuckFor(Duration time, Instant now) {
     Instant stuck = stuckSince();
     return stuck != null && Duration.between(stuck, now).compareTo(time) >= 0;
   }
 
   /**
-   * Returns the most informative of a run's activities: the one stuck for longest, or else one that is not merely
-   * waiting for other branches.
+   * Returns the most informative of a run's activities: the one stuck for longest, or else one that
+   * is not merely waiting for other branches.
    */
   public static Optional<RunActivity> foremost(List<RunActivity> ofBranches) {
     return ofBranches.stream()
         .min(
-            Comparator.comparing(RunActivity::stuckSince, Comparator.nullsLast(Comparator.naturalOrder()))
+            Comparator.comparing(
+                    RunActivity::stuckSince, Comparator.nullsLast(Comparator.naturalOrder()))
                 .thenComparing(activity -> activity.kind.equals("branches")));
   }
 
   /** Formats the activity with all its details as one human-readable line. */
   public String text() {
-    StringBuilder text = new StringBuilder(branch.isEmpty() ? "" : "branch " + branch + " ").append(brief());
+    StringBuilder text =
+        new StringBuilder(branch.isEmpty() ? "" : "branch " + branch + " ").append(brief());
     if (kind.equals("blocked")) {
       return text.append(": ").append(error).toString();
     }
-    text.append(node.isEmpty() || !runs() ? "" : " on " + node).append(", since ").append(shown(since));
+    text.append(node.isEmpty() || !runs() ? "" : " on " + node)
+        .append(", since ")
+        .append(shown(since));
     if (until != null && !kind.equals("timer") && !kind.equals("retry")) {
       text.append(", at most until ").append(shown(until));
     }
@@ -128,14 +145,21 @@ public record RunActivity(
   public String brief() {
     return switch (kind) {
       case "effect" -> "runs effect " + name + (attempt > 1 ? ", attempt " + attempt : "");
-      case "retry" -> "tries effect " + name + " again" + (until == null ? "" : " at " + shown(until)) + ", attempt " + attempt;
+      case "retry" ->
+          "tries effect "
+              + name
+              + " again"
+              + (until == null ? "" : " at " + shown(until))
+              + ", attempt "
+              + attempt;
       case "timer" -> "waits" + (until == null ? "" : " until " + shown(until));
       case "signal" -> "waits for signal " + name;
       case "child" -> "waits for child " + name;
       case "condition" -> "waits for a condition";
       case "branches" -> "waits for its branches";
       case "queue" -> "waits in queue " + name;
-      case "worker" -> "waits for a worker for task " + name + (attempt > 1 ? ", attempt " + attempt : "");
+      case "worker" ->
+          "waits for a worker for task " + name + (attempt > 1 ? ", attempt " + attempt : "");
       case "compute" -> "computes " + name;
       case "code" -> "runs its code";
       case "memory" -> "waits for memory";

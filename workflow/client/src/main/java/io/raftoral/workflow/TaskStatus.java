@@ -7,10 +7,13 @@ import java.util.List;
  * The open tasks and connected workers of a cluster; see {@link Tasks#status()}.
  *
  * @param tasks one entry per task name that has open tasks or a worker, sorted by name
- * @param workers the workers that have contacted a node in the last 15 seconds or hold a lease, sorted by name
- * @param unresponsiveNodes the nodes whose tasks are missing, because they did not respond or run an older release
+ * @param workers the workers that have contacted a node in the last 15 seconds or hold a lease,
+ *     sorted by name
+ * @param unresponsiveNodes the nodes whose tasks are missing, because they did not respond or run
+ *     an older release
  */
-public record TaskStatus(List<Demand> tasks, List<ConnectedWorker> workers, List<String> unresponsiveNodes) {
+public record TaskStatus(
+    List<Demand> tasks, List<ConnectedWorker> workers, List<String> unresponsiveNodes) {
   /** Copies the lists. */
   public TaskStatus {
     tasks = List.copyOf(tasks);
@@ -21,13 +24,20 @@ public record TaskStatus(List<Demand> tasks, List<ConnectedWorker> workers, List
   /**
    * The open tasks with one name.
    *
-   * @param waiting how many wait for a worker; tasks that still wait for a queue permit or a retry are not counted
+   * @param waiting how many wait for a worker; tasks that still wait for a queue permit or a retry
+   *     are not counted
    * @param running how many are leased to workers
    * @param workers how many connected workers handle this task
    * @param oldestAge how long the oldest waiting task has waited; zero if none waits
    * @param oldestWorkflowId the workflow of that task; empty if none waits
    */
-  public record Demand(String name, int waiting, int running, int workers, Duration oldestAge, String oldestWorkflowId) {}
+  public record Demand(
+      String name,
+      int waiting,
+      int running,
+      int workers,
+      Duration oldestAge,
+      String oldestWorkflowId) {}
 
   /**
    * A connected worker.

@@ -5,9 +5,10 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Defines a task: a side effect whose body runs on a {@link Worker} instead of a node. Workflows call it with
- * {@link WorkflowContext#task}, and workers implement it with {@link Worker.Builder#handle}. Both sides match it by
- * name, and exchange its input and result as JSON. Instances are immutable.
+ * Defines a task: a side effect whose body runs on a {@link Worker} instead of a node. Workflows
+ * call it with {@link WorkflowContext#task}, and workers implement it with {@link
+ * Worker.Builder#handle}. Both sides match it by name, and exchange its input and result as JSON.
+ * Instances are immutable.
  *
  * @param <I> the input type
  * @param <O> the result type, or {@code Void} if there is no result
@@ -43,8 +44,9 @@ public final class TaskType<I extends @Nullable Object, O extends @Nullable Obje
   }
 
   /**
-   * Returns a copy with a default retry policy. Losing a worker is routine and fails the attempt, so every call needs a
-   * policy, from here or from {@link Effect#withRetry}. It may be {@link RetryPolicy#NONE}.
+   * Returns a copy with a default retry policy. Losing a worker is routine and fails the attempt,
+   * so every call needs a policy, from here or from {@link Effect#withRetry}. It may be {@link
+   * RetryPolicy#NONE}.
    */
   public TaskType<I, O> withRetry(RetryPolicy policy) {
     return new TaskType<>(name, inputType, resultType, policy);

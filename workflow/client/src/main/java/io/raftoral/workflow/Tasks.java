@@ -7,12 +7,14 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Inspects tasks, and exposes the worker protocol with JSON values for gateways such as the HTTP API. Java code that
- * executes tasks should use a {@link Worker}. Methods block, and this interface is thread-safe.
+ * Inspects tasks, and exposes the worker protocol with JSON values for gateways such as the HTTP
+ * API. Java code that executes tasks should use a {@link Worker}. Methods block, and this interface
+ * is thread-safe.
  *
- * <p>Methods that name an execution go to the node that issued it. They throw a {@link RefusedException} with code
- * {@code BAD_REQUEST} if the ID is malformed, and a {@linkplain RefusedException#retryable retryable} one if that node
- * does not respond. Repeating such a call is safe.
+ * <p>Methods that name an execution go to the node that issued it. They throw a {@link
+ * RefusedException} with code {@code BAD_REQUEST} if the ID is malformed, and a {@linkplain
+ * RefusedException#retryable retryable} one if that node does not respond. Repeating such a call is
+ * safe.
  */
 public interface Tasks {
   /**
@@ -21,10 +23,16 @@ public interface Tasks {
    * @param id identifies this execution in heartbeats and results
    * @param inputJson the input, decrypted
    * @param progressJson the latest progress of an earlier attempt, decrypted; null if there is none
-   * @param effect the task's name, keys, attempt number and headers; its progress and counts discard all reports
+   * @param effect the task's name, keys, attempt number and headers; its progress and counts
+   *     discard all reports
    * @param lease how long the node waits for the next heartbeat
    */
-  record Execution(String id, String inputJson, @Nullable String progressJson, EffectContext effect, Duration lease) {}
+  record Execution(
+      String id,
+      String inputJson,
+      @Nullable String progressJson,
+      EffectContext effect,
+      Duration lease) {}
 
   /** What a node did with a heartbeat or result. */
   enum Verdict {
@@ -36,7 +44,10 @@ public interface Tasks {
     DUPLICATE,
     /** The result exceeds the payload limit. The task has failed, and is not retried. */
     TOO_LARGE,
-    /** The result is not valid JSON for the task's result type. The task has failed, and is not retried. */
+    /**
+     * The result is not valid JSON for the task's result type. The task has failed, and is not
+     * retried.
+     */
     MALFORMED
   }
 
@@ -52,10 +63,16 @@ public interface Tasks {
    *
    * @param type the name that retry policies and {@link SideEffectFailedException#failureType} see
    * @param retryable false to fail the task regardless of its retry policy
-   * @param retryAfter the minimum delay before the next attempt, or zero; see {@link RetryLaterException}
+   * @param retryAfter the minimum delay before the next attempt, or zero; see {@link
+   *     RetryLaterException}
    * @param fields further details, as JSON by name
    */
-  record TaskFailure(String type, String message, boolean retryable, Duration retryAfter, Map<String, String> fields) {}
+  record TaskFailure(
+      String type,
+      String message,
+      boolean retryable,
+      Duration retryAfter,
+      Map<String, String> fields) {}
 
   /** Returns the open tasks and connected workers of all nodes. */
   TaskStatus status();
@@ -71,7 +88,13 @@ public interface Tasks {
    * @return the executions, or an empty list if there were none in time
    * @throws ConfigurationException if an argument is invalid
    */
-  List<Execution> take(String worker, List<String> names, int max, Duration lease, Duration wait, BooleanSupplier wanted);
+  List<Execution> take(
+      String worker,
+      List<String> names,
+      int max,
+      Duration lease,
+      Duration wait,
+      BooleanSupplier wanted);
 
   /**
    * Renews an execution's lease.
@@ -86,6 +109,9 @@ public interface Tasks {
   /** Ends an execution with a failure. */
   Receipt fail(String execution, TaskFailure failure);
 
-  /** Returns an execution that was never started. Another worker receives the task, in the same attempt. */
+  /**
+   * Returns an execution that was never started. Another worker receives the task, in the same
+   * attempt.
+   */
   Receipt release(String execution);
 }

@@ -17,12 +17,13 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Provides the durable operations available to a running workflow. Each operation occupies the next position in the
- * run's journal. The run's owner (the node that executes it) performs the operation once and records the outcome. Other
- * replicas and later replays read the outcome from the journal.
+ * Provides the durable operations available to a running workflow. Each operation occupies the next
+ * position in the run's journal. The run's owner (the node that executes it) performs the operation
+ * once and records the outcome. Other replicas and later replays read the outcome from the journal.
  *
- * <p>Use the context only on the workflow's own thread, and only until the run ends. If the thread is no longer allowed
- * to execute the run, operations throw an {@link Error}, which workflow code must not catch.
+ * <p>Use the context only on the workflow's own thread, and only until the run ends. If the thread
+ * is no longer allowed to execute the run, operations throw an {@link Error}, which workflow code
+ * must not catch.
  */
 public interface WorkflowContext {
 
@@ -36,17 +37,17 @@ public interface WorkflowContext {
   int workflowVersion();
 
   /**
-   * Returns the run's headers, sorted by name. They are set at the start, or inherited from the parent or the run that
-   * this one continues. See {@link StartOptions#withHeader}.
+   * Returns the run's headers, sorted by name. They are set at the start, or inherited from the
+   * parent or the run that this one continues. See {@link StartOptions#withHeader}.
    */
   default Map<String, String> headers() {
     return Map.of();
   }
 
   /**
-   * Returns the scheduled time of this run, or empty if it was not started by a schedule. This is the due time, however
-   * late the run actually started, or the time at which {@link Schedules#trigger} was called. It is preserved by
-   * continue-as-new.
+   * Returns the scheduled time of this run, or empty if it was not started by a schedule. This is
+   * the due time, however late the run actually started, or the time at which {@link
+   * Schedules#trigger} was called. It is preserved by continue-as-new.
    */
   default Optional<Instant> dueTime() {
     return Optional.empty();
@@ -58,10 +59,12 @@ public interface WorkflowContext {
    * @param name the variable name in the journal and in {@code describe}
    * @param initial the value before the first assignment; it is not checkpointed
    */
-  <T extends @Nullable Object> ReplicatedVar<T> replicated(String name, Class<? super T> type, T initial);
+  <T extends @Nullable Object> ReplicatedVar<T> replicated(
+      String name, Class<? super T> type, T initial);
 
   /** Declares a replicated variable of a generic type, such as {@code List<Item>}. */
-  default <T extends @Nullable Object> ReplicatedVar<T> replicated(String name, TypeRef<T> type, T initial) {
+  default <T extends @Nullable Object> ReplicatedVar<T> replicated(
+      String name, TypeRef<T> type, T initial) {
     throw unsupported(type);
   }
 
@@ -72,20 +75,25 @@ public interface WorkflowContext {
    * @param type the result type, or {@code Void.class} if there is no result
    * @param body the code to execute; it runs only on the run's owner
    */
-  <T extends @Nullable Object> Effect<T> sideEffect(String name, Class<? super T> type, EffectBody<T> body);
+  <T extends @Nullable Object> Effect<T> sideEffect(
+      String name, Class<? super T> type, EffectBody<T> body);
 
   /** Defines a side effect with a generic result type, such as {@code List<Item>}. */
-  default <T extends @Nullable Object> Effect<T> sideEffect(String name, TypeRef<T> type, EffectBody<T> body) {
+  default <T extends @Nullable Object> Effect<T> sideEffect(
+      String name, TypeRef<T> type, EffectBody<T> body) {
     throw unsupported(type);
   }
 
   /**
-   * Defines a task: a side effect whose body runs on a {@link Worker}. {@link Effect#call()} then executes it. While no
-   * worker is available, the call waits without using an attempt, and its timeouts do not run.
+   * Defines a task: a side effect whose body runs on a {@link Worker}. {@link Effect#call()} then
+   * executes it. While no worker is available, the call waits without using an attempt, and its
+   * timeouts do not run.
    *
-   * <p>The call throws an {@link IllegalStateException} unless the type or the effect has a retry policy.
+   * <p>The call throws an {@link IllegalStateException} unless the type or the effect has a retry
+   * policy.
    */
-  default <I extends @Nullable Object, O extends @Nullable Object> Effect<O> task(TaskType<I, O> type, I input) {
+  default <I extends @Nullable Object, O extends @Nullable Object> Effect<O> task(
+      TaskType<I, O> type, I input) {
     throw new UnsupportedOperationException("this context cannot run " + type);
   }
 
@@ -93,47 +101,61 @@ public interface WorkflowContext {
     return new UnsupportedOperationException("this context knows classes alone, and not " + type);
   }
 
-  // --------------------------------------------------------------------------------------------- waiting
+  // ---------------------------------------------------------------------------------------------
+  // waiting
 
   /** Sleeps on a durable timer, which survives restarts and leader changes. Never wakes early. */
   void sleep(Duration duration);
 
-  /** Sleeps on a durable timer until {@code time} in cluster time, or returns immediately if that time has passed. */
+  /**
+   * Sleeps on a durable timer until {@code time} in cluster time, or returns immediately if that
+   * time has passed.
+   */
   default void sleepUntil(Instant time) {
     sleep(Duration.between(now(), time));
   }
 
   /**
-   * Waits until {@code condition} is true. The condition is re-evaluated after every handled signal or update, so it
-   * should depend on state that handlers modify. It must not modify anything itself.
+   * Waits until {@code condition} is true. The condition is re-evaluated after every handled signal
+   * or update, so it should depend on state that handlers modify. It must not modify anything
+   * itself.
    *
    * @throws WorkflowCancelledException if the run is cancelled
    */
   void await(BooleanSupplier condition);
 
-  /** Waits up to {@code timeout} for {@code condition} to become true, and returns whether it did. */
+  /**
+   * Waits up to {@code timeout} for {@code condition} to become true, and returns whether it did.
+   */
   boolean await(BooleanSupplier condition, Duration timeout);
 
-  /** Waits until {@code condition} is true or {@code deadline} passes, and returns whether the condition is true. */
+  /**
+   * Waits until {@code condition} is true or {@code deadline} passes, and returns whether the
+   * condition is true.
+   */
   default boolean await(BooleanSupplier condition, Instant deadline) {
     return condition.getAsBoolean() || await(condition, Duration.between(now(), deadline));
   }
 
   /**
-   * Returns the value of the next signal with the given name, waiting for one if necessary. Signals are buffered in
-   * arrival order. A value that cannot be deserialized as {@code type} is skipped and a warning is logged.
+   * Returns the value of the next signal with the given name, waiting for one if necessary. Signals
+   * are buffered in arrival order. A value that cannot be deserialized as {@code type} is skipped
+   * and a warning is logged.
    *
    * @param type the type of the signal's value, or {@code Void.class} if it has none
    * @throws WorkflowCancelledException if the run is cancelled
    */
   <T extends @Nullable Object> T receive(String signal, Class<? super T> type);
 
-  /** Waits up to {@code timeout} for the next signal with the given name. Returns its value, or empty on timeout. */
+  /**
+   * Waits up to {@code timeout} for the next signal with the given name. Returns its value, or
+   * empty on timeout.
+   */
   <T> Optional<T> receive(String signal, Class<T> type, Duration timeout);
 
   /**
-   * Receives the next pending signal with the given name without waiting. Returns its value, or empty if none is
-   * pending.
+   * Receives the next pending signal with the given name without waiting. Returns its value, or
+   * empty if none is pending.
    */
   <T> Optional<T> poll(String signal, Class<T> type);
 
@@ -143,36 +165,46 @@ public interface WorkflowContext {
   }
 
   /**
-   * Waits up to {@code timeout} for a signal whose value has a generic type; see {@link #receive(String, Class,
-   * Duration)}.
+   * Waits up to {@code timeout} for a signal whose value has a generic type; see {@link
+   * #receive(String, Class, Duration)}.
    */
   default <T> Optional<T> receive(String signal, TypeRef<T> type, Duration timeout) {
     throw unsupported(type);
   }
 
-  /** Receives a pending signal whose value has a generic type, without waiting; see {@link #poll(String, Class)}. */
+  /**
+   * Receives a pending signal whose value has a generic type, without waiting; see {@link
+   * #poll(String, Class)}.
+   */
   default <T> Optional<T> poll(String signal, TypeRef<T> type) {
     throw unsupported(type);
   }
 
   /**
-   * Registers a handler for signals with the given name, including those already pending. Handler calls run
-   * sequentially on this branch's thread, whenever the branch is waiting for a timer, a signal, a child, other branches
-   * or a side effect. A handler may assign variables and read the clock, but must not wait or call side effects. Side
-   * effects and branches in flight see variables as they were when they started.
+   * Registers a handler for signals with the given name, including those already pending. Handler
+   * calls run sequentially on this branch's thread, whenever the branch is waiting for a timer, a
+   * signal, a child, other branches or a side effect. A handler may assign variables and read the
+   * clock, but must not wait or call side effects. Side effects and branches in flight see
+   * variables as they were when they started.
    */
-  <T extends @Nullable Object> void onSignal(String signal, Class<? super T> type, Consumer<T> handler);
+  <T extends @Nullable Object> void onSignal(
+      String signal, Class<? super T> type, Consumer<T> handler);
 
-  /** Registers a handler for signals whose value has a generic type; see {@link #onSignal(String, Class, Consumer)}. */
-  default <T extends @Nullable Object> void onSignal(String signal, TypeRef<T> type, Consumer<T> handler) {
+  /**
+   * Registers a handler for signals whose value has a generic type; see {@link #onSignal(String,
+   * Class, Consumer)}.
+   */
+  default <T extends @Nullable Object> void onSignal(
+      String signal, TypeRef<T> type, Consumer<T> handler) {
     throw unsupported(type);
   }
 
   /**
-   * Registers a handler for updates with the given name. Its return value or exception is sent to the client. The
-   * threading rules of {@link #onSignal(String, Class, Consumer)} apply.
+   * Registers a handler for updates with the given name. Its return value or exception is sent to
+   * the client. The threading rules of {@link #onSignal(String, Class, Consumer)} apply.
    *
-   * @param validator rejects an update by throwing before any state changes; the client receives the exception
+   * @param validator rejects an update by throwing before any state changes; the client receives
+   *     the exception
    */
   <A extends @Nullable Object, R extends @Nullable Object> void onUpdate(
       String update,
@@ -188,17 +220,21 @@ public interface WorkflowContext {
   }
 
   /**
-   * Registers a handler for updates with a generic argument or result type; see {@link #onUpdate(String, Class, Class,
-   * Consumer, Function)}.
+   * Registers a handler for updates with a generic argument or result type; see {@link
+   * #onUpdate(String, Class, Class, Consumer, Function)}.
    */
   default <A extends @Nullable Object, R extends @Nullable Object> void onUpdate(
-      String update, TypeRef<A> argument, TypeRef<R> result, Consumer<A> validator, Function<A, R> handler) {
+      String update,
+      TypeRef<A> argument,
+      TypeRef<R> result,
+      Consumer<A> validator,
+      Function<A, R> handler) {
     throw unsupported(argument);
   }
 
   /**
-   * Creates a completion, whose token lets an external system deliver one result to this run. Every call creates a new
-   * token.
+   * Creates a completion, whose token lets an external system deliver one result to this run. Every
+   * call creates a new token.
    *
    * @param name 1 to 64 letters, digits, dots, underscores or dashes; use one result type per name
    * @param type the result type, which must not be {@code Void}
@@ -212,30 +248,37 @@ public interface WorkflowContext {
     throw new UnsupportedOperationException("this context does not support completion " + name);
   }
 
-  // -------------------------------------------------------------------------------------------- parallel
+  // --------------------------------------------------------------------------------------------
+  // parallel
 
   /**
-   * Runs tasks in parallel branches, each on its own thread, and returns their results in order. If a task fails, the
-   * others are cancelled and its exception is thrown. A checked exception is wrapped in a
-   * {@link BranchFailedException}.
+   * Runs tasks in parallel branches, each on its own thread, and returns their results in order. If
+   * a task fails, the others are cancelled and its exception is thrown. A checked exception is
+   * wrapped in a {@link BranchFailedException}.
    *
-   * <p>Tasks use this context and should pass results back as return values. A variable belongs to the branch that
-   * declared it: other branches cannot assign it, and see the value it had when they started. The limit is 10,000
-   * tasks; for more, use {@link #startChild}.
+   * <p>Tasks use this context and should pass results back as return values. A variable belongs to
+   * the branch that declared it: other branches cannot assign it, and see the value it had when
+   * they started. The limit is 10,000 tasks; for more, use {@link #startChild}.
    */
   <T extends @Nullable Object> List<T> all(List<? extends Callable<? extends T>> tasks);
 
   /**
-   * Runs tasks in parallel branches with limited concurrency, starting the next task when one finishes. Use this to
-   * avoid overloading an external service. In other respects it behaves like {@link #all(List)}.
+   * Runs tasks in parallel branches with limited concurrency, starting the next task when one
+   * finishes. Use this to avoid overloading an external service. In other respects it behaves like
+   * {@link #all(List)}.
    *
-   * @param atOnce the maximum number of concurrent tasks, at least 1; a new deployment may change it for open runs
+   * @param atOnce the maximum number of concurrent tasks, at least 1; a new deployment may change
+   *     it for open runs
    */
-  default <T extends @Nullable Object> List<T> all(List<? extends Callable<? extends T>> tasks, int atOnce) {
+  default <T extends @Nullable Object> List<T> all(
+      List<? extends Callable<? extends T>> tasks, int atOnce) {
     throw new UnsupportedOperationException("this context cannot run " + atOnce + " tasks at once");
   }
 
-  /** Runs a task once per input, in at most {@code atOnce} concurrent branches; see {@link #all(List, int)}. */
+  /**
+   * Runs a task once per input, in at most {@code atOnce} concurrent branches; see {@link
+   * #all(List, int)}.
+   */
   default <A extends @Nullable Object, T extends @Nullable Object> List<T> all(
       Collection<? extends A> inputs, int atOnce, BranchTask<A, T> task) {
     return all(inputs.stream().<Callable<T>>map(input -> () -> task.run(input)).toList(), atOnce);
@@ -248,39 +291,42 @@ public interface WorkflowContext {
   }
 
   /**
-   * Runs tasks in parallel, returns the first successful result and cancels the other tasks. If all tasks fail, throws
-   * the exception of the first one.
+   * Runs tasks in parallel, returns the first successful result and cancels the other tasks. If all
+   * tasks fail, throws the exception of the first one.
    */
   <T extends @Nullable Object> T any(List<? extends Callable<? extends T>> tasks);
 
   /**
-   * Runs tasks in parallel and returns the result, or throws the exception, of the first to finish. The other tasks are
-   * cancelled.
+   * Runs tasks in parallel and returns the result, or throws the exception, of the first to finish.
+   * The other tasks are cancelled.
    */
   <T extends @Nullable Object> T race(List<? extends Callable<? extends T>> tasks);
 
   /**
-   * Starts a child workflow without waiting for it to finish. If this run ends first, the child is terminated.
+   * Starts a child workflow without waiting for it to finish. If this run ends first, the child is
+   * terminated.
    *
-   * @param type the child's type; if a member lacks this version, the newest version that all members have is used
+   * @param type the child's type; if a member lacks this version, the newest version that all
+   *     members have is used
    * @param id the child's workflow ID, at most 256 bytes of UTF-8; derive it from this run's ID
-   * @throws RefusedException if no version is registered on every member, or if this run already started a child with
-   *     this ID and a different input
+   * @throws RefusedException if no version is registered on every member, or if this run already
+   *     started a child with this ID and a different input
    */
-  default <I, O extends @Nullable Object> ChildWorkflow<O> startChild(WorkflowType<I, O> type, String id, I input) {
+  default <I, O extends @Nullable Object> ChildWorkflow<O> startChild(
+      WorkflowType<I, O> type, String id, I input) {
     return startChild(type, id, input, ParentClosePolicy.TERMINATE);
   }
 
   /**
-   * Starts a child workflow with a policy that determines what happens to it if this run ends first; see
-   * {@link #startChild(WorkflowType, String, Object)}.
+   * Starts a child workflow with a policy that determines what happens to it if this run ends
+   * first; see {@link #startChild(WorkflowType, String, Object)}.
    */
   <I, O extends @Nullable Object> ChildWorkflow<O> startChild(
       WorkflowType<I, O> type, String id, I input, ParentClosePolicy onClose);
 
   /**
-   * Starts a child workflow that waits in a queue for a permit. A full or draining queue still accepts the child,
-   * because its parent was already accepted.
+   * Starts a child workflow that waits in a queue for a permit. A full or draining queue still
+   * accepts the child, because its parent was already accepted.
    *
    * @throws RefusedException if the queue does not exist, or a member runs release 0.2.0 or older
    */
@@ -290,8 +336,8 @@ public interface WorkflowContext {
   }
 
   /**
-   * Returns a handle to a child workflow that this run started or inherited through continue-as-new; see
-   * {@link ContinueOptions#withChildren}.
+   * Returns a handle to a child workflow that this run started or inherited through
+   * continue-as-new; see {@link ContinueOptions#withChildren}.
    *
    * @param resultType the child's result type
    */
@@ -299,46 +345,55 @@ public interface WorkflowContext {
     return child(id, TypeRef.of(resultType));
   }
 
-  /** Returns a handle to an existing child workflow with a generic result type; see {@link #child(String, Class)}. */
+  /**
+   * Returns a handle to an existing child workflow with a generic result type; see {@link
+   * #child(String, Class)}.
+   */
   default <O extends @Nullable Object> ChildWorkflow<O> child(String id, TypeRef<O> resultType) {
     throw new UnsupportedOperationException("this context does not know child " + id);
   }
 
-  // ------------------------------------------------------------------------------------------ life of a run
+  // ------------------------------------------------------------------------------------------ life
+  // of a run
 
   /**
-   * Runs a saga: a sequence of steps that are compensated if it fails. If the steps throw, the run is cancelled or
-   * times out, or its journal is full, the registered compensations run durably in reverse order and the exception is
-   * rethrown. An exception thrown by a compensation is added to that exception and does not stop the remaining
-   * compensations. Cancellation does not interrupt compensations.
+   * Runs a saga: a sequence of steps that are compensated if it fails. If the steps throw, the run
+   * is cancelled or times out, or its journal is full, the registered compensations run durably in
+   * reverse order and the exception is rethrown. An exception thrown by a compensation is added to
+   * that exception and does not stop the remaining compensations. Cancellation does not interrupt
+   * compensations.
    */
   <T extends @Nullable Object, E extends Exception> T saga(Saga.Steps<T, E> steps) throws E;
 
   /**
-   * Returns the number of journal positions that this branch has used, which is the same on every replica. A run should
-   * {@linkplain #continueAsNew continue as new} well before it reaches the journal limit.
+   * Returns the number of journal positions that this branch has used, which is the same on every
+   * replica. A run should {@linkplain #continueAsNew continue as new} well before it reaches the
+   * journal limit.
    */
   long journalLength();
 
   /**
-   * Ends this run and starts a new one with the same workflow ID and an empty journal. This method never returns; write
-   * {@code return context.continueAsNew(…)}.
+   * Ends this run and starts a new one with the same workflow ID and an empty journal. This method
+   * never returns; write {@code return context.continueAsNew(…)}.
    *
-   * <p>Variables are discarded and pending signals are carried over. Open children are subject to their
-   * {@link ParentClosePolicy}, as at any end of a run, unless the new run inherits them
-   * ({@link ContinueOptions#withChildren}). Clients waiting for the result keep waiting until the last run ends. The
-   * new run uses the newest version of the type that is registered on every voting member and accepts the input.
+   * <p>Variables are discarded and pending signals are carried over. Open children are subject to
+   * their {@link ParentClosePolicy}, as at any end of a run, unless the new run inherits them
+   * ({@link ContinueOptions#withChildren}). Clients waiting for the result keep waiting until the
+   * last run ends. The new run uses the newest version of the type that is registered on every
+   * voting member and accepts the input.
    *
    * @param input the new run's input, or null if the workflow takes none
    */
-  @SuppressWarnings("TypeParameterUnusedInFormals") // never returns; the type lets it stand in a return statement
+  @SuppressWarnings(
+      "TypeParameterUnusedInFormals") // never returns; the type lets it stand in a return statement
   <T> T continueAsNew(@Nullable Object input);
 
   /**
-   * Ends this run and continues as a new one with the given options. The run fails if it passes on children while a
-   * member runs release 0.2.0 or older.
+   * Ends this run and continues as a new one with the given options. The run fails if it passes on
+   * children while a member runs release 0.2.0 or older.
    */
-  @SuppressWarnings("TypeParameterUnusedInFormals") // never returns; the type lets it stand in a return statement
+  @SuppressWarnings(
+      "TypeParameterUnusedInFormals") // never returns; the type lets it stand in a return statement
   default <T> T continueAsNew(@Nullable Object input, ContinueOptions options) {
     if (options.children()) {
       throw new UnsupportedOperationException("this context hands on no children");
@@ -347,28 +402,30 @@ public interface WorkflowContext {
   }
 
   /**
-   * Returns which version of a code change this run must execute, so that workflow code can change while runs are open.
-   * The result is {@code newest} if the run reaches this point for the first time, the recorded version on replay, and
-   * 0 if the run passed this point before the change was introduced. Every call with the same change ID returns the
-   * same value.
+   * Returns which version of a code change this run must execute, so that workflow code can change
+   * while runs are open. The result is {@code newest} if the run reaches this point for the first
+   * time, the recorded version on replay, and 0 if the run passed this point before the change was
+   * introduced. Every call with the same change ID returns the same value.
    *
-   * <p>During a rollout, the result is the newest version that all members have, or 0. This needs constant arguments:
-   * a computed change ID takes effect at once on each node that has it.
+   * <p>During a rollout, the result is the newest version that all members have, or 0. This needs
+   * constant arguments: a computed change ID takes effect at once on each node that has it.
    *
    * @param newest the newest version of this change, starting at 1
    */
   int version(String changeId, int newest);
 
   /**
-   * Returns whether this run must execute the new code of a change that has only two versions; see {@link #version}.
+   * Returns whether this run must execute the new code of a change that has only two versions; see
+   * {@link #version}.
    */
   default boolean changed(String changeId) {
     return version(changeId, 1) > 0;
   }
 
   /**
-   * Returns whether the next side effect in this branch's journal has the given name. It repairs a step that was
-   * deployed without {@link #changed}, so that some open runs have recorded it and others have not:
+   * Returns whether the next side effect in this branch's journal has the given name. It repairs a
+   * step that was deployed without {@link #changed}, so that some open runs have recorded it and
+   * others have not:
    *
    * <pre>{@code
    * if (!context.nextEffectIs("charge")) {
@@ -377,44 +434,55 @@ public interface WorkflowContext {
    * charge();
    * }</pre>
    *
-   * <p>The call records nothing. It returns false if no later side effect is recorded, so the code for that case must
-   * begin with a side effect of another name. An at-most-once side effect that was started at this point, and has no
-   * outcome yet, counts as the named one.
+   * <p>The call records nothing. It returns false if no later side effect is recorded, so the code
+   * for that case must begin with a side effect of another name. An at-most-once side effect that
+   * was started at this point, and has no outcome yet, counts as the named one.
    */
   default boolean nextEffectIs(String name) {
     throw new UnsupportedOperationException("this context has no journal");
   }
 
-  // ---------------------------------------------------------------------------------------- determinism
+  // ----------------------------------------------------------------------------------------
+  // determinism
 
-  /** Returns the cluster time at which the run's owner reached this call. The value never decreases within a run. */
+  /**
+   * Returns the cluster time at which the run's owner reached this call. The value never decreases
+   * within a run.
+   */
   Instant now();
 
   /** Returns a random UUID that is the same on every replica. */
   UUID randomUuid();
 
-  /** Returns a random number generator whose seed is recorded, so it produces the same sequence on every replica. */
+  /**
+   * Returns a random number generator whose seed is recorded, so it produces the same sequence on
+   * every replica.
+   */
   RandomGenerator random();
 
   /** Returns a logger that writes only on the run's owner and is silent during replay. */
   Logger logger();
 
   /**
-   * Computes a nondeterministic value once and records it for replay. This is cheaper than a side effect because the
-   * thread does not wait for the checkpoint to commit. {@code computation} must not interact with external systems.
+   * Computes a nondeterministic value once and records it for replay. This is cheaper than a side
+   * effect because the thread does not wait for the checkpoint to commit. {@code computation} must
+   * not interact with external systems.
    */
-  <T extends @Nullable Object> T compute(String name, Class<? super T> type, Supplier<T> computation);
+  <T extends @Nullable Object> T compute(
+      String name, Class<? super T> type, Supplier<T> computation);
 
   /**
-   * Computes a value of a generic type once and records it for replay; see {@link #compute(String, Class, Supplier)}.
+   * Computes a value of a generic type once and records it for replay; see {@link #compute(String,
+   * Class, Supplier)}.
    */
-  default <T extends @Nullable Object> T compute(String name, TypeRef<T> type, Supplier<T> computation) {
+  default <T extends @Nullable Object> T compute(
+      String name, TypeRef<T> type, Supplier<T> computation) {
     throw unsupported(type);
   }
 
   /**
-   * Waits until all of this run's assignments to replicated variables so far are committed. Shadows do not wait here,
-   * because they only pass assignments that are already committed.
+   * Waits until all of this run's assignments to replicated variables so far are committed. Shadows
+   * do not wait here, because they only pass assignments that are already committed.
    */
   void commit();
 }

@@ -13,18 +13,22 @@ import org.jspecify.annotations.Nullable;
 /**
  * The definition of a workflow that can be registered on a node.
  *
- * @param name the type name, at most 128 characters; the combination of name and version must be unique
- * @param version a positive number; increase it when the order or the names of durable operations change
- * @param inputClass the class of the input to {@link RaftoralClient#start}; must survive a JSON round trip
+ * @param name the type name, at most 128 characters; the combination of name and version must be
+ *     unique
+ * @param version a positive number; increase it when the order or the names of durable operations
+ *     change
+ * @param inputClass the class of the input to {@link RaftoralClient#start}; must survive a JSON
+ *     round trip
  * @param resultClass the class of the run's result; must survive a JSON round trip
  * @param standby whether nodes other than the owner execute shadows of this type's runs
  * @param queries the query handlers, by name
  * @param inputType the input type, including type arguments
  * @param resultType the result type, including type arguments
- * @param runsOn the nodes that must be able to run this type: {@link #EVERY_NODE}, {@link #SOME_NODES} or a node
- *     {@linkplain NodeBuilder#label label}
+ * @param runsOn the nodes that must be able to run this type: {@link #EVERY_NODE}, {@link
+ *     #SOME_NODES} or a node {@linkplain NodeBuilder#label label}
  * @param searchable the search attributes of this type's runs; see {@link #withSearchable}
- * @param suspendOn the exceptions that block a run instead of failing it; see {@link #withSuspendOn}
+ * @param suspendOn the exceptions that block a run instead of failing it; see {@link
+ *     #withSuspendOn}
  */
 public record WorkflowType<I, O extends @Nullable Object>(
     String name,
@@ -40,14 +44,14 @@ public record WorkflowType<I, O extends @Nullable Object>(
     List<String> searchable,
     List<Class<? extends Throwable>> suspendOn) {
   /**
-   * The {@code runsOn} value that starts runs only if the type is registered on every member, so that any member can
-   * take over.
+   * The {@code runsOn} value that starts runs only if the type is registered on every member, so
+   * that any member can take over.
    */
   public static final String EVERY_NODE = "";
 
   /**
-   * The {@code runsOn} value that assigns runs to the nodes on which the type is registered. Other nodes do not need
-   * the type.
+   * The {@code runsOn} value that assigns runs to the nodes on which the type is registered. Other
+   * nodes do not need the type.
    */
   public static final String SOME_NODES = "*";
 
@@ -59,7 +63,8 @@ public record WorkflowType<I, O extends @Nullable Object>(
     Names.check("workflow type", name);
     LambdaSites.record(code);
     if (version < 1) {
-      throw new ConfigurationException("workflow type " + name + ": version must be at least 1, but is " + version);
+      throw new ConfigurationException(
+          "workflow type " + name + ": version must be at least 1, but is " + version);
     }
     if (!runsOn.equals(EVERY_NODE) && !runsOn.equals(SOME_NODES)) {
       Names.check("label", runsOn);
@@ -69,7 +74,11 @@ public record WorkflowType<I, O extends @Nullable Object>(
     searchable = List.copyOf(new LinkedHashSet<>(searchable));
     if (searchable.size() > MAX_SEARCHABLE || searchable.stream().anyMatch(String::isBlank)) {
       throw new ConfigurationException(
-          "workflow type " + name + " can be searched by " + MAX_SEARCHABLE + " names at most, none of them empty, and not by "
+          "workflow type "
+              + name
+              + " can be searched by "
+              + MAX_SEARCHABLE
+              + " names at most, none of them empty, and not by "
               + searchable);
     }
   }
@@ -87,7 +96,19 @@ public record WorkflowType<I, O extends @Nullable Object>(
       Type resultType,
       String runsOn,
       List<String> searchable) {
-    this(name, version, inputClass, resultClass, code, standby, queries, inputType, resultType, runsOn, searchable, List.of());
+    this(
+        name,
+        version,
+        inputClass,
+        resultClass,
+        code,
+        standby,
+        queries,
+        inputType,
+        resultType,
+        runsOn,
+        searchable,
+        List.of());
   }
 
   /** Creates a type that must be registered on every node and has no search attributes. */
@@ -101,7 +122,18 @@ public record WorkflowType<I, O extends @Nullable Object>(
       SortedMap<String, WorkflowQuery<?, ?>> queries,
       Type inputType,
       Type resultType) {
-    this(name, version, inputClass, resultClass, code, standby, queries, inputType, resultType, EVERY_NODE, List.of());
+    this(
+        name,
+        version,
+        inputClass,
+        resultClass,
+        code,
+        standby,
+        queries,
+        inputType,
+        resultType,
+        EVERY_NODE,
+        List.of());
   }
 
   /** Creates a type whose input and result types are not generic. */
@@ -118,13 +150,21 @@ public record WorkflowType<I, O extends @Nullable Object>(
 
   /** Creates a type with hot standby and no query handlers. */
   public WorkflowType(
-      String name, int version, Class<I> inputClass, Class<O> resultClass, WorkflowCode<I, O> code) {
+      String name,
+      int version,
+      Class<I> inputClass,
+      Class<O> resultClass,
+      WorkflowCode<I, O> code) {
     this(name, version, inputClass, resultClass, code, Standby.HOT, new TreeMap<>());
   }
 
   /** Defines a workflow type with {@linkplain Standby#HOT hot standby}. */
   public static <I, O extends @Nullable Object> WorkflowType<I, O> of(
-      String name, int version, Class<I> inputClass, Class<O> resultClass, WorkflowCode<I, O> code) {
+      String name,
+      int version,
+      Class<I> inputClass,
+      Class<O> resultClass,
+      WorkflowCode<I, O> code) {
     return new WorkflowType<>(name, version, inputClass, resultClass, code);
   }
 
@@ -157,11 +197,13 @@ public record WorkflowType<I, O extends @Nullable Object>(
   }
 
   /**
-   * Creates a workflow type from a class annotated with {@link io.raftoral.workflow.annotation.DistributedWorkflow}, as
-   * {@link NodeBuilder#register(Class, Object...)} does.
+   * Creates a workflow type from a class annotated with {@link
+   * io.raftoral.workflow.annotation.DistributedWorkflow}, as {@link NodeBuilder#register(Class,
+   * Object...)} does.
    *
    * @param dependencies the arguments of the class's constructor
-   * @throws ConfigurationException if the class is not a valid workflow; the message lists every problem
+   * @throws ConfigurationException if the class is not a valid workflow; the message lists every
+   *     problem
    */
   public static WorkflowType<?, ?> of(Class<?> workflow, Object... dependencies) {
     return Providers.annotated().type(workflow, true, LintPolicy.DEFAULT, dependencies);
@@ -169,49 +211,98 @@ public record WorkflowType<I, O extends @Nullable Object>(
 
   /** Returns a copy with the given standby mode. */
   public WorkflowType<I, O> withStandby(Standby changed) {
-    return new WorkflowType<>(name, version, inputClass, resultClass, code, changed, queries, inputType, resultType, runsOn, searchable, suspendOn);
+    return new WorkflowType<>(
+        name,
+        version,
+        inputClass,
+        resultClass,
+        code,
+        changed,
+        queries,
+        inputType,
+        resultType,
+        runsOn,
+        searchable,
+        suspendOn);
   }
 
   /**
-   * Returns a copy that runs only on nodes with the given label or, for {@link #SOME_NODES}, on any node where it is
-   * registered. Other members do not need the type, but still store the journals of its runs. This requires
-   * {@link Owners#EVERY_NODE}; otherwise runs start only if every member is eligible.
+   * Returns a copy that runs only on nodes with the given label or, for {@link #SOME_NODES}, on any
+   * node where it is registered. Other members do not need the type, but still store the journals
+   * of its runs. This requires {@link Owners#EVERY_NODE}; otherwise runs start only if every member
+   * is eligible.
    */
   public WorkflowType<I, O> withRunsOn(String label) {
-    return new WorkflowType<>(name, version, inputClass, resultClass, code, standby, queries, inputType, resultType, label, searchable, suspendOn);
+    return new WorkflowType<>(
+        name,
+        version,
+        inputClass,
+        resultClass,
+        code,
+        standby,
+        queries,
+        inputType,
+        resultType,
+        label,
+        searchable,
+        suspendOn);
   }
 
   /**
-   * Returns a copy with search attributes by which runs can be found and listed, such as a customer or an amount. Each
-   * name refers to a replicated variable. If the run has not assigned that variable, it refers to a
-   * {@linkplain StartOptions#withHeader header} or, failing that, to a field of the input. Strings, numbers and
-   * booleans are supported, and their first 200 characters are used. The setting is not recorded, so it can change at
-   * any time and also applies to existing runs.
+   * Returns a copy with search attributes by which runs can be found and listed, such as a customer
+   * or an amount. Each name refers to a replicated variable. If the run has not assigned that
+   * variable, it refers to a {@linkplain StartOptions#withHeader header} or, failing that, to a
+   * field of the input. Strings, numbers and booleans are supported, and their first 200 characters
+   * are used. The setting is not recorded, so it can change at any time and also applies to
+   * existing runs.
    *
    * @throws ConfigurationException if there are more than {@value #MAX_SEARCHABLE} names
    */
   public WorkflowType<I, O> withSearchable(String... names) {
     return new WorkflowType<>(
-        name, version, inputClass, resultClass, code, standby, queries, inputType, resultType, runsOn, List.of(names), suspendOn);
+        name,
+        version,
+        inputClass,
+        resultClass,
+        code,
+        standby,
+        queries,
+        inputType,
+        resultType,
+        runsOn,
+        List.of(names),
+        suspendOn);
   }
 
   /**
-   * Returns a copy whose runs wait for fixed code if their code throws one of these exceptions, or a subclass. When
-   * such an exception leaves a saga, a compensation, a branch, a signal handler or the workflow itself, the run is
-   * blocked before anything is compensated or recorded. A deployment or {@link RaftoralClient#retry} replays it.
+   * Returns a copy whose runs wait for fixed code if their code throws one of these exceptions, or
+   * a subclass. When such an exception leaves a saga, a compensation, a branch, a signal handler or
+   * the workflow itself, the run is blocked before anything is compensated or recorded. A
+   * deployment or {@link RaftoralClient#retry} replays it.
    *
-   * <p>The code's own {@code catch} and {@code finally} blocks inside those units run first. Recorded failures of side
-   * effects, and every {@link RaftoralException}, fail the run as usual. The setting is not recorded, so it also
-   * applies to open runs.
+   * <p>The code's own {@code catch} and {@code finally} blocks inside those units run first.
+   * Recorded failures of side effects, and every {@link RaftoralException}, fail the run as usual.
+   * The setting is not recorded, so it also applies to open runs.
    */
   public WorkflowType<I, O> withSuspendOn(List<Class<? extends Throwable>> exceptions) {
     return new WorkflowType<>(
-        name, version, inputClass, resultClass, code, standby, queries, inputType, resultType, runsOn, searchable, exceptions);
+        name,
+        version,
+        inputClass,
+        resultClass,
+        code,
+        standby,
+        queries,
+        inputType,
+        resultType,
+        runsOn,
+        searchable,
+        exceptions);
   }
 
   /**
-   * Returns a copy with an additional query handler, which reads the run's committed variables. Reading a single
-   * variable needs no handler, because clients can query it by name.
+   * Returns a copy with an additional query handler, which reads the run's committed variables.
+   * Reading a single variable needs no handler, because clients can query it by name.
    */
   public <R extends @Nullable Object> WorkflowType<I, O> withQuery(
       String query, Class<R> result, QueryCode<Void, R> answer) {
@@ -241,8 +332,21 @@ public record WorkflowType<I, O extends @Nullable Object>(
   private WorkflowType<I, O> with(WorkflowQuery<?, ?> query) {
     SortedMap<String, WorkflowQuery<?, ?>> more = new TreeMap<>(queries);
     if (more.put(query.name(), query) != null) {
-      throw new ConfigurationException("workflow type " + name + " has a query " + query.name() + " already");
+      throw new ConfigurationException(
+          "workflow type " + name + " has a query " + query.name() + " already");
     }
-    return new WorkflowType<>(name, version, inputClass, resultClass, code, standby, more, inputType, resultType, runsOn, searchable, suspendOn);
+    return new WorkflowType<>(
+        name,
+        version,
+        inputClass,
+        resultClass,
+        code,
+        standby,
+        more,
+        inputType,
+        resultType,
+        runsOn,
+        searchable,
+        suspendOn);
   }
 }

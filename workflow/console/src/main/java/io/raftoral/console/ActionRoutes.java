@@ -76,7 +76,9 @@ final class ActionRoutes {
     String id = required("id", start.id());
     String input = String.valueOf(Objects.requireNonNullElse(start.input(), "null"));
     IdReuse again = Objects.requireNonNullElse(start.again(), IdReuse.NEVER);
-    StartOptions options = new StartOptions(start.timeoutMs() == null ? null : Duration.ofMillis(start.timeoutMs())).withIdReuse(again);
+    StartOptions options =
+        new StartOptions(start.timeoutMs() == null ? null : Duration.ofMillis(start.timeoutMs()))
+            .withIdReuse(again);
     Shell shell = Shell.command("workflow start").json("input", input);
     if (start.timeoutMs() != null) {
       shell.option("run-timeout", start.timeoutMs() + "ms");
@@ -102,10 +104,19 @@ final class ActionRoutes {
     if (call.dryRun()) {
       return Json.ok(new DoneView(false, command));
     }
-    // The id alone makes a plain start the same one if it is repeated, and nodes of release 0.1.0 know no others.
-    boolean plain = again == IdReuse.NEVER && signal == null && options.delay().isZero() && start.queue() == null && !call.hasIdempotencyKey();
-    var _ = client.start(type, id, input, plain ? options : options.withRequestId(call.idempotencyKey()));
-    return Json.ok(new DoneView(true, command)).withHeaders(Map.of("Location", ConsoleServer.BASE + "/runs/" + Uris.segment(id)));
+    // The id alone makes a plain start the same one if it is repeated, and nodes of release 0.1.0
+    // know no others.
+    boolean plain =
+        again == IdReuse.NEVER
+            && signal == null
+            && options.delay().isZero()
+            && start.queue() == null
+            && !call.hasIdempotencyKey();
+    var _ =
+        client.start(
+            type, id, input, plain ? options : options.withRequestId(call.idempotencyKey()));
+    return Json.ok(new DoneView(true, command))
+        .withHeaders(Map.of("Location", ConsoleServer.BASE + "/runs/" + Uris.segment(id)));
   }
 
   private static String required(String field, @Nullable String value) {
@@ -150,7 +161,12 @@ final class ActionRoutes {
     String command = command("workflow update", call).json("value", value).about(id, name);
     return call.dryRun()
         ? Json.ok(new DoneView(false, command))
-        : Json.ok(new DoneView(true, command, Values.AS_JSON.show(clientFor(call).update(id, name, call.idempotencyKey(), value))));
+        : Json.ok(
+            new DoneView(
+                true,
+                command,
+                Values.AS_JSON.show(
+                    clientFor(call).update(id, name, call.idempotencyKey(), value))));
   }
 
   private HttpAnswer query(Call call) {
@@ -160,7 +176,8 @@ final class ActionRoutes {
     String command = Shell.command("workflow query").json("argument", argument).about(id, name);
     return call.dryRun()
         ? Json.ok(new DoneView(false, command))
-        : Json.ok(new DoneView(true, command, Values.AS_JSON.show(client.query(id, name, argument))));
+        : Json.ok(
+            new DoneView(true, command, Values.AS_JSON.show(client.query(id, name, argument))));
   }
 
   private record Reason(@Nullable String reason) {
@@ -193,17 +210,20 @@ final class ActionRoutes {
     String id = call.path("id");
     Restart asked = call.body(Restart.class);
     Long given = asked.position();
-    LaterSignals later = Boolean.TRUE.equals(asked.dropSignals()) ? LaterSignals.DROP : LaterSignals.DELIVER_AGAIN;
+    LaterSignals later =
+        Boolean.TRUE.equals(asked.dropSignals()) ? LaterSignals.DROP : LaterSignals.DELIVER_AGAIN;
     if (given != null && given < 0) {
       throw ProblemException.badRequest("position must not be negative, and is " + given);
     }
     long run = meant(call);
-    long position = given != null ? given : run == 0 ? client.restartPoint(id) : client.restartPoint(id, run);
+    long position =
+        given != null ? given : run == 0 ? client.restartPoint(id) : client.restartPoint(id, run);
     Shell shell = command("workflow restart", call).option("position", String.valueOf(position));
     String command = (later == LaterSignals.DROP ? shell.flag("drop-signals") : shell).about(id);
     if (call.dryRun()) {
       Stream<HistoryEntry> journal = run == 0 ? client.history(id) : client.history(id, run);
-      return Json.ok(new RestartView(false, command, RestartView.Plan.of(journal, position, later)));
+      return Json.ok(
+          new RestartView(false, command, RestartView.Plan.of(journal, position, later)));
     }
     clientFor(call).restart(id, position, later, call.idempotencyKey());
     return Json.ok(new RestartView(true, command, null));
@@ -219,7 +239,11 @@ final class ActionRoutes {
           if (!clientFor(call).delete(id)) {
             throw new RefusedException(
                 RefusedException.Code.UNKNOWN_WORKFLOW,
-                "nothing was deleted: workflow \"" + id + "\" has no run" + (run == 0 ? "" : " " + run) + "; it may be deleted already");
+                "nothing was deleted: workflow \""
+                    + id
+                    + "\" has no run"
+                    + (run == 0 ? "" : " " + run)
+                    + "; it may be deleted already");
           }
         });
   }
@@ -233,10 +257,14 @@ final class ActionRoutes {
     if (call.dryRun()) {
       return Json.ok(ReplicasView.of(client.replicas(id), command));
     }
-    return Json.ok(ReplicasView.of(node == null ? client.retry(id) : client.retry(id, node), command));
+    return Json.ok(
+        ReplicasView.of(node == null ? client.retry(id) : client.retry(id, node), command));
   }
 
-  /** Without a shadow a run has one copy of its thread less; without its active thread it would have none. */
+  /**
+   * Without a shadow a run has one copy of its thread less; without its active thread it would have
+   * none.
+   */
   private HttpAnswer skip(Call call) {
     String id = call.path("id");
     String node = call.body(Node.class).node();
@@ -244,7 +272,10 @@ final class ActionRoutes {
     List<String> active = acting(id);
     if (node != null && active.contains(node)) {
       throw ProblemException.badRequest(
-          node + " is the owner of \"" + id + "\", so its replica cannot be skipped: retry it, or fix the workflow code");
+          node
+              + " is the owner of \""
+              + id
+              + "\", so its replica cannot be skipped: retry it, or fix the workflow code");
     }
     List<RunReplica> replicas = client.replicas(id);
     for (RunReplica replica : call.dryRun() ? List.<RunReplica>of() : replicas) {
@@ -256,12 +287,17 @@ final class ActionRoutes {
     return Json.ok(ReplicasView.of(replicas, command));
   }
 
-  /** Who runs it actively. Nodes of release 0.2.0 do not say that of a run: the leader does there. */
+  /**
+   * Who runs it actively. Nodes of release 0.2.0 do not say that of a run: the leader does there.
+   */
   private List<String> acting(String id) {
     String owner = client.describe(id).owner();
     return owner != null
         ? List.of(owner)
-        : client.clusterStatus(false).nodes().stream().filter(NodeStatus::active).map(NodeStatus::node).toList();
+        : client.clusterStatus(false).nodes().stream()
+            .filter(NodeStatus::active)
+            .map(NodeStatus::node)
+            .toList();
   }
 
   private static HttpAnswer done(Call call, String command, Runnable action) {
@@ -271,7 +307,8 @@ final class ActionRoutes {
     return Json.ok(new DoneView(!call.dryRun(), command));
   }
 
-  // ------------------------------------------------------------------------------------- what answers hold
+  // ------------------------------------------------------------------------------------- what
+  // answers hold
 
   /**
    * What became of an action.
@@ -281,7 +318,9 @@ final class ActionRoutes {
    * @param answer of a query or an update, null if there is none to give
    */
   record DoneView(
-      boolean done, String command, @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Payload answer) {
+      boolean done,
+      String command,
+      @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Payload answer) {
     /** An action without an answer. */
     DoneView(boolean done, String command) {
       this(done, command, null);
@@ -292,7 +331,8 @@ final class ActionRoutes {
   record ReplicasView(List<Replica> replicas, String command) {
 
     /** One of them. */
-    record Replica(String node, RunReplica.State state, @Nullable Long position, @Nullable Trouble problem) {}
+    record Replica(
+        String node, RunReplica.State state, @Nullable Long position, @Nullable Trouble problem) {}
 
     /** What blocks it. */
     @JsonInclude(JsonInclude.Include.NON_NULL)
@@ -324,7 +364,9 @@ final class ActionRoutes {
     static ReplicasView of(List<RunReplica> replicas, String command) {
       return new ReplicasView(
           replicas.stream()
-              .map(replica -> new Replica(
+              .map(
+                  replica ->
+                      new Replica(
                           replica.node(),
                           replica.state(),
                           replica.position() == 0 ? null : replica.position(),
@@ -335,7 +377,10 @@ final class ActionRoutes {
   }
 
   /** What became of a restart, or would. */
-  record RestartView(boolean done, String command, @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Plan restart) {
+  record RestartView(
+      boolean done,
+      String command,
+      @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Plan restart) {
 
     /**
      * What a restart would mean.
@@ -362,14 +407,19 @@ final class ActionRoutes {
               } else if (entry.kind().equals("effect") || entry.kind().equals("child-start")) {
                 counts[1]++;
                 if (again.size() < MAX_LISTED) {
-                  again.add(new Again(entry.position(), entry.branch(), entry.kind(), entry.name()));
+                  again.add(
+                      new Again(entry.position(), entry.branch(), entry.kind(), entry.name()));
                 }
               }
             });
-        return new Plan(position, counts[0], again, counts[1], later == LaterSignals.DROP ? 0 : counts[2]);
+        return new Plan(
+            position, counts[0], again, counts[1], later == LaterSignals.DROP ? 0 : counts[2]);
       }
 
-      /** Where an entry belongs on the main branch: a branch stays if the fork does that has made it. */
+      /**
+       * Where an entry belongs on the main branch: a branch stays if the fork does that has made
+       * it.
+       */
       private static long mainPosition(HistoryEntry entry) {
         int dot = entry.branch().indexOf('.');
         return dot < 0 ? entry.position() : Long.parseLong(entry.branch().substring(0, dot));

@@ -24,8 +24,9 @@ import org.slf4j.Logger;
 import tools.jackson.core.JacksonException;
 
 /**
- * Keeps a batch for the time after its console: a line says what it is about, and one for each run what became of that. Only the first
- * is synced: runs whose lines a crash has cost are dealt with again, with the same keys, and those count once.
+ * Keeps a batch for the time after its console: a line says what it is about, and one for each run
+ * what became of that. Only the first is synced: runs whose lines a crash has cost are dealt with
+ * again, with the same keys, and those count once.
  */
 final class BatchFile {
   private static final Logger LOG = QueuedLog.of(BatchFile.class);
@@ -35,7 +36,10 @@ final class BatchFile {
   private final Envelopes envelopes;
   private @Nullable OutputStream out;
 
-  /** Whether something could not be written. The batch goes on, and is remembered as long as its console runs. */
+  /**
+   * Whether something could not be written. The batch goes on, and is remembered as long as its
+   * console runs.
+   */
   private boolean broken;
 
   private BatchFile(Path file, Envelopes envelopes) {
@@ -46,8 +50,10 @@ final class BatchFile {
   /**
    * What a batch is about.
    *
-   * @param runs the number of the run that is meant of each workflow; null if that does not matter, or was not known
-   * @param stages places in {@code workflows} from which it goes on only when all before them are dealt with; null if there are none
+   * @param runs the number of the run that is meant of each workflow; null if that does not matter,
+   *     or was not known
+   * @param stages places in {@code workflows} from which it goes on only when all before them are
+   *     dealt with; null if there are none
    * @param leftOut how many workflows matched with earlier runs alone
    */
   record Head(
@@ -70,7 +76,10 @@ final class BatchFile {
       return NAMED + UUID.nameUUIDFromBytes(key.getBytes(StandardCharsets.UTF_8));
     }
 
-    /** Makes what is done to a run happen once, whichever console does it, and whatever else each has found. */
+    /**
+     * Makes what is done to a run happen once, whichever console does it, and whatever else each
+     * has found.
+     */
     String requestId(int place) {
       return batch.startsWith(NAMED) ? batch : batch + "-" + place;
     }
@@ -83,12 +92,20 @@ final class BatchFile {
   /** A batch as it was left. */
   record Kept(Head head, List<Line> lines, Instant changedAt, BatchFile file) {}
 
-  /** Begins a file in a directory, which is made if it is not there. A batch may send values, and errors may quote some: so it is sealed. */
+  /**
+   * Begins a file in a directory, which is made if it is not there. A batch may send values, and
+   * errors may quote some: so it is sealed.
+   */
   static BatchFile create(Path directory, Head head, Envelopes envelopes) {
     BatchFile made = new BatchFile(directory.resolve(head.batch() + ENDING), envelopes);
     try {
       Files.createDirectories(directory);
-      Files.write(made.file, made.line(head), StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE, StandardOpenOption.DSYNC);
+      Files.write(
+          made.file,
+          made.line(head),
+          StandardOpenOption.CREATE_NEW,
+          StandardOpenOption.WRITE,
+          StandardOpenOption.DSYNC);
     } catch (IOException | PayloadException e) {
       made.failed(e);
     }
@@ -116,13 +133,18 @@ final class BatchFile {
   }
 
   private byte[] line(Object view) {
-    return (envelopes.seal(Json.MAPPER.writeValueAsString(view)) + "\n").getBytes(StandardCharsets.UTF_8);
+    return (envelopes.seal(Json.MAPPER.writeValueAsString(view)) + "\n")
+        .getBytes(StandardCharsets.UTF_8);
   }
 
   private static @Nullable Kept read(Path file, Envelopes envelopes) {
     // A line may end within a character.
-    try (BufferedReader in = new BufferedReader(new InputStreamReader(Files.newInputStream(file), StandardCharsets.UTF_8))) {
-      Head head = Json.MAPPER.readValue(envelopes.open("a batch", String.valueOf(in.readLine())), Head.class);
+    try (BufferedReader in =
+        new BufferedReader(
+            new InputStreamReader(Files.newInputStream(file), StandardCharsets.UTF_8))) {
+      Head head =
+          Json.MAPPER.readValue(
+              envelopes.open("a batch", String.valueOf(in.readLine())), Head.class);
       List<Line> lines = new ArrayList<>();
       for (String stored = in.readLine(); stored != null; stored = in.readLine()) {
         String line = envelopes.showText(stored);
@@ -130,7 +152,8 @@ final class BatchFile {
           lines.add(Json.MAPPER.readValue(line, Line.class));
         }
       }
-      return new Kept(head, lines, Files.getLastModifiedTime(file).toInstant(), new BatchFile(file, envelopes));
+      return new Kept(
+          head, lines, Files.getLastModifiedTime(file).toInstant(), new BatchFile(file, envelopes));
     } catch (IOException | JacksonException | PayloadException e) {
       LOG.warn("{} is not a readable batch file: {}", file, e.toString());
       return null;

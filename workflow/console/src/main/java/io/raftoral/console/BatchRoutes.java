@@ -30,7 +30,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import tools.jackson.databind.JsonNode;
 
-/** One action on many runs: how many there are is said before, and what became of each afterwards. */
+/**
+ * One action on many runs: how many there are is said before, and what became of each afterwards.
+ */
 final class BatchRoutes {
   private static final Logger AUDIT = LoggerFactory.getLogger("io.raftoral.console.audit");
   private static final int MAX_RUNS = 100_000;
@@ -72,9 +74,11 @@ final class BatchRoutes {
     Start start = call.body(Start.class);
     BatchAction action = start.action();
     if (action == null || (start.ids() == null) == (start.filter() == null)) {
-      throw ProblemException.badRequest("the body needs \"action\", and either \"ids\" or \"filter\"");
+      throw ProblemException.badRequest(
+          "the body needs \"action\", and either \"ids\" or \"filter\"");
     }
-    BatchTask task = new BatchTask(action, start.reason(), start.position(), start.signal(), start.value());
+    BatchTask task =
+        new BatchTask(action, start.reason(), start.position(), start.signal(), start.value());
     String command = command(task, start);
     String user = call.caller().user();
     Instant asOf = start.asOf() == null ? Instant.now() : start.asOf();
@@ -82,7 +86,21 @@ final class BatchRoutes {
       Meant meant = meant(start, asOf);
       int total = meant.workflows().size();
       return Json.ok(
-          new BatchView(null, action, State.PLANNED, total, 0, 0, 0, total, meant.leftOut(), asOf, null, null, user, command));
+          new BatchView(
+              null,
+              action,
+              State.PLANNED,
+              total,
+              0,
+              0,
+              0,
+              total,
+              meant.leftOut(),
+              asOf,
+              null,
+              null,
+              user,
+              command));
     }
     String key = call.idempotencyKey();
     Batch batch =
@@ -90,7 +108,8 @@ final class BatchRoutes {
             key,
             () -> {
               Meant meant = meant(start, asOf);
-              // Replicas are helped whatever run they are of, and older members know neither queues nor runs by their numbers.
+              // Replicas are helped whatever run they are of, and older members know neither queues
+              // nor runs by their numbers.
               boolean byNumbers = action != BatchAction.RETRY && namesRuns();
               EndingOrder order =
                   task.ends() && byNumbers
@@ -100,19 +119,40 @@ final class BatchRoutes {
               List<Long> runs = byNumbers ? meant.runsOf(workflows) : null;
               List<Integer> stages = order.stages().isEmpty() ? null : order.stages();
               String id = BatchFile.Head.nameOf(key);
-              AUDIT.info("{} begins batch {}, {} runs: {}", user, id, workflows.size(), command.lines().findFirst().orElse(""));
-              return new BatchFile.Head(id, key, task, workflows, runs, stages, meant.leftOut(), asOf, Instant.now(), user, command);
+              AUDIT.info(
+                  "{} begins batch {}, {} runs: {}",
+                  user,
+                  id,
+                  workflows.size(),
+                  command.lines().findFirst().orElse(""));
+              return new BatchFile.Head(
+                  id,
+                  key,
+                  task,
+                  workflows,
+                  runs,
+                  stages,
+                  meant.leftOut(),
+                  asOf,
+                  Instant.now(),
+                  user,
+                  command);
             });
     if (!batch.view().command().equals(command)) {
       throw new ProblemException(
-          409, "ID_IN_USE", "nothing was done: this Idempotency-Key belongs to batch " + batch.id() + ", which does something else; use a new key");
+          409,
+          "ID_IN_USE",
+          "nothing was done: this Idempotency-Key belongs to batch "
+              + batch.id()
+              + ", which does something else; use a new key");
     }
     return under(batch);
   }
 
   /** It has begun. */
   private static HttpAnswer under(Batch batch) {
-    return Json.answer(202, batch.view()).withHeaders(Map.of("Location", ConsoleServer.BASE + "/batches/" + batch.id()));
+    return Json.answer(202, batch.view())
+        .withHeaders(Map.of("Location", ConsoleServer.BASE + "/batches/" + batch.id()));
   }
 
   private HttpAnswer goOn(Call call) {
@@ -125,7 +165,8 @@ final class BatchRoutes {
   }
 
   private boolean namesRuns() {
-    return client.clusterStatus(false).nodes().stream().anyMatch(node -> node.format() >= Format.THIRD);
+    return client.clusterStatus(false).nodes().stream()
+        .anyMatch(node -> node.format() >= Format.THIRD);
   }
 
   /**
@@ -133,9 +174,14 @@ final class BatchRoutes {
    *
    * @param runs the one that is meant of each; null if that is not known
    * @param found what a search has said of them; empty if they were chosen by their ids
-   * @param leftOut how many others matched with runs that were restarted, continued or started anew since
+   * @param leftOut how many others matched with runs that were restarted, continued or started anew
+   *     since
    */
-  private record Meant(List<String> workflows, @Nullable Map<String, Long> runs, Map<String, RunSummary> found, int leftOut) {
+  private record Meant(
+      List<String> workflows,
+      @Nullable Map<String, Long> runs,
+      Map<String, RunSummary> found,
+      int leftOut) {
     static Meant of(Map<String, RunSummary> found, int leftOut) {
       Map<String, Long> runs = new HashMap<>();
       found.forEach((workflow, run) -> runs.put(workflow, run.run()));
@@ -144,7 +190,9 @@ final class BatchRoutes {
 
     @Nullable List<Long> runsOf(List<String> ordered) {
       Map<String, Long> known = runs;
-      return known == null ? null : ordered.stream().map(workflow -> Objects.requireNonNull(known.get(workflow))).toList();
+      return known == null
+          ? null
+          : ordered.stream().map(workflow -> Objects.requireNonNull(known.get(workflow))).toList();
     }
   }
 
@@ -156,7 +204,8 @@ final class BatchRoutes {
       return new Meant(List.copyOf(new LinkedHashSet<>(ids)), null, Map.of(), 0);
     }
     if (runs.size() != ids.size() || runs.stream().anyMatch(run -> run == null || run < 1)) {
-      throw ProblemException.badRequest("\"runs\" needs a number for each of the " + ids.size() + " ids, or has to be left out");
+      throw ProblemException.badRequest(
+          "\"runs\" needs a number for each of the " + ids.size() + " ids, or has to be left out");
     }
     Map<String, Long> meant = new LinkedHashMap<>();
     for (int i = 0; i < ids.size(); i++) {
@@ -169,11 +218,18 @@ final class BatchRoutes {
     if (start.ids() != null) {
       return chosen(start.ids(), start.runs());
     }
-    RunSearch search = Objects.requireNonNull(start.filter()).search(RunFilter.MAX_PAGE_SIZE).withOrder(RunSearch.Order.OLDEST);
+    RunSearch search =
+        Objects.requireNonNull(start.filter())
+            .search(RunFilter.MAX_PAGE_SIZE)
+            .withOrder(RunSearch.Order.OLDEST);
     Instant before = search.filter().startedBefore();
     search =
         search.withFilter(
-            search.filter().withStarted(search.filter().startedFrom(), before == null || asOf.isBefore(before) ? asOf : before));
+            search
+                .filter()
+                .withStarted(
+                    search.filter().startedFrom(),
+                    before == null || asOf.isBefore(before) ? asOf : before));
     Map<String, RunSummary> found = new LinkedHashMap<>();
     Set<String> earlier = new HashSet<>();
     for (RunMatches page = client.search(search); ; page = client.search(search.after(page))) {
@@ -188,7 +244,8 @@ final class BatchRoutes {
         }
       }
       if (found.size() > MAX_RUNS) {
-        throw ProblemException.badRequest("more than " + MAX_RUNS + " runs match; narrow the filter, and use several batches");
+        throw ProblemException.badRequest(
+            "more than " + MAX_RUNS + " runs match; narrow the filter, and use several batches");
       }
       if (page.nextPageToken().isEmpty()) {
         earlier.removeAll(found.keySet());
@@ -200,14 +257,28 @@ final class BatchRoutes {
   private static String command(BatchTask task, Start start) {
     String one = "xargs -0 -I{} " + task.command();
     if (start.ids() == null) {
-      String list = Objects.requireNonNull(start.filter()).withNewest().options(Shell.command("workflow list")).about();
+      String list =
+          Objects.requireNonNull(start.filter())
+              .withNewest()
+              .options(Shell.command("workflow list"))
+              .about();
       // As near to the order of a batch as a list tells.
-      String runs = task.ends() ? ".runs | sort_by(.activity.kind != \"queue\", -.run)[]" : ".runs[]";
-      return list + " --limit=" + MAX_RUNS + " --json | jq -j '" + runs + ".workflow + \"\\u0000\"' | " + one;
+      String runs =
+          task.ends() ? ".runs | sort_by(.activity.kind != \"queue\", -.run)[]" : ".runs[]";
+      return list
+          + " --limit="
+          + MAX_RUNS
+          + " --json | jq -j '"
+          + runs
+          + ".workflow + \"\\u0000\"' | "
+          + one;
     }
     return start.ids().size() > MAX_WRITTEN
         ? "tr '\\n' '\\0' < ids.txt | " + one
-        : "printf '%s\\0' " + String.join(" ", start.ids().stream().map(Shell::quote).toList()) + " | " + one;
+        : "printf '%s\\0' "
+            + String.join(" ", start.ids().stream().map(Shell::quote).toList())
+            + " | "
+            + one;
   }
 
   private HttpAnswer stop(Call call) {

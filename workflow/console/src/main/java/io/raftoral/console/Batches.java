@@ -13,8 +13,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The latest batches of this console. They stop with it. If it has a directory, the next console there knows what they have done, and can
- * go on with them.
+ * The latest batches of this console. They stop with it. If it has a directory, the next console
+ * there knows what they have done, and can go on with them.
  */
 final class Batches {
   private static final int MAX_RUNNING = 2;
@@ -41,7 +41,8 @@ final class Batches {
     Map<String, Batch> known = kept;
     if (known == null) {
       known = new LinkedHashMap<>();
-      for (BatchFile.Kept each : directory == null ? List.<BatchFile.Kept>of() : BatchFile.all(directory, envelopes)) {
+      for (BatchFile.Kept each :
+          directory == null ? List.<BatchFile.Kept>of() : BatchFile.all(directory, envelopes)) {
         known.put(each.head().key(), new Batch(each));
       }
       kept = known;
@@ -57,7 +58,8 @@ final class Batches {
     }
     checkRoom();
     BatchFile.Head head = making.get();
-    Batch begun = new Batch(head, directory == null ? null : BatchFile.create(directory, head, envelopes));
+    Batch begun =
+        new Batch(head, directory == null ? null : BatchFile.create(directory, head, envelopes));
     kept().put(key, begun);
     begun.begin(client);
     forgetOldest();
@@ -74,13 +76,17 @@ final class Batches {
 
   private void checkRoom() {
     if (kept().values().stream().filter(batch -> !batch.isOver()).count() >= MAX_RUNNING) {
-      throw new ProblemException(429, "OVERLOADED", MAX_RUNNING + " batches are running, which is the limit; wait for one or stop it");
+      throw new ProblemException(
+          429,
+          "OVERLOADED",
+          MAX_RUNNING + " batches are running, which is the limit; wait for one or stop it");
     }
   }
 
   private void forgetOldest() {
     int runs = kept().values().stream().mapToInt(Batch::size).sum();
-    for (Iterator<Batch> each = kept().values().iterator(); each.hasNext() && (kept().size() > MAX_KEPT || runs > MAX_RUNS); ) {
+    for (Iterator<Batch> each = kept().values().iterator();
+        each.hasNext() && (kept().size() > MAX_KEPT || runs > MAX_RUNS); ) {
       Batch oldest = each.next();
       if (oldest.isOver()) {
         runs -= oldest.size();
@@ -94,7 +100,12 @@ final class Batches {
     return kept().values().stream()
         .filter(batch -> id.equals(batch.id()))
         .findFirst()
-        .orElseThrow(() -> ProblemException.notFound("there is no batch " + id + " here: each console knows only its own recent batches, so a proxy must always use the same console"));
+        .orElseThrow(
+            () ->
+                ProblemException.notFound(
+                    "there is no batch "
+                        + id
+                        + " here: each console knows only its own recent batches, so a proxy must always use the same console"));
   }
 
   /** The newest first. */

@@ -49,7 +49,10 @@ final class ClusterRoutes {
   private static final RunSearch STUCK =
       RunSearch.ALL
           .withOrder(RunSearch.Order.OLDEST)
-          .withFilter(RunFilter.ALL.withPageSize(RunFilter.MAX_PAGE_SIZE).withStuckFor(Duration.ofMinutes(1)));
+          .withFilter(
+              RunFilter.ALL
+                  .withPageSize(RunFilter.MAX_PAGE_SIZE)
+                  .withStuckFor(Duration.ofMinutes(1)));
 
   /** How many errors are told with them. */
   private static final int MAX_ERRORS = 5;
@@ -72,7 +75,10 @@ final class ClusterRoutes {
     failed = new Memo<>(Duration.ofSeconds(2), this::failedLately);
   }
 
-  /** Workflows that have failed within the last hour, and nobody has repaired: how many in all, and by their most frequent errors. */
+  /**
+   * Workflows that have failed within the last hour, and nobody has repaired: how many in all, and
+   * by their most frequent errors.
+   */
   record Failed(long workflows, List<FailureCount> errors) {}
 
   private Failed failedLately() {
@@ -103,7 +109,10 @@ final class ClusterRoutes {
   /** Every node, without digests: pages ask again and again. */
   ClusterView cluster() {
     ClusterStatus status = client.clusterStatus(false);
-    peers = status.nodes().stream().map(each -> each.node() + "=" + each.address()).collect(Collectors.joining(","));
+    peers =
+        status.nodes().stream()
+            .map(each -> each.node() + "=" + each.address())
+            .collect(Collectors.joining(","));
     return ClusterView.of(status);
   }
 
@@ -118,7 +127,13 @@ final class ClusterRoutes {
     return Json.ok(ActivityView.of(client.statistics(seconds), step));
   }
 
-  private record Session(String user, Role role, String cluster, String version, @Nullable String node, String peers) {}
+  private record Session(
+      String user,
+      Role role,
+      String cluster,
+      String version,
+      @Nullable String node,
+      String peers) {}
 
   private HttpAnswer session(Call call) {
     String version = ClusterRoutes.class.getPackage().getImplementationVersion();
@@ -137,13 +152,15 @@ final class ClusterRoutes {
       return new HttpAnswer(
           200,
           Map.of("Content-Type", "application/yaml"),
-          new HttpAnswer.Whole(Objects.requireNonNull(in, "openapi.yaml lies beside the classes").readAllBytes()));
+          new HttpAnswer.Whole(
+              Objects.requireNonNull(in, "openapi.yaml lies beside the classes").readAllBytes()));
     } catch (IOException e) {
       throw new IllegalStateException("openapi.yaml cannot be read", e);
     }
   }
 
-  // ------------------------------------------------------------------------------------- what answers hold
+  // ------------------------------------------------------------------------------------- what
+  // answers hold
 
   /** All nodes. */
   record ClusterView(String cluster, @Nullable String leader, long term, List<Node> nodes) {
@@ -193,11 +210,17 @@ final class ClusterRoutes {
           status.nodes().stream().map(node -> node(node, newest)).toList());
     }
 
-    /** Where a node's console is, null if only the node's own machine reaches it, and that may be another one than the reader's. */
+    /**
+     * Where a node's console is, null if only the node's own machine reaches it, and that may be
+     * another one than the reader's.
+     */
     private static @Nullable String reachable(NodeStatus node) {
       String console = node.console();
       boolean here = LOOPBACK.matcher(node.address()).lookingAt();
-      return console == null || !here && LOOPBACK.matcher(console.replaceFirst("^https?://", "")).lookingAt() ? null : console;
+      return console == null
+              || !here && LOOPBACK.matcher(console.replaceFirst("^https?://", "")).lookingAt()
+          ? null
+          : console;
     }
 
     private static Node node(NodeStatus node, long newest) {
@@ -241,11 +264,15 @@ final class ClusterRoutes {
       IndexView index) {
 
     /** A run that gets nowhere. */
-    record Trouble(String workflow, String type, Instant since, String message, DoingView activity) {
+    record Trouble(
+        String workflow, String type, Instant since, String message, DoingView activity) {
       static @Nullable Trouble of(RunSummary run) {
         RunActivity activity = run.activity();
         Instant since = activity == null ? null : activity.stuckSince();
-        return activity == null || since == null ? null : new Trouble(run.workflowId(), run.type(), since, activity.text(), DoingView.of(activity));
+        return activity == null || since == null
+            ? null
+            : new Trouble(
+                run.workflowId(), run.type(), since, activity.text(), DoingView.of(activity));
       }
     }
 
@@ -258,7 +285,10 @@ final class ClusterRoutes {
     static StatisticsView of(RunStatistics statistics, RunMatches stuck, Failed failed) {
       return new StatisticsView(
           statistics.counts().stream().mapToLong(Count::runs).sum(),
-          statistics.counts().stream().filter(count -> !count.status().ended()).mapToLong(Count::runs).sum(),
+          statistics.counts().stream()
+              .filter(count -> !count.status().ended())
+              .mapToLong(Count::runs)
+              .sum(),
           statistics.counts(),
           statistics.workflows(),
           stuck.matches().size(),
@@ -307,7 +337,9 @@ final class ClusterRoutes {
     }
 
     private static List<Handler> handlers(Map<String, String> shapes) {
-      return shapes.entrySet().stream().map(shape -> new Handler(shape.getKey(), known(shape.getValue()))).toList();
+      return shapes.entrySet().stream()
+          .map(shape -> new Handler(shape.getKey(), known(shape.getValue())))
+          .toList();
     }
 
     private static @Nullable String known(String shape) {
@@ -340,7 +372,8 @@ final class ClusterRoutes {
           steps(used, stepSeconds, Second::effects));
     }
 
-    private static List<Integer> steps(List<Second> seconds, int stepSeconds, ToIntFunction<Second> count) {
+    private static List<Integer> steps(
+        List<Second> seconds, int stepSeconds, ToIntFunction<Second> count) {
       List<Integer> steps = new ArrayList<>(seconds.size() / stepSeconds);
       for (int from = 0; from < seconds.size(); from += stepSeconds) {
         steps.add(seconds.subList(from, from + stepSeconds).stream().mapToInt(count).sum());

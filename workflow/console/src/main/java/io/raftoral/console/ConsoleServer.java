@@ -53,20 +53,36 @@ final class ConsoleServer implements ConsoleProvider.Console {
     Tokens tokens = options.tokens() == null ? null : Tokens.read(options.tokens());
     TlsContext https = https(options.tls());
     Guard guard =
-        new Guard(hosts(options, address, https), https == null && tokens == null, home.cluster(), options.readers(), tokens);
+        new Guard(
+            hosts(options, address, https),
+            https == null && tokens == null,
+            home.cluster(),
+            options.readers(),
+            tokens);
     ClusterRoutes whole = new ClusterRoutes(client, home);
     batches = new Batches(client.strict(), home.directory(), Envelopes.of(home.codec()));
     // A standalone console decrypts with whatever keys its client was given.
     boolean hidesValues = home.node() != null && home.codec() != null && !options.values();
-    Router router = new Router(BASE, routes(client, batches, whole, hidesValues), guard, new Page(ConsoleServer.class, "page"));
+    Router router =
+        new Router(
+            BASE,
+            routes(client, batches, whole, hidesValues),
+            guard,
+            new Page(ConsoleServer.class, "page"));
     try {
       server =
           new HttpServer(
-              "raftoral-console", address.host(), address.port(), https == null ? null : https::httpsEngine, router);
+              "raftoral-console",
+              address.host(),
+              address.port(),
+              https == null ? null : https::httpsEngine,
+              router);
     } catch (TransportException e) {
       throw new ConfigurationException("console: " + e.getMessage(), e);
     }
-    url = (https == null ? "http://" : "https://") + new HostPort(reachedAt(address, options, https, home), server.port());
+    url =
+        (https == null ? "http://" : "https://")
+            + new HostPort(reachedAt(address, options, https, home), server.port());
     LOG.info("The console is at {}", url);
     warming = Thread.ofVirtual().name("raftoral-console-index").start(() -> warm(client, whole));
   }
@@ -89,7 +105,8 @@ final class ConsoleServer implements ConsoleProvider.Console {
   }
 
   /** Everything that the interface offers; {@code openapi.yaml} has the same. */
-  static List<Route> routes(RaftoralClient client, Batches batches, ClusterRoutes whole, boolean hidesValues) {
+  static List<Route> routes(
+      RaftoralClient client, Batches batches, ClusterRoutes whole, boolean hidesValues) {
     RaftoralClient strict = client.strict();
     return Stream.of(
             whole.routes(),
@@ -107,21 +124,31 @@ final class ConsoleServer implements ConsoleProvider.Console {
 
   private static @Nullable TlsContext https(@Nullable Tls files) {
     try {
-      return files == null ? null : TlsContext.ofHost(new TlsFiles(files.authority(), files.certificate(), files.key()));
+      return files == null
+          ? null
+          : TlsContext.ofHost(new TlsFiles(files.authority(), files.certificate(), files.key()));
     } catch (CertificateProblemException e) {
       throw new ConfigurationException("console: " + e.getMessage(), e);
     }
   }
 
-  private static Set<String> hosts(ConsoleOptions options, HostPort address, @Nullable TlsContext https) {
+  private static Set<String> hosts(
+      ConsoleOptions options, HostPort address, @Nullable TlsContext https) {
     Set<String> hosts = new HashSet<>(https == null ? Guard.LOOPBACK : https.hosts());
     hosts.add(address.host().indexOf(':') >= 0 ? "[" + address.host() + "]" : address.host());
     hosts.addAll(options.hosts());
     return Set.copyOf(hosts.stream().map(host -> host.toLowerCase(Locale.ROOT)).toList());
   }
 
-  /** What browsers call it: if it listens everywhere, a name that its certificate has, and its node's before others. */
-  private static String reachedAt(HostPort address, ConsoleOptions options, @Nullable TlsContext https, ConsoleProvider.Home home) {
+  /**
+   * What browsers call it: if it listens everywhere, a name that its certificate has, and its
+   * node's before others.
+   */
+  private static String reachedAt(
+      HostPort address,
+      ConsoleOptions options,
+      @Nullable TlsContext https,
+      ConsoleProvider.Home home) {
     if (https == null || !EVERYWHERE.contains(address.host())) {
       return address.host();
     }

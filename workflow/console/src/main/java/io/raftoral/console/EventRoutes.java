@@ -29,19 +29,24 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells pages what changes, as server-sent events. What all of them want is asked for once a second, however many are open. A page
- * that reads slowly gets the newest state when it is ready, and nothing is kept for it.
+ * Tells pages what changes, as server-sent events. What all of them want is asked for once a
+ * second, however many are open. A page that reads slowly gets the newest state when it is ready,
+ * and nothing is kept for it.
  */
 final class EventRoutes {
   private static final int MAX_STREAMS = 64;
   private static final int MAX_RUNS = 16;
-  private static final List<String> TOPICS = List.of("cluster", "statistics", "activity", "batches");
+  private static final List<String> TOPICS =
+      List.of("cluster", "statistics", "activity", "batches");
   private static final long TICK_MS = 500;
 
   /** How long nothing may be sent: then both sides know that the other one is there. */
   private static final long SILENCE_NS = Duration.ofSeconds(5).toNanos();
 
-  /** A run whose description takes long, since its values are large, is asked for less often: so much of the time at most. */
+  /**
+   * A run whose description takes long, since its values are large, is asked for less often: so
+   * much of the time at most.
+   */
   private static final int SHARE_OF_TIME = 20;
 
   /** How often it is looked whether a run that is over, or unknown, has begun anew. */
@@ -59,7 +64,8 @@ final class EventRoutes {
     this.batches = batches;
     cluster = new Memo<>(Duration.ofMillis(900), () -> Json.bytes(views.cluster()));
     statistics = new Memo<>(Duration.ofMillis(900), () -> Json.bytes(views.statistics()));
-    seconds = new Memo<>(Duration.ofMillis(400), () -> client.statistics(Stream.MAX_MISSED_SECONDS));
+    seconds =
+        new Memo<>(Duration.ofMillis(400), () -> client.statistics(Stream.MAX_MISSED_SECONDS));
   }
 
   List<Route> routes() {
@@ -70,12 +76,16 @@ final class EventRoutes {
     List<String> topics = call.texts("topic", TOPICS.size());
     for (String topic : topics) {
       if (!TOPICS.contains(topic)) {
-        throw ProblemException.badRequest("topic must be one of " + TOPICS + ", and is \"" + topic + "\"");
+        throw ProblemException.badRequest(
+            "topic must be one of " + TOPICS + ", and is \"" + topic + "\"");
       }
     }
     List<String> runs = call.texts("run", MAX_RUNS);
     if (streams.get() >= MAX_STREAMS) {
-      throw new ProblemException(429, "OVERLOADED", MAX_STREAMS + " event streams are open on this console, which is the limit; close some");
+      throw new ProblemException(
+          429,
+          "OVERLOADED",
+          MAX_STREAMS + " event streams are open on this console, which is the limit; close some");
     }
     return new HttpAnswer(
         200,
@@ -116,7 +126,8 @@ final class EventRoutes {
 
     /** Until the page is gone. */
     void run() throws IOException {
-      // A topic may have nothing to send, and the page counts as connected only once it has received something.
+      // A topic may have nothing to send, and the page counts as connected only once it has
+      // received something.
       write(": connected\n\n");
       while (true) {
         for (String topic : topics) {
@@ -170,7 +181,8 @@ final class EventRoutes {
               boolean last = i == now.seconds().size() - 1;
               if (lastSecond == null ? last : second.isAfter(lastSecond)) {
                 RunStatistics one =
-                    new RunStatistics(List.of(), now.index(), now.since(), second, List.of(now.seconds().get(i)));
+                    new RunStatistics(
+                        List.of(), now.index(), now.since(), second, List.of(now.seconds().get(i)));
                 news.add(Json.bytes(ActivityView.of(one, 1)));
                 lastSecond = second;
               }
@@ -236,7 +248,8 @@ final class EventRoutes {
       if (!run.summary().status().ended()) {
         dueNs = System.nanoTime() + SHARE_OF_TIME * (System.nanoTime() - beganNs);
       }
-      return Json.bytes(new RunChange(RunView.of(run), run.activities().stream().map(DoingView::of).toList()));
+      return Json.bytes(
+          new RunChange(RunView.of(run), run.activities().stream().map(DoingView::of).toList()));
     }
   }
 }

@@ -23,7 +23,10 @@ import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** A run's journal, and what can be read out of it. Journals are read in pages, so one of any length costs little memory. */
+/**
+ * A run's journal, and what can be read out of it. Journals are read in pages, so one of any length
+ * costs little memory.
+ */
 final class JournalRoutes {
   /** How many runs before one are looked at for its beginning. */
   private static final int MAX_RESTARTS = 10;
@@ -39,10 +42,19 @@ final class JournalRoutes {
 
   List<Route> routes() {
     return List.of(
-        Route.get("/runs/{id}/journal", this::journal, "run", "limit", "pageToken", "values", "valueChars"),
+        Route.get(
+            "/runs/{id}/journal",
+            this::journal,
+            "run",
+            "limit",
+            "pageToken",
+            "values",
+            "valueChars"),
         Route.get("/runs/{id}/timeline", this::timeline, "run", "limit", "find"),
-        Route.get("/runs/{id}/conversation", this::conversation, "run", "limit", "before", "textChars"),
-        Route.get("/runs/{id}/variables/{name}", this::variable, "run", "limit", "values", "valueChars"));
+        Route.get(
+            "/runs/{id}/conversation", this::conversation, "run", "limit", "before", "textChars"),
+        Route.get(
+            "/runs/{id}/variables/{name}", this::variable, "run", "limit", "values", "valueChars"));
   }
 
   private HttpAnswer journal(Call call) {
@@ -51,7 +63,13 @@ final class JournalRoutes {
     String beginning = beginning(call);
     if (!call.wantsLines()) {
       String token = Objects.requireNonNullElse(call.text("pageToken"), beginning);
-      return Json.ok(JournalView.of(page(id, token, call.number("limit", 1, HistoryPage.MAX_PAGE_SIZE, HistoryPage.MAX_PAGE_SIZE)), values));
+      return Json.ok(
+          JournalView.of(
+              page(
+                  id,
+                  token,
+                  call.number("limit", 1, HistoryPage.MAX_PAGE_SIZE, HistoryPage.MAX_PAGE_SIZE)),
+              values));
     }
     // Asked for now, so that a run which does not exist is a problem and not an empty stream.
     HistoryPage first = client.history(id, beginning);
@@ -74,8 +92,8 @@ final class JournalRoutes {
   }
 
   /**
-   * A page of so many positions at most. Nodes of release 0.2.0 and older give whole pages all the same: the token of a part of one names the
-   * last position that was told.
+   * A page of so many positions at most. Nodes of release 0.2.0 and older give whole pages all the
+   * same: the token of a part of one names the last position that was told.
    */
   private HistoryPage page(String id, String token, int limit) {
     int told = token.indexOf(TOLD);
@@ -94,7 +112,8 @@ final class JournalRoutes {
     int to = Math.min(page.entries().size(), from + limit);
     return to == page.entries().size()
         ? new HistoryPage(page.entries().subList(from, to), page.nextPageToken())
-        : new HistoryPage(page.entries().subList(from, to), of + TOLD + place(page.entries().get(to - 1)));
+        : new HistoryPage(
+            page.entries().subList(from, to), of + TOLD + place(page.entries().get(to - 1)));
   }
 
   private static int after(HistoryPage page, String last) {
@@ -128,7 +147,13 @@ final class JournalRoutes {
     try (Stream<HistoryEntry> journal = entries(call)) {
       Iterator<HistoryEntry> entries = journal.iterator();
       HistoryEntry first = entries.hasNext() ? entries.next() : null;
-      Timeline timeline = new Timeline(run.summary(), begun(run, first), Instant.now(), limit, Objects.requireNonNullElse(call.text("find"), ""));
+      Timeline timeline =
+          new Timeline(
+              run.summary(),
+              begun(run, first),
+              Instant.now(),
+              limit,
+              Objects.requireNonNullElse(call.text("find"), ""));
       if (first != null) {
         timeline.add(first);
       }
@@ -137,7 +162,10 @@ final class JournalRoutes {
     }
   }
 
-  /** When the first step of a journal began: with the run, or with an earlier one, of which a restart has kept it. */
+  /**
+   * When the first step of a journal began: with the run, or with an earlier one, of which a
+   * restart has kept it.
+   */
   private Instant begun(RunDescription run, @Nullable HistoryEntry first) {
     RunDescription of = run;
     for (int i = 0; first != null && first.time().isBefore(of.summary().startedAt()); i++) {
@@ -169,7 +197,8 @@ final class JournalRoutes {
     }
     String found = RunRoutes.description(client, call).variables().get(name);
     if (found == null) {
-      throw ProblemException.notFound("run " + call.text("run") + " of \"" + id + "\" has no variable \"" + name + "\"");
+      throw ProblemException.notFound(
+          "run " + call.text("run") + " of \"" + id + "\" has no variable \"" + name + "\"");
     }
     return found;
   }
@@ -184,7 +213,9 @@ final class JournalRoutes {
     boolean more = false;
     try (Stream<HistoryEntry> journal = entries(call)) {
       Iterator<HistoryEntry> changes =
-          journal.filter(entry -> entry.kind().equals("assign") && entry.name().equals(name)).iterator();
+          journal
+              .filter(entry -> entry.kind().equals("assign") && entry.name().equals(name))
+              .iterator();
       while (changes.hasNext()) {
         newest.addFirst(changes.next());
         if (newest.size() > limit) {
@@ -201,14 +232,22 @@ final class JournalRoutes {
             more));
   }
 
-  // ------------------------------------------------------------------------------------- what answers hold
+  // ------------------------------------------------------------------------------------- what
+  // answers hold
 
   /** Part of a run's journal. */
   record JournalView(List<EntryView> entries, @Nullable String nextPageToken) {
 
     /** One position. */
     record EntryView(
-        String branch, long position, Instant time, long term, String kind, String name, Payload value, @Nullable String key,
+        String branch,
+        long position,
+        Instant time,
+        long term,
+        String kind,
+        String name,
+        Payload value,
+        @Nullable String key,
         @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Payload input) {
       /** A position as the client says it. */
       static EntryView of(HistoryEntry entry, Values values) {
@@ -240,7 +279,12 @@ final class JournalRoutes {
     record Change(long position, String branch, Instant time, String kind, Payload value) {
       /** An assignment as the journal has it. */
       static Change of(HistoryEntry entry, Values values) {
-        return new Change(entry.position(), entry.branch(), entry.time(), entry.kind(), values.show(entry.value()));
+        return new Change(
+            entry.position(),
+            entry.branch(),
+            entry.time(),
+            entry.kind(),
+            values.show(entry.value()));
       }
     }
   }

@@ -35,11 +35,15 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.util.RawValue;
 
 /**
- * The worker protocol over HTTP, and the list of open tasks. The console keeps no state about executions: an execution
- * ID names its node, so a worker may send each request to a different console.
+ * The worker protocol over HTTP, and the list of open tasks. The console keeps no state about
+ * executions: an execution ID names its node, so a worker may send each request to a different
+ * console.
  */
 final class TaskRoutes {
-  /** Half of the server's connections, so that idle workers cannot lock out heartbeats, results and operators. */
+  /**
+   * Half of the server's connections, so that idle workers cannot lock out heartbeats, results and
+   * operators.
+   */
   static final int MAX_POLLS = 128;
 
   private static final long DEFAULT_WAIT_MS = 20_000;
@@ -68,11 +72,16 @@ final class TaskRoutes {
         workerRoute("/tasks/take", this::take).asLongPoll(),
         workerRoute("/tasks/{execution}/heartbeat", this::heartbeat),
         workerRoute("/tasks/{execution}/result", this::result),
-        workerRoute("/tasks/{execution}/release", call -> answer(tasks().release(call.path("execution")))),
-        new Route("POST", "/completions/{token}", Role.OPERATOR, this::complete, Set.of()).alsoFor(Role.WORKER));
+        workerRoute(
+            "/tasks/{execution}/release", call -> answer(tasks().release(call.path("execution")))),
+        new Route("POST", "/completions/{token}", Role.OPERATOR, this::complete, Set.of())
+            .alsoFor(Role.WORKER));
   }
 
-  /** Reports an outage of the value codec as retryable, so that the worker neither exits nor drops a result. */
+  /**
+   * Reports an outage of the value codec as retryable, so that the worker neither exits nor drops a
+   * result.
+   */
   private static Route workerRoute(String template, Route.Action action) {
     return Route.worker(
         template,
@@ -102,17 +111,27 @@ final class TaskRoutes {
     String only = call.text("task");
     TaskStatus status = client.tasks().status();
     List<TaskView> tasks =
-        status.tasks().stream().filter(task -> only == null || task.name().equals(only)).map(TaskView::of).toList();
+        status.tasks().stream()
+            .filter(task -> only == null || task.name().equals(only))
+            .map(TaskView::of)
+            .toList();
     List<WorkerView> workers =
         status.workers().stream()
             .filter(worker -> only == null || worker.tasks().contains(only))
-            .map(worker -> new WorkerView(worker.name(), worker.tasks(), worker.running(), worker.lastSeen().toMillis()))
+            .map(
+                worker ->
+                    new WorkerView(
+                        worker.name(),
+                        worker.tasks(),
+                        worker.running(),
+                        worker.lastSeen().toMillis()))
             .toList();
     long demand = tasks.stream().mapToLong(TaskView::demand).sum();
     return Json.ok(new TaskListView(demand, tasks, workers, status.unresponsiveNodes()));
   }
 
-  // ----------------------------------------------------------------------------------------------- taking
+  // -----------------------------------------------------------------------------------------------
+  // taking
 
   private record TakeBody(
       @Nullable String worker,
@@ -125,30 +144,39 @@ final class TaskRoutes {
     Tasks tasks = tasks();
     TakeBody body = call.body(TakeBody.class);
     if (body.worker() == null) {
-      throw ProblemException.badRequest("the body needs \"worker\": a name for this process, which operators see");
+      throw ProblemException.badRequest(
+          "the body needs \"worker\": a name for this process, which operators see");
     }
     if (body.tasks() == null || body.tasks().contains(null)) {
-      throw ProblemException.badRequest("the body needs \"tasks\": a list of task names, such as [\"render\"]");
+      throw ProblemException.badRequest(
+          "the body needs \"tasks\": a list of task names, such as [\"render\"]");
     }
     String worker = body.worker();
     List<String> names = body.tasks().stream().map(Objects::requireNonNull).toList();
     int max = (int) inRange("max", body.max(), 1, MAX_EXECUTIONS, 1);
-    Duration wait = Duration.ofMillis(inRange("waitMs", body.waitMs(), 0, MAX_WAIT_MS, DEFAULT_WAIT_MS));
-    Duration lease = body.leaseMs() == null ? Worker.DEFAULT_LEASE : Duration.ofMillis(body.leaseMs());
-    List<Tasks.Execution> taken = whileConnected(connected -> tasks.take(worker, names, max, lease, wait, connected));
+    Duration wait =
+        Duration.ofMillis(inRange("waitMs", body.waitMs(), 0, MAX_WAIT_MS, DEFAULT_WAIT_MS));
+    Duration lease =
+        body.leaseMs() == null ? Worker.DEFAULT_LEASE : Duration.ofMillis(body.leaseMs());
+    List<Tasks.Execution> taken =
+        whileConnected(connected -> tasks.take(worker, names, max, lease, wait, connected));
     return Json.ok(new TakenView(taken.stream().map(ExecutionView::of).toList()));
   }
 
   /**
-   * Runs a take on its own thread. The server interrupts the request's thread when the worker disconnects. If that
-   * aborted a take in flight, its executions would stay leased to nobody and cost their tasks an attempt.
+   * Runs a take on its own thread. The server interrupts the request's thread when the worker
+   * disconnects. If that aborted a take in flight, its executions would stay leased to nobody and
+   * cost their tasks an attempt.
    */
-  private List<Tasks.Execution> whileConnected(Function<BooleanSupplier, List<Tasks.Execution>> take) {
+  private List<Tasks.Execution> whileConnected(
+      Function<BooleanSupplier, List<Tasks.Execution>> take) {
     if (!polls.tryAcquire()) {
       throw new ProblemException(
           429,
           "OVERLOADED",
-          "this console already serves " + MAX_POLLS + " take requests: retry, or spread the workers over more consoles");
+          "this console already serves "
+              + MAX_POLLS
+              + " take requests: retry, or spread the workers over more consoles");
     }
     AtomicBoolean connected = new AtomicBoolean(true);
     CompletableFuture<List<Tasks.Execution>> taken =
@@ -165,11 +193,15 @@ final class TaskRoutes {
       return taken.get();
     } catch (InterruptedException disconnected) {
       connected.set(false);
-      var _ = taken.thenAcceptAsync(executions -> executions.forEach(this::release), Thread::startVirtualThread);
+      var _ =
+          taken.thenAcceptAsync(
+              executions -> executions.forEach(this::release), Thread::startVirtualThread);
       Thread.currentThread().interrupt();
       return List.of();
     } catch (ExecutionException failed) {
-      throw failed.getCause() instanceof RuntimeException cause ? cause : new IllegalStateException(failed.getCause());
+      throw failed.getCause() instanceof RuntimeException cause
+          ? cause
+          : new IllegalStateException(failed.getCause());
     }
   }
 
@@ -177,11 +209,15 @@ final class TaskRoutes {
     try {
       var _ = client.tasks().release(execution.id());
     } catch (RaftoralException failed) {
-      LOG.warn("Execution {} of a disconnected worker was not released, and will time out: {}", execution.id(), failed.getMessage());
+      LOG.warn(
+          "Execution {} of a disconnected worker was not released, and will time out: {}",
+          execution.id(),
+          failed.getMessage());
     }
   }
 
-  // -------------------------------------------------------------------------------------------- reporting
+  // --------------------------------------------------------------------------------------------
+  // reporting
 
   private record HeartbeatBody(@Nullable JsonNode progress) {}
 
@@ -201,28 +237,35 @@ final class TaskRoutes {
 
     Tasks.TaskFailure toFailure() {
       if (type == null || type.isBlank()) {
-        throw ProblemException.badRequest("the body needs \"failure.type\", such as the name of the exception class");
+        throw ProblemException.badRequest(
+            "the body needs \"failure.type\", such as the name of the exception class");
       }
       Map<String, String> json = new TreeMap<>();
       if (fields != null) {
         fields.forEach((name, value) -> json.put(name, String.valueOf(value)));
       }
       String text = Objects.requireNonNullElse(message, "");
-      // The engine recognizes by the Java type that the called service may still be processing the call.
+      // The engine recognizes by the Java type that the called service may still be processing the
+      // call.
       boolean isTimeout = Objects.requireNonNullElse(timedOut, false);
       if (isTimeout && retryAfterMs != null) {
-        throw ProblemException.badRequest("a failure cannot have both \"timedOut\" and \"retryAfterMs\"");
+        throw ProblemException.badRequest(
+            "a failure cannot have both \"timedOut\" and \"retryAfterMs\"");
       }
       return new Tasks.TaskFailure(
           isTimeout ? TimeoutException.class.getName() : type,
           isTimeout ? type + ": " + text : text,
           Objects.requireNonNullElse(retryable, true),
-          Duration.ofMillis(inRange("failure.retryAfterMs", retryAfterMs, 0, MAX_RETRY_AFTER_MS, 0)),
+          Duration.ofMillis(
+              inRange("failure.retryAfterMs", retryAfterMs, 0, MAX_RETRY_AFTER_MS, 0)),
           json);
     }
   }
 
-  /** {@code value} is a null node if the body says {@code "value": null}, and null if it has no such field. */
+  /**
+   * {@code value} is a null node if the body says {@code "value": null}, and null if it has no such
+   * field.
+   */
   private record ResultBody(@Nullable JsonNode value, @Nullable FailureBody failure) {}
 
   private HttpAnswer result(Call call) {
@@ -253,7 +296,10 @@ final class TaskRoutes {
     return Json.ok(AcceptedView.ACCEPTED);
   }
 
-  /** An empty body, for example from a worker that forgot to send one, must not complete a task with null. */
+  /**
+   * An empty body, for example from a worker that forgot to send one, must not complete a task with
+   * null.
+   */
   private static void requireValueOrFailure(@Nullable JsonNode value, @Nullable Object failure) {
     if ((value == null) == (failure == null)) {
       throw ProblemException.badRequest(
@@ -261,9 +307,11 @@ final class TaskRoutes {
     }
   }
 
-  private static long inRange(String field, @Nullable Long value, long min, long max, long otherwise) {
+  private static long inRange(
+      String field, @Nullable Long value, long min, long max, long otherwise) {
     if (value != null && (value < min || value > max)) {
-      throw ProblemException.badRequest("\"" + field + "\" must be from " + min + " to " + max + ", but is " + value);
+      throw ProblemException.badRequest(
+          "\"" + field + "\" must be from " + min + " to " + max + ", but is " + value);
     }
     return value == null ? otherwise : value;
   }
@@ -278,16 +326,27 @@ final class TaskRoutes {
     };
   }
 
-  // -------------------------------------------------------------------------------------------- responses
+  // --------------------------------------------------------------------------------------------
+  // responses
 
   record AcceptedView(boolean accepted) {
     static final AcceptedView ACCEPTED = new AcceptedView(true);
   }
 
-  record TaskListView(long demand, List<TaskView> tasks, List<WorkerView> workers, List<String> unresponsiveNodes) {}
+  record TaskListView(
+      long demand,
+      List<TaskView> tasks,
+      List<WorkerView> workers,
+      List<String> unresponsiveNodes) {}
 
   record TaskView(
-      String task, int waiting, int running, long demand, int workers, long oldestAgeMs, @Nullable String oldestWorkflow) {
+      String task,
+      int waiting,
+      int running,
+      long demand,
+      int workers,
+      long oldestAgeMs,
+      @Nullable String oldestWorkflow) {
     static TaskView of(TaskStatus.Demand task) {
       return new TaskView(
           task.name(),

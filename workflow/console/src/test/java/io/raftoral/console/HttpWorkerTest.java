@@ -40,7 +40,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
 
-/** The HTTP worker protocol against a real node. Each test uses its workflow ID as the name of its task. */
+/**
+ * The HTTP worker protocol against a real node. Each test uses its workflow ID as the name of its
+ * task.
+ */
 @Timeout(120)
 class HttpWorkerTest {
   private static final String WORKER_TOKEN = "0123456789abcdef-worker";
@@ -52,41 +55,68 @@ class HttpWorkerTest {
   record Page(String text) {}
 
   private static final WorkflowType<String, String> RENDER =
-      WorkflowType.of("render", 1, String.class, String.class, (context, task) -> {
-        TaskType<String, Page> type =
-            TaskType.of(task, String.class, Page.class).withRetry(RetryPolicy.exponential(3, Duration.ofMillis(1)));
-        try {
-          Page page = context.task(type, "input of " + task).call();
-          return page == null ? "no page" : page.text();
-        } catch (SideEffectFailedException failed) {
-          return "failed: " + failed.getMessage();
-        }
-      });
+      WorkflowType.of(
+          "render",
+          1,
+          String.class,
+          String.class,
+          (context, task) -> {
+            TaskType<String, Page> type =
+                TaskType.of(task, String.class, Page.class)
+                    .withRetry(RetryPolicy.exponential(3, Duration.ofMillis(1)));
+            try {
+              Page page = context.task(type, "input of " + task).call();
+              return page == null ? "no page" : page.text();
+            } catch (SideEffectFailedException failed) {
+              return "failed: " + failed.getMessage();
+            }
+          });
 
   private static final WorkflowType<String, String> SCAN =
-      WorkflowType.of("scan", 1, String.class, String.class, (context, _) -> {
-        Completion<Page> scan = context.completion("scan", Page.class);
-        var _ = context.sideEffect("submit", Boolean.class, _ -> COMPLETION_TOKENS.add(scan.token())).call();
-        return scan.await().text();
-      });
+      WorkflowType.of(
+          "scan",
+          1,
+          String.class,
+          String.class,
+          (context, _) -> {
+            Completion<Page> scan = context.completion("scan", Page.class);
+            var _ =
+                context
+                    .sideEffect("submit", Boolean.class, _ -> COMPLETION_TOKENS.add(scan.token()))
+                    .call();
+            return scan.await().text();
+          });
 
   private static final WorkflowType<String, String> PAY =
-      WorkflowType.of("pay", 1, String.class, String.class, (context, task) -> {
-        TaskType<String, String> type = TaskType.of(task, String.class, String.class).withRetry(RetryPolicy.NONE);
-        try {
-          return context.task(type, "").withDelivery(Delivery.AT_MOST_ONCE).call();
-        } catch (OutcomeUnknownException unknown) {
-          return "unknown";
-        }
-      });
+      WorkflowType.of(
+          "pay",
+          1,
+          String.class,
+          String.class,
+          (context, task) -> {
+            TaskType<String, String> type =
+                TaskType.of(task, String.class, String.class).withRetry(RetryPolicy.NONE);
+            try {
+              return context.task(type, "").withDelivery(Delivery.AT_MOST_ONCE).call();
+            } catch (OutcomeUnknownException unknown) {
+              return "unknown";
+            }
+          });
 
   @TempDir private static Path directory;
   private static TestConsole console;
 
   @BeforeAll
   static void open() throws IOException {
-    Path tokens = Files.writeString(directory.resolve("tokens"), "worker py " + WORKER_TOKEN + "\nreader wall " + READER_TOKEN);
-    console = TestConsole.open(directory.resolve("n1"), List.of(RENDER, SCAN, PAY), ConsoleOptions.on("127.0.0.1:0").withTokens(tokens));
+    Path tokens =
+        Files.writeString(
+            directory.resolve("tokens"),
+            "worker py " + WORKER_TOKEN + "\nreader wall " + READER_TOKEN);
+    console =
+        TestConsole.open(
+            directory.resolve("n1"),
+            List.of(RENDER, SCAN, PAY),
+            ConsoleOptions.on("127.0.0.1:0").withTokens(tokens));
   }
 
   @AfterAll
@@ -95,7 +125,13 @@ class HttpWorkerTest {
   }
 
   private static String takeBody(String task, int leaseMs) {
-    return "{\"worker\": \"w-" + task + "\", \"tasks\": [\"" + task + "\"], \"leaseMs\": " + leaseMs + "}";
+    return "{\"worker\": \"w-"
+        + task
+        + "\", \"tasks\": [\""
+        + task
+        + "\"], \"leaseMs\": "
+        + leaseMs
+        + "}";
   }
 
   private static JsonNode take(String task, int leaseMs) {
@@ -152,7 +188,11 @@ class HttpWorkerTest {
 
     assertThat(send(execution, "heartbeat", "").status()).isEqualTo(200);
     assertThat(send(execution, "result", page("first")).status()).isEqualTo(200);
-    assertProblem(send(execution, "result", page("second")), 409, "DUPLICATE_RESULT", execution.get("id").asString());
+    assertProblem(
+        send(execution, "result", page("second")),
+        409,
+        "DUPLICATE_RESULT",
+        execution.get("id").asString());
     assertThat(resultOf("plain")).isEqualTo("first");
   }
 
@@ -163,8 +203,10 @@ class HttpWorkerTest {
     JsonNode second = take("late");
     assertThat(second.get("attempt").asInt()).isEqualTo(2);
     assertThat(second.get("operationKey")).isEqualTo(first.get("operationKey"));
-    assertProblem(send(first, "heartbeat", "{}"), 410, "EXECUTION_GONE", first.get("id").asString());
-    assertProblem(send(first, "result", page("late")), 410, "EXECUTION_GONE", first.get("id").asString());
+    assertProblem(
+        send(first, "heartbeat", "{}"), 410, "EXECUTION_GONE", first.get("id").asString());
+    assertProblem(
+        send(first, "result", page("late")), 410, "EXECUTION_GONE", first.get("id").asString());
     assertThat(send(second, "result", page("in time")).status()).isEqualTo(200);
     assertThat(resultOf("late")).isEqualTo("in time");
   }
@@ -174,11 +216,17 @@ class HttpWorkerTest {
     start("failing");
     JsonNode first = take("failing");
     assertThat(first.has("progress")).isFalse();
-    assertThat(send(first, "heartbeat", "{\"progress\": {\"page\": 12345678901234567890}}").status()).isEqualTo(200);
-    assertThat(send(first, "result", "{\"failure\": {\"type\": \"OSError\", \"retryAfterMs\": 1}}").status()).isEqualTo(200);
+    assertThat(
+            send(first, "heartbeat", "{\"progress\": {\"page\": 12345678901234567890}}").status())
+        .isEqualTo(200);
+    assertThat(
+            send(first, "result", "{\"failure\": {\"type\": \"OSError\", \"retryAfterMs\": 1}}")
+                .status())
+        .isEqualTo(200);
     JsonNode second = take("failing");
     assertThat(second.get("progress").toString()).isEqualTo("{\"page\":12345678901234567890}");
-    String failure = "{\"failure\": {\"type\": \"ValueError\", \"message\": \"no font\", \"retryable\": false, \"fields\": {\"a\": null}}}";
+    String failure =
+        "{\"failure\": {\"type\": \"ValueError\", \"message\": \"no font\", \"retryable\": false, \"fields\": {\"a\": null}}}";
     assertThat(send(second, "result", failure).status()).isEqualTo(200);
     assertThat(resultOf("failing")).contains("failed", "ValueError", "no font");
   }
@@ -186,7 +234,13 @@ class HttpWorkerTest {
   @Test
   void aTimeoutLeavesTheOutcomeOfAnAtMostOnceTaskUnknown() {
     var run = console.client().start(PAY, "pay", "pay");
-    assertThat(send(take("pay"), "result", "{\"failure\": {\"type\": \"ReadTimeout\", \"timedOut\": true}}").status()).isEqualTo(200);
+    assertThat(
+            send(
+                    take("pay"),
+                    "result",
+                    "{\"failure\": {\"type\": \"ReadTimeout\", \"timedOut\": true}}")
+                .status())
+        .isEqualTo(200);
     assertThat(run.result()).isEqualTo("unknown");
   }
 
@@ -196,17 +250,37 @@ class HttpWorkerTest {
     JsonNode execution = take("malformed");
     List<String> bodies =
         List.of(
-            "", "{}", "null", "[1]", "{\"value\": ", "{\"value\": 1} 2", "{\"result\": 1}", "{\"failure\": null}",
-            "{\"failure\": {}}", "{\"failure\": \"oops\"}", "{\"value\": 1, \"failure\": {\"type\": \"E\"}}",
-            "{\"failure\": {\"type\": \"E\", \"retryAfterMs\": -1}}", "{\"value\": " + "[".repeat(2_000));
+            "",
+            "{}",
+            "null",
+            "[1]",
+            "{\"value\": ",
+            "{\"value\": 1} 2",
+            "{\"result\": 1}",
+            "{\"failure\": null}",
+            "{\"failure\": {}}",
+            "{\"failure\": \"oops\"}",
+            "{\"value\": 1, \"failure\": {\"type\": \"E\"}}",
+            "{\"failure\": {\"type\": \"E\", \"retryAfterMs\": -1}}",
+            "{\"value\": " + "[".repeat(2_000));
     for (String body : bodies) {
       assertProblem(send(execution, "result", body), 400, "BAD_REQUEST", "");
     }
-    assertProblem(send(execution, "result", page("x".repeat(5 << 20))), 413, "BAD_REQUEST", "4 MiB");
+    assertProblem(
+        send(execution, "result", page("x".repeat(5 << 20))), 413, "BAD_REQUEST", "4 MiB");
     String id = execution.get("id").asString();
-    assertProblem(console.post("/tasks/nonsense/result", page("x"), WORKER), 400, "BAD_REQUEST", "not an execution ID");
-    for (String other : List.of(id + "0", id.replaceFirst("\\.\\p{XDigit}+\\.", ".0."), id.replace("n1", "n2"))) {
-      assertProblem(console.post("/tasks/" + other + "/result", page("x"), WORKER), 410, "EXECUTION_GONE", other);
+    assertProblem(
+        console.post("/tasks/nonsense/result", page("x"), WORKER),
+        400,
+        "BAD_REQUEST",
+        "not an execution ID");
+    for (String other :
+        List.of(id + "0", id.replaceFirst("\\.\\p{XDigit}+\\.", ".0."), id.replace("n1", "n2"))) {
+      assertProblem(
+          console.post("/tasks/" + other + "/result", page("x"), WORKER),
+          410,
+          "EXECUTION_GONE",
+          other);
     }
     assertThat(send(execution, "result", "{\"value\": null}").status()).isEqualTo(200);
     assertThat(resultOf("malformed")).isEqualTo("no page");
@@ -215,27 +289,55 @@ class HttpWorkerTest {
   @Test
   void aResultThatCannotBeRecordedFailsTheTaskWithoutARetry() {
     start("mistyped");
-    assertProblem(send(take("mistyped"), "result", "{\"value\": [1, 2]}"), 422, "RESULT_MALFORMED", "mistyped");
-    assertThat(console.get("/runs/mistyped/result", READER).body()).contains("FAILED", "PayloadException");
+    assertProblem(
+        send(take("mistyped"), "result", "{\"value\": [1, 2]}"),
+        422,
+        "RESULT_MALFORMED",
+        "mistyped");
+    assertThat(console.get("/runs/mistyped/result", READER).body())
+        .contains("FAILED", "PayloadException");
     for (int kilobytes : new int[] {1_100, 3_500}) {
       String task = "large-" + kilobytes;
       start(task);
-      assertProblem(send(take(task), "result", page("x".repeat(kilobytes << 10))), 413, "RESULT_TOO_LARGE", "bytes");
-      assertThat(console.get("/runs/" + task + "/result", READER).body()).contains("FAILED", "LimitExceededException");
+      assertProblem(
+          send(take(task), "result", page("x".repeat(kilobytes << 10))),
+          413,
+          "RESULT_TOO_LARGE",
+          "bytes");
+      assertThat(console.get("/runs/" + task + "/result", READER).body())
+          .contains("FAILED", "LimitExceededException");
     }
   }
 
   @Test
   void anInvalidTakeNamesItsField() {
     String valid = "\"worker\": \"w\", \"tasks\": [\"t\"]";
-    assertProblem(console.post("/tasks/take", "{\"tasks\": [\"t\"]}", WORKER), 400, "BAD_REQUEST", "worker");
+    assertProblem(
+        console.post("/tasks/take", "{\"tasks\": [\"t\"]}", WORKER), 400, "BAD_REQUEST", "worker");
     for (String tasks : List.of("null", "[]", "[null]", "[\"a b\"]", "\"t\"")) {
-      assertProblem(console.post("/tasks/take", "{\"worker\": \"w\", \"tasks\": " + tasks + "}", WORKER), 400, "BAD_REQUEST", "task");
+      assertProblem(
+          console.post("/tasks/take", "{\"worker\": \"w\", \"tasks\": " + tasks + "}", WORKER),
+          400,
+          "BAD_REQUEST",
+          "task");
     }
-    assertProblem(console.post("/tasks/take", "{" + valid + ", \"max\": 0}", WORKER), 400, "BAD_REQUEST", "max");
-    assertProblem(console.post("/tasks/take", "{" + valid + ", \"waitMs\": 30001}", WORKER), 400, "BAD_REQUEST", "waitMs");
-    assertProblem(console.post("/tasks/take", "{" + valid + ", \"leaseMs\": 5}", WORKER), 400, "BAD_REQUEST", "lease");
-    assertThat(console.post("/tasks/take", "{" + valid + ", \"waitMs\": 0}", WORKER).body()).isEqualTo("{\"executions\":[]}");
+    assertProblem(
+        console.post("/tasks/take", "{" + valid + ", \"max\": 0}", WORKER),
+        400,
+        "BAD_REQUEST",
+        "max");
+    assertProblem(
+        console.post("/tasks/take", "{" + valid + ", \"waitMs\": 30001}", WORKER),
+        400,
+        "BAD_REQUEST",
+        "waitMs");
+    assertProblem(
+        console.post("/tasks/take", "{" + valid + ", \"leaseMs\": 5}", WORKER),
+        400,
+        "BAD_REQUEST",
+        "lease");
+    assertThat(console.post("/tasks/take", "{" + valid + ", \"waitMs\": 0}", WORKER).body())
+        .isEqualTo("{\"executions\":[]}");
   }
 
   @Test
@@ -253,8 +355,12 @@ class HttpWorkerTest {
     String body = takeBody(task, 600_000);
     Socket socket = new Socket(uri.getHost(), uri.getPort());
     String request =
-        "POST /api/v1/tasks/take HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer " + WORKER_TOKEN
-            + "\r\nContent-Type: application/json\r\nContent-Length: " + body.length() + "\r\n\r\n" + body;
+        "POST /api/v1/tasks/take HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer "
+            + WORKER_TOKEN
+            + "\r\nContent-Type: application/json\r\nContent-Length: "
+            + body.length()
+            + "\r\n\r\n"
+            + body;
     socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
     return socket;
   }
@@ -265,7 +371,8 @@ class HttpWorkerTest {
       await().until(() -> list("abandoned").get("workers").size() == 1);
       socket.shutdownOutput();
       // The server closes its side when it notices.
-      assertThat(new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8)).doesNotContain("input");
+      assertThat(new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8))
+          .doesNotContain("input");
     }
     start("abandoned");
     await().until(() -> list("abandoned").get("demand").asInt() == 1);
@@ -277,11 +384,16 @@ class HttpWorkerTest {
     List<Socket> polls = new ArrayList<>();
     try (TestConsole busy = TestConsole.open(data, List.of(RENDER))) {
       var run = busy.client().start(RENDER, "busy", "busy");
-      String id = busy.post("/tasks/take", takeBody("busy", 600_000)).json().at("/executions/0/id").asString();
+      String id =
+          busy.post("/tasks/take", takeBody("busy", 600_000))
+              .json()
+              .at("/executions/0/id")
+              .asString();
       for (int i = 0; i < TaskRoutes.MAX_POLLS; i++) {
         polls.add(openPoll(busy, "idle-" + i));
       }
-      await().until(() -> busy.get("/tasks").json().get("workers").size() == TaskRoutes.MAX_POLLS + 1);
+      await()
+          .until(() -> busy.get("/tasks").json().get("workers").size() == TaskRoutes.MAX_POLLS + 1);
       assertProblem(busy.post("/tasks/take", takeBody("busy", 600_000)), 429, "OVERLOADED", "128");
       assertThat(busy.post("/tasks/" + id + "/result", page("done")).status()).isEqualTo(200);
       assertThat(run.result()).isEqualTo("done");
@@ -297,7 +409,8 @@ class HttpWorkerTest {
     var run = console.client().start(SCAN, "scan", "");
     String path = "/completions/" + COMPLETION_TOKENS.take();
     assertProblem(console.post(path, "", WORKER), 400, "BAD_REQUEST", "exactly one");
-    assertProblem(console.post(path, "{\"failure\": {}}", WORKER), 400, "BAD_REQUEST", "failure.message");
+    assertProblem(
+        console.post(path, "{\"failure\": {}}", WORKER), 400, "BAD_REQUEST", "failure.message");
     assertProblem(console.post(path + "x", page("clean"), WORKER), 400, "BAD_REQUEST", "token");
     assertThat(console.post(path, page("clean"), WORKER).status()).isEqualTo(200);
     assertThat(run.result()).isEqualTo("clean");
@@ -306,16 +419,21 @@ class HttpWorkerTest {
 
     var _ = console.client().start(SCAN, "failed-scan", "");
     path = "/completions/" + COMPLETION_TOKENS.take();
-    assertThat(console.post(path, "{\"failure\": {\"message\": \"unreadable\"}}", WORKER).status()).isEqualTo(200);
-    assertThat(console.get("/runs/failed-scan/result", READER).body()).contains("FAILED", "unreadable");
+    assertThat(console.post(path, "{\"failure\": {\"message\": \"unreadable\"}}", WORKER).status())
+        .isEqualTo(200);
+    assertThat(console.get("/runs/failed-scan/result", READER).body())
+        .contains("FAILED", "unreadable");
   }
 
   @Test
   void aWorkerTokenIsValidForTheWorkerProtocolAndNothingElse() {
     Set<String> protocol =
         Set.of(
-            "POST /tasks/take", "POST /tasks/{execution}/heartbeat", "POST /tasks/{execution}/result",
-            "POST /tasks/{execution}/release", "POST /completions/{token}");
+            "POST /tasks/take",
+            "POST /tasks/{execution}/heartbeat",
+            "POST /tasks/{execution}/result",
+            "POST /tasks/{execution}/release",
+            "POST /completions/{token}");
     Set<String> operations = Document.read().operations().keySet();
     assertThat(operations).containsAll(protocol).hasSizeGreaterThan(40);
     for (String operation : operations) {
@@ -336,7 +454,8 @@ class HttpWorkerTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void anEncryptedInputNeedsAConsoleThatMayDecrypt(boolean may, @TempDir Path data) throws Exception {
+  void anEncryptedInputNeedsAConsoleThatMayDecrypt(boolean may, @TempDir Path data)
+      throws Exception {
     ConsoleOptions options = ConsoleOptions.on("127.0.0.1:0");
     try (RaftoralNode node =
             Raftoral.node("n1")
@@ -350,7 +469,10 @@ class HttpWorkerTest {
         HttpClient http = HttpClient.newHttpClient()) {
       var _ = node.client().start(RENDER, "secret", "secret");
       HttpRequest request =
-          HttpRequest.newBuilder(URI.create(node.client().clusterStatus().nodes().getFirst().console() + "/api/v1/tasks/take"))
+          HttpRequest.newBuilder(
+                  URI.create(
+                      node.client().clusterStatus().nodes().getFirst().console()
+                          + "/api/v1/tasks/take"))
               .header("Content-Type", "application/json")
               .POST(HttpRequest.BodyPublishers.ofString(takeBody("secret", 10_000)))
               .build();

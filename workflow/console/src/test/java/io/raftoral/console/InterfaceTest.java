@@ -32,7 +32,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
-/** Each resource, with good input and bad; whatever is answered has to be as {@code openapi.yaml} says. */
+/**
+ * Each resource, with good input and bad; whatever is answered has to be as {@code openapi.yaml}
+ * says.
+ */
 class InterfaceTest {
   record Order(String item, int cents) {}
 
@@ -96,11 +99,14 @@ class InterfaceTest {
           1,
           Order.class,
           String.class,
-          (context, order) -> context.startChild(PURCHASE, context.workflowId() + "-child", order).result());
+          (context, order) ->
+              context.startChild(PURCHASE, context.workflowId() + "-child", order).result());
 
   private record Ticket(String customer, long cents) {}
 
-  /** Found by what it is about: a field of its input, a variable that begins as one, and a header. */
+  /**
+   * Found by what it is about: a field of its input, a variable that begins as one, and a header.
+   */
   private static final WorkflowType<Ticket, String> TICKET =
       WorkflowType.of(
               "ticket",
@@ -156,7 +162,13 @@ class InterfaceTest {
   private static String started(String item) {
     String id = item + "-" + UUID.randomUUID();
     var reply =
-        console.post("/runs", "{\"type\": \"purchase\", \"id\": \"" + id + "\", \"input\": {\"item\": \"" + item + "\", \"cents\": 1000}}");
+        console.post(
+            "/runs",
+            "{\"type\": \"purchase\", \"id\": \""
+                + id
+                + "\", \"input\": {\"item\": \""
+                + item
+                + "\", \"cents\": 1000}}");
     assertThat(reply.status()).isEqualTo(200);
     return id;
   }
@@ -164,7 +176,8 @@ class InterfaceTest {
   private static String ended(String item) {
     String id = started(item);
     console.post("/runs/" + id + "/signals/decision", "{\"approved\": true}");
-    assertThat(console.get("/runs/" + id + "/result").json().get("status").asString()).isEqualTo("COMPLETED");
+    assertThat(console.get("/runs/" + id + "/result").json().get("status").asString())
+        .isEqualTo("COMPLETED");
     return id;
   }
 
@@ -174,14 +187,22 @@ class InterfaceTest {
     var _ = console.client().start(PURCHASE, id, new Order("lamp", 1));
     String path = "/runs/" + id;
     long run = console.client().describe(id).summary().run();
-    assertThat(console.send("DELETE", path, null).json().get("detail").asString()).contains("still open");
+    assertThat(console.send("DELETE", path, null).json().get("detail").asString())
+        .contains("still open");
     console.client().terminate(id, "test");
 
-    assertThat(console.send("DELETE", path + "?dryRun=true&run=" + run, null).json().get("command").asString())
+    assertThat(
+            console
+                .send("DELETE", path + "?dryRun=true&run=" + run, null)
+                .json()
+                .get("command")
+                .asString())
         .contains("workflow delete", "--run=" + run);
-    assertThat(console.send("DELETE", path + "?run=" + (run + 1_000), null).status()).isEqualTo(404);
+    assertThat(console.send("DELETE", path + "?run=" + (run + 1_000), null).status())
+        .isEqualTo(404);
     assertThat(console.get(path).status()).isEqualTo(200);
-    assertThat(console.send("DELETE", path + "?run=" + run, null).json().get("done").asBoolean()).isTrue();
+    assertThat(console.send("DELETE", path + "?run=" + run, null).json().get("done").asBoolean())
+        .isTrue();
     assertThat(console.get(path).status()).isEqualTo(404);
     assertThat(console.send("DELETE", path, null).status()).isEqualTo(404);
   }
@@ -198,7 +219,10 @@ class InterfaceTest {
             .stream()
             .collect(
                 Collectors.toMap(
-                    route -> route.method() + " " + route.template(), InterfaceTest::parameters, (one, other) -> one, TreeMap::new));
+                    route -> route.method() + " " + route.template(),
+                    InterfaceTest::parameters,
+                    (one, other) -> one,
+                    TreeMap::new));
     assertThat(served).isEqualTo(documented);
   }
 
@@ -211,7 +235,15 @@ class InterfaceTest {
     JsonNode session = console.get("/session").json();
     assertThat(session.get("role").asString()).isEqualTo("operator");
     assertThat(session.get("cluster").asString()).isEqualTo("test");
-    await().until(() -> console.get("/session").json().get("peers").asString().equals("n1=" + console.node.address()));
+    await()
+        .until(
+            () ->
+                console
+                    .get("/session")
+                    .json()
+                    .get("peers")
+                    .asString()
+                    .equals("n1=" + console.node.address()));
     assertThat(console.get("/openapi.yaml").body()).startsWith("openapi: 3.1");
   }
 
@@ -220,21 +252,34 @@ class InterfaceTest {
     JsonNode cluster = console.get("/cluster").json();
     assertThat(cluster.get("leader").asString()).isEqualTo("n1");
     assertThat(cluster.get("nodes")).hasSize(1);
-    assertThat(cluster.at("/nodes/0/labels").valueStream().map(JsonNode::asString)).containsExactly("eu", "gpu");
+    assertThat(cluster.at("/nodes/0/labels").valueStream().map(JsonNode::asString))
+        .containsExactly("eu", "gpu");
   }
 
   @Test
   void aRunIsStartedSignalledAwaitedAndDescribed() {
     String id = started("book");
-    assertThat(console.post("/runs/" + id + "/signals/decision", "{\"approved\": true}").json().get("command").asString())
+    assertThat(
+            console
+                .post("/runs/" + id + "/signals/decision", "{\"approved\": true}")
+                .json()
+                .get("command")
+                .asString())
         .isEqualTo("raftoral workflow signal --value='{\"approved\": true}' " + id + " decision");
     JsonNode result = console.get("/runs/" + id + "/result").json();
     assertThat(result.get("result").asString()).isEqualTo("receipt");
     JsonNode run = console.get("/runs/" + id).json();
     assertThat(run.get("status").asString()).isEqualTo("COMPLETED");
     assertThat(run.at("/variables/0/value").asString()).isEqualTo("approved");
-    assertThat(console.get("/runs/" + id + "?values=text&valueChars=5").json().at("/input/text").asString()).isEqualTo("{\"cen");
-    assertThat(console.get("/runs/" + id + "/replicas").json().at("/replicas/0/state").asString()).isEqualTo("ENDED");
+    assertThat(
+            console
+                .get("/runs/" + id + "?values=text&valueChars=5")
+                .json()
+                .at("/input/text")
+                .asString())
+        .isEqualTo("{\"cen");
+    assertThat(console.get("/runs/" + id + "/replicas").json().at("/replicas/0/state").asString())
+        .isEqualTo("ENDED");
   }
 
   @Test
@@ -243,7 +288,12 @@ class InterfaceTest {
     for (int i = 0; i < 2; i++) {
       console.post("/runs/" + id + "/signals/note", "1", "Idempotency-Key", "key-1");
     }
-    assertThat(console.post("/runs/" + id + "/restart?dryRun=true", "{\"position\": 0}").json().at("/restart/againTotal").asInt())
+    assertThat(
+            console
+                .post("/runs/" + id + "/restart?dryRun=true", "{\"position\": 0}")
+                .json()
+                .at("/restart/againTotal")
+                .asInt())
         .isEqualTo(1);
     console.post("/runs/" + id + "/signals/decision", "{\"approved\": true}");
     assertThat(console.get("/runs/" + id + "/result").status()).isEqualTo(200);
@@ -252,12 +302,25 @@ class InterfaceTest {
   @Test
   void aKeyThatWasUsedForSomethingElseIsRefused() {
     String path = "/runs/" + started("book");
-    assertThat(console.post(path + "/updates/discount", "10", "Idempotency-Key", "k").json().get("answer").asInt()).isEqualTo(900);
-    assertThat(console.post(path + "/updates/discount", "10", "Idempotency-Key", "k").json().get("answer").asInt()).isEqualTo(900);
+    assertThat(
+            console
+                .post(path + "/updates/discount", "10", "Idempotency-Key", "k")
+                .json()
+                .get("answer")
+                .asInt())
+        .isEqualTo(900);
+    assertThat(
+            console
+                .post(path + "/updates/discount", "10", "Idempotency-Key", "k")
+                .json()
+                .get("answer")
+                .asInt())
+        .isEqualTo(900);
     List<TestConsole.Reply> refused =
         List.of(
             console.post(path + "/updates/discount", "20", "Idempotency-Key", "k"),
-            console.post(path + "/signals/decision", "{\"approved\": true}", "Idempotency-Key", "k"),
+            console.post(
+                path + "/signals/decision", "{\"approved\": true}", "Idempotency-Key", "k"),
             console.post(path + "/cancel", null, "Idempotency-Key", "k"),
             console.post(path + "/terminate", null, "Idempotency-Key", "k"),
             console.post(path + "/restart", "{\"position\": 0}", "Idempotency-Key", "k"));
@@ -268,12 +331,28 @@ class InterfaceTest {
               assertThat(reply.json().get("code").asString()).isEqualTo("ID_IN_USE");
             });
     assertThat(console.get(path).json().get("status").asString()).isEqualTo("RUNNING");
-    assertThat(console.post("/runs/" + started("book") + "/terminate", null, "Idempotency-Key", "k").status()).as("another run").isEqualTo(200);
+    assertThat(
+            console
+                .post("/runs/" + started("book") + "/terminate", null, "Idempotency-Key", "k")
+                .status())
+        .as("another run")
+        .isEqualTo(200);
     String nobody = "\"filter\": {\"idPrefix\": \"nobody\"}}";
     for (int i = 0; i < 2; i++) {
-      assertThat(console.post("/batches", "{\"action\": \"CANCEL\", " + nobody, "Idempotency-Key", "batch").status()).isEqualTo(202);
+      assertThat(
+              console
+                  .post(
+                      "/batches", "{\"action\": \"CANCEL\", " + nobody, "Idempotency-Key", "batch")
+                  .status())
+          .isEqualTo(202);
     }
-    assertThat(console.post("/batches", "{\"action\": \"TERMINATE\", " + nobody, "Idempotency-Key", "batch").json().get("code").asString())
+    assertThat(
+            console
+                .post(
+                    "/batches", "{\"action\": \"TERMINATE\", " + nobody, "Idempotency-Key", "batch")
+                .json()
+                .get("code")
+                .asString())
         .isEqualTo("ID_IN_USE");
   }
 
@@ -281,17 +360,26 @@ class InterfaceTest {
   void whatARunHasNotReceivedIsNamed() {
     String id = started("book");
     console.post("/runs/" + id + "/signals/note", "1");
-    assertThat(console.get("/runs/" + id).json().get("unreceived").valueStream().map(JsonNode::asString)).containsExactly("note");
+    assertThat(
+            console
+                .get("/runs/" + id)
+                .json()
+                .get("unreceived")
+                .valueStream()
+                .map(JsonNode::asString))
+        .containsExactly("note");
   }
 
   @Test
   void updatesAndQueriesAreAnswered() {
     String id = started("book");
-    assertThat(console.post("/runs/" + id + "/updates/discount", "10").json().get("answer").asInt()).isEqualTo(900);
+    assertThat(console.post("/runs/" + id + "/updates/discount", "10").json().get("answer").asInt())
+        .isEqualTo(900);
     var refused = console.post("/runs/" + id + "/updates/discount", "60");
     assertThat(refused.status()).isEqualTo(422);
     assertThat(refused.json().get("code").asString()).isEqualTo("UPDATE_REFUSED");
-    assertThat(console.post("/runs/" + id + "/queries/cents", null).json().get("answer").asInt()).isEqualTo(1000);
+    assertThat(console.post("/runs/" + id + "/queries/cents", null).json().get("answer").asInt())
+        .isEqualTo(1000);
   }
 
   @Test
@@ -305,10 +393,15 @@ class InterfaceTest {
   @Test
   void aFailureIsShownWithItsCauses() {
     String id = "free-" + UUID.randomUUID();
-    console.post("/runs", "{\"type\": \"purchase\", \"id\": \"" + id + "\", \"input\": {\"item\": \"x\", \"cents\": -1}}");
+    console.post(
+        "/runs",
+        "{\"type\": \"purchase\", \"id\": \""
+            + id
+            + "\", \"input\": {\"item\": \"x\", \"cents\": -1}}");
     JsonNode result = console.get("/runs/" + id + "/result").json();
     assertThat(result.at("/failure/message").asString()).isEqualTo("nobody pays -1");
-    assertThat(console.get("/runs/" + id).json().at("/failure/trace").asString()).contains("InterfaceTest.java");
+    assertThat(console.get("/runs/" + id).json().at("/failure/trace").asString())
+        .contains("InterfaceTest.java");
   }
 
   @Test
@@ -323,12 +416,25 @@ class InterfaceTest {
   void attemptsOfAnEffectAreBarsOfTheirOwn() {
     String id = ended("flaky");
     List<String> bars =
-        console.get("/runs/" + id + "/timeline").json().get("bars").valueStream()
-            .map(bar -> bar.get("kind").asString() + " " + bar.get("name").asString() + " " + bar.get("state").asString())
+        console
+            .get("/runs/" + id + "/timeline")
+            .json()
+            .get("bars")
+            .valueStream()
+            .map(
+                bar ->
+                    bar.get("kind").asString()
+                        + " "
+                        + bar.get("name").asString()
+                        + " "
+                        + bar.get("state").asString())
             .toList();
     assertThat(bars)
         .containsExactlyInAnyOrder(
-            "effect charge done", "attempt charge failed", "attempt charge done", "signal decision done");
+            "effect charge done",
+            "attempt charge failed",
+            "attempt charge done",
+            "signal decision done");
   }
 
   @Test
@@ -347,9 +453,14 @@ class InterfaceTest {
       console.client().start(PURCHASE, prefix + "-" + i, new Order("book", i));
     }
     console.client().terminate(prefix + "-3", "test");
-    assertThat(found("idPrefix=" + prefix)).extracting(id -> id.substring(prefix.length())).containsExactly("-4", "-3", "-2", "-1", "-0");
-    assertThat(found("sort=id&limit=2&idPrefix=" + prefix)).extracting(id -> id.substring(prefix.length())).containsExactly("-0", "-1");
-    assertThat(found("status=TERMINATED&status=FAILED&idPrefix=" + prefix)).containsExactly(prefix + "-3");
+    assertThat(found("idPrefix=" + prefix))
+        .extracting(id -> id.substring(prefix.length()))
+        .containsExactly("-4", "-3", "-2", "-1", "-0");
+    assertThat(found("sort=id&limit=2&idPrefix=" + prefix))
+        .extracting(id -> id.substring(prefix.length()))
+        .containsExactly("-0", "-1");
+    assertThat(found("status=TERMINATED&status=FAILED&idPrefix=" + prefix))
+        .containsExactly(prefix + "-3");
     assertThat(found("sort=ended&idPrefix=" + prefix).getFirst()).isEqualTo(prefix + "-3");
     assertThat(found("type=other&idPrefix=" + prefix)).isEmpty();
     assertThat(found("startedBefore=2020-01-01T00:00:00Z")).isEmpty();
@@ -360,12 +471,27 @@ class InterfaceTest {
     await().until(() -> found("status=RUNNING&where=state=charged&idPrefix=" + prefix).size() == 4);
     JsonNode page = console.get("/runs?limit=3&idPrefix=" + prefix).json();
     assertThat(page.get("total").asInt()).isEqualTo(5);
-    assertThat(found("pageToken=" + page.get("nextPageToken").asString() + "&idPrefix=" + prefix)).hasSize(2);
-    assertThat(console.get("/runs?limit=2&idPrefix=" + prefix, "Accept", "application/x-ndjson").body().lines()).hasSize(5);
-    assertThat(console.get("/runs?limit=2&sort=id&type=purchase&idPrefix=" + prefix, "Accept", "text/csv").body().lines())
+    assertThat(found("pageToken=" + page.get("nextPageToken").asString() + "&idPrefix=" + prefix))
+        .hasSize(2);
+    assertThat(
+            console
+                .get("/runs?limit=2&idPrefix=" + prefix, "Accept", "application/x-ndjson")
+                .body()
+                .lines())
+        .hasSize(5);
+    assertThat(
+            console
+                .get("/runs?limit=2&sort=id&type=purchase&idPrefix=" + prefix, "Accept", "text/csv")
+                .body()
+                .lines())
         .hasSize(6)
-        .contains("\uFEFF\"workflow\",\"run\",\"type\",\"version\",\"status\",\"started\",\"ended\",\"parent\",\"error\"")
-        .anySatisfy(line -> assertThat(line).startsWith('"' + prefix + "-3\",").endsWith("\"io.raftoral.workflow.Terminated: test\""));
+        .contains(
+            "\uFEFF\"workflow\",\"run\",\"type\",\"version\",\"status\",\"started\",\"ended\",\"parent\",\"error\"")
+        .anySatisfy(
+            line ->
+                assertThat(line)
+                    .startsWith('"' + prefix + "-3\",")
+                    .endsWith("\"io.raftoral.workflow.Terminated: test\""));
     assertThat(console.get("/runs?pageToken=1.2").status()).isEqualTo(400);
   }
 
@@ -404,12 +530,28 @@ class InterfaceTest {
     assertThat(page.get("total").asInt()).isEqualTo(2);
     assertThat(page.at("/runs/0/values")).hasToString("{\"customer\":\"Ada\",\"cents\":15000}");
     assertThat(console.get("/runs?type=ticket&sort=id", "Accept", "text/csv").body().lines())
-        .anySatisfy(line -> assertThat(line).endsWith("\"error\",\"customer\",\"cents\",\"tenant\""))
-        .anySatisfy(line -> assertThat(line).startsWith("\"c-1\"").endsWith("\"Zoé =1\",\"500\",\"north\""));
-    assertThat(console.get("/runs?type=ticket&groupBy=customer").json().get("groups").valueStream().map(each -> each.get("value") + " " + each.get("runs")))
+        .anySatisfy(
+            line -> assertThat(line).endsWith("\"error\",\"customer\",\"cents\",\"tenant\""))
+        .anySatisfy(
+            line ->
+                assertThat(line).startsWith("\"c-1\"").endsWith("\"Zoé =1\",\"500\",\"north\""));
+    assertThat(
+            console
+                .get("/runs?type=ticket&groupBy=customer")
+                .json()
+                .get("groups")
+                .valueStream()
+                .map(each -> each.get("value") + " " + each.get("runs")))
         .containsExactly("\"Ada\" 2", "\"Zoé =1\" 1");
-    assertThat(console.get("/runs?type=ticket&groupBy=version").json().at("/groups/0/value").asString()).isEqualTo("ticket v1");
-    assertThat(client.list(RunFilter.ALL.where("tenant", Comparison.EQUAL, "\"north\"")).runs()).hasSize(1);
+    assertThat(
+            console
+                .get("/runs?type=ticket&groupBy=version")
+                .json()
+                .at("/groups/0/value")
+                .asString())
+        .isEqualTo("ticket v1");
+    assertThat(client.list(RunFilter.ALL.where("tenant", Comparison.EQUAL, "\"north\"")).runs())
+        .hasSize(1);
   }
 
   @Test
@@ -419,11 +561,18 @@ class InterfaceTest {
     console.client().start(PAUSE, "tomorrow", 24 * 60);
     String inAnHour = "dueBefore=" + Instant.now().plus(Duration.ofHours(1));
     await().until(() -> found(inAnHour).equals(List.of("sooner", "later")));
-    assertThat(console.get("/runs?" + inAnHour).json().at("/runs/0/activity/kind").asString()).isEqualTo("timer");
+    assertThat(console.get("/runs?" + inAnHour).json().at("/runs/0/activity/kind").asString())
+        .isEqualTo("timer");
   }
 
   private static List<String> found(String query) {
-    return console.get("/runs?" + query).json().get("runs").valueStream().map(run -> run.get("workflow").asString()).toList();
+    return console
+        .get("/runs?" + query)
+        .json()
+        .get("runs")
+        .valueStream()
+        .map(run -> run.get("workflow").asString())
+        .toList();
   }
 
   @Test
@@ -432,7 +581,8 @@ class InterfaceTest {
     console.client().start(FAMILY, id, new Order("book", 5));
     await().until(() -> found("parent=" + id).equals(List.of(id + "-child")));
     assertThat(console.get("/runs/" + id + "-child").json().get("parent").asString()).isEqualTo(id);
-    assertThat(console.get("/runs/" + id + "/timeline").json().at("/bars/0/child").asString()).isEqualTo(id + "-child");
+    assertThat(console.get("/runs/" + id + "/timeline").json().at("/bars/0/child").asString())
+        .isEqualTo(id + "-child");
     console.client().terminate(id, "test");
   }
 
@@ -442,12 +592,20 @@ class InterfaceTest {
     started("book");
     await().until(() -> found("stuckSeconds=1&type=purchase").equals(List.of(id)));
     JsonNode doing = console.get("/runs/" + id).json().at("/doing/0");
-    assertThat(doing.get("kind").asString() + " " + doing.get("name").asString()).isEqualTo("effect charge");
+    assertThat(doing.get("kind").asString() + " " + doing.get("name").asString())
+        .isEqualTo("effect charge");
     console.client().terminate(id, "test");
   }
 
   private static JsonNode typeNamed(String name) {
-    return console.get("/types").json().get("types").valueStream().filter(type -> type.get("type").asString().equals(name)).findFirst().orElseThrow();
+    return console
+        .get("/types")
+        .json()
+        .get("types")
+        .valueStream()
+        .filter(type -> type.get("type").asString().equals(name))
+        .findFirst()
+        .orElseThrow();
   }
 
   @Test
@@ -478,7 +636,14 @@ class InterfaceTest {
     await()
         .until(
             () ->
-                console.get("/activity").json().get("effects").valueStream().mapToInt(JsonNode::asInt).sum() > 0);
+                console
+                        .get("/activity")
+                        .json()
+                        .get("effects")
+                        .valueStream()
+                        .mapToInt(JsonNode::asInt)
+                        .sum()
+                    > 0);
   }
 
   @Test
@@ -489,28 +654,50 @@ class InterfaceTest {
     }
     console.client().terminate(prefix + "-7", "test");
     String filter = "\"filter\": {\"idPrefix\": \"" + prefix + "\"}";
-    JsonNode plan = console.post("/batches?dryRun=true", "{\"action\": \"TERMINATE\", " + filter + "}").json();
+    JsonNode plan =
+        console.post("/batches?dryRun=true", "{\"action\": \"TERMINATE\", " + filter + "}").json();
     assertThat(plan.get("total").asInt()).isEqualTo(30);
     console.client().start(PURCHASE, prefix + "-late", new Order("book", 1));
     String body = "{\"action\": \"TERMINATE\", \"asOf\": " + plan.get("asOf") + ", " + filter + "}";
-    String id = console.post("/batches", body, "Idempotency-Key", prefix).json().get("batch").asString();
-    assertThat(console.post("/batches", body, "Idempotency-Key", prefix).json().get("batch").asString()).isEqualTo(id);
-    await().until(() -> console.get("/batches/" + id).json().get("state").asString().equals("FINISHED"));
-    JsonNode refused = console.get("/batches/" + id + "/outcomes?outcome=REFUSED").json().get("outcomes");
-    assertThat(refused.valueStream().map(one -> one.get("workflow").asString() + " " + one.get("code").asString()))
+    String id =
+        console.post("/batches", body, "Idempotency-Key", prefix).json().get("batch").asString();
+    assertThat(
+            console
+                .post("/batches", body, "Idempotency-Key", prefix)
+                .json()
+                .get("batch")
+                .asString())
+        .isEqualTo(id);
+    await()
+        .until(
+            () -> console.get("/batches/" + id).json().get("state").asString().equals("FINISHED"));
+    JsonNode refused =
+        console.get("/batches/" + id + "/outcomes?outcome=REFUSED").json().get("outcomes");
+    assertThat(
+            refused
+                .valueStream()
+                .map(one -> one.get("workflow").asString() + " " + one.get("code").asString()))
         .containsExactly(prefix + "-7 RUN_ENDED");
-    assertThat(console.get("/batches/" + id + "/outcomes", "Accept", "application/x-ndjson").body().lines()).hasSize(30);
+    assertThat(
+            console
+                .get("/batches/" + id + "/outcomes", "Accept", "application/x-ndjson")
+                .body()
+                .lines())
+        .hasSize(30);
     assertThat(found("status=RUNNING&idPrefix=" + prefix)).containsExactly(prefix + "-late");
     assertThat(console.get("/batches").json().get("batches")).isNotEmpty();
-    assertThat(console.send("DELETE", "/batches/" + id, null).json().get("state").asString()).isEqualTo("FINISHED");
-    assertThat(console.post("/batches", "{\"action\": \"SIGNAL\", " + filter + "}").status()).isEqualTo(400);
+    assertThat(console.send("DELETE", "/batches/" + id, null).json().get("state").asString())
+        .isEqualTo("FINISHED");
+    assertThat(console.post("/batches", "{\"action\": \"SIGNAL\", " + filter + "}").status())
+        .isEqualTo(400);
     assertThat(console.get("/batches/none").status()).isEqualTo(404);
   }
 
   @Test
   void pagesHearWhatChanges() throws Exception {
     String id = started("book");
-    try (var events = console.lines("/events?topic=cluster&topic=statistics&topic=activity&run=" + id)) {
+    try (var events =
+        console.lines("/events?topic=cluster&topic=statistics&topic=activity&run=" + id)) {
       Set<String> wanted = new TreeSet<>(Set.of("cluster", "statistics", "activity", "run"));
       var lines = events.iterator();
       while (!wanted.isEmpty()) {
@@ -528,17 +715,29 @@ class InterfaceTest {
   @Test
   void whatARestartMeansIsSaidBefore() {
     String id = ended("book");
-    JsonNode restart = console.post("/runs/" + id + "/restart?dryRun=true", "{\"position\": 1}").json().get("restart");
+    JsonNode restart =
+        console
+            .post("/runs/" + id + "/restart?dryRun=true", "{\"position\": 1}")
+            .json()
+            .get("restart");
     assertThat(restart.get("kept").asInt()).isEqualTo(1);
     assertThat(restart.get("signals").asInt()).isEqualTo(1);
-    JsonNode dropping = console.post("/runs/" + id + "/restart?dryRun=true", "{\"position\": 1, \"dropSignals\": true}").json();
+    JsonNode dropping =
+        console
+            .post(
+                "/runs/" + id + "/restart?dryRun=true", "{\"position\": 1, \"dropSignals\": true}")
+            .json();
     assertThat(dropping.at("/restart/signals").asInt(-1)).isZero();
     assertThat(dropping.get("command").asString()).contains("--drop-signals");
-    JsonNode usual = console.post("/runs/" + id + "/restart?dryRun=true", null).json().get("restart");
-    assertThat(usual.get("position").asLong()).as("nothing has failed").isEqualTo(console.get("/runs/" + id).json().get("checkpoints").asLong() - 1);
+    JsonNode usual =
+        console.post("/runs/" + id + "/restart?dryRun=true", null).json().get("restart");
+    assertThat(usual.get("position").asLong())
+        .as("nothing has failed")
+        .isEqualTo(console.get("/runs/" + id).json().get("checkpoints").asLong() - 1);
     assertThat(console.get("/runs/" + id).json().get("status").asString()).isEqualTo("COMPLETED");
     console.post("/runs/" + id + "/restart", "{\"position\": 0}");
-    assertThat(console.get("/runs/" + id + "/result").json().get("status").asString()).isEqualTo("COMPLETED");
+    assertThat(console.get("/runs/" + id + "/result").json().get("status").asString())
+        .isEqualTo("COMPLETED");
 
     JsonNode runs = console.get("/runs/" + id + "/earlier").json().get("runs");
     assertThat(runs).hasSize(2);
@@ -549,7 +748,9 @@ class InterfaceTest {
     assertThat(now.get("predecessor")).isEqualTo(before.get("run"));
     assertThat(console.get("/runs/" + id + "/journal" + first).json().get("entries")).isNotEmpty();
     assertThat(console.get("/runs/" + id + "/timeline" + first).json().get("bars")).isNotEmpty();
-    assertThat(console.get("/runs/" + id + "/variables/state" + first).json().get("value").asString()).isEqualTo("approved");
+    assertThat(
+            console.get("/runs/" + id + "/variables/state" + first).json().get("value").asString())
+        .isEqualTo("approved");
     assertThat(console.get("/runs/" + id + "?run=999999").status()).isEqualTo(404);
   }
 
@@ -557,53 +758,93 @@ class InterfaceTest {
   void runsAreCancelledAndTerminated() {
     String cancelled = started("book");
     console.post("/runs/" + cancelled + "/cancel", "{\"reason\": \"it's late\"}");
-    assertThat(console.get("/runs/" + cancelled + "/result").json().get("status").asString()).isEqualTo("CANCELLED");
+    assertThat(console.get("/runs/" + cancelled + "/result").json().get("status").asString())
+        .isEqualTo("CANCELLED");
     String terminated = started("book");
-    assertThat(console.post("/runs/" + terminated + "/terminate", null).json().get("done").asBoolean()).isTrue();
-    assertThat(console.get("/runs/" + terminated + "/result").json().get("status").asString()).isEqualTo("TERMINATED");
-    assertThat(console.post("/runs/" + terminated + "/signals/decision", "{\"approved\": true}").status()).isEqualTo(409);
+    assertThat(
+            console.post("/runs/" + terminated + "/terminate", null).json().get("done").asBoolean())
+        .isTrue();
+    assertThat(console.get("/runs/" + terminated + "/result").json().get("status").asString())
+        .isEqualTo("TERMINATED");
+    assertThat(
+            console
+                .post("/runs/" + terminated + "/signals/decision", "{\"approved\": true}")
+                .status())
+        .isEqualTo(409);
   }
 
   @Test
   void aRunMayBeginLater() {
     String id = "later-" + UUID.randomUUID();
-    String body = "{\"type\": \"purchase\", \"id\": \"" + id + "\", \"input\": {\"item\": \"x\", \"cents\": 1}, \"delayMs\": 86400000}";
-    assertThat(console.post("/runs?dryRun=true", body).json().get("command").asString()).contains("--delay=86400000ms");
+    String body =
+        "{\"type\": \"purchase\", \"id\": \""
+            + id
+            + "\", \"input\": {\"item\": \"x\", \"cents\": 1}, \"delayMs\": 86400000}";
+    assertThat(console.post("/runs?dryRun=true", body).json().get("command").asString())
+        .contains("--delay=86400000ms");
     assertThat(console.post("/runs", body).status()).isEqualTo(200);
     assertThat(console.post("/runs", body).status()).as("once more").isEqualTo(200);
     console.post("/runs/" + id + "/cancel", null);
-    assertThat(console.get("/runs/" + id + "/result").json().get("status").asString()).isEqualTo("CANCELLED");
+    assertThat(console.get("/runs/" + id + "/result").json().get("status").asString())
+        .isEqualTo("CANCELLED");
     assertThat(console.post("/runs", body.replace("86400000", "-1")).status()).isEqualTo(400);
   }
 
   @Test
   void schedulesAreCreatedShownAndChanged() {
     String id = "s-" + UUID.randomUUID();
-    String body = "{\"type\": \"purchase\", \"input\": {\"item\": \"x\", \"cents\": 1}, \"cron\": \"0 6 * * *\", \"zone\": \"Europe/Paris\"}";
-    assertThat(console.send("PUT", "/schedules/" + id + "?dryRun=true", body).json().get("done").asBoolean()).isFalse();
+    String body =
+        "{\"type\": \"purchase\", \"input\": {\"item\": \"x\", \"cents\": 1}, \"cron\": \"0 6 * * *\", \"zone\": \"Europe/Paris\"}";
+    assertThat(
+            console
+                .send("PUT", "/schedules/" + id + "?dryRun=true", body)
+                .json()
+                .get("done")
+                .asBoolean())
+        .isFalse();
     assertThat(console.get("/schedules/" + id).status()).isEqualTo(404);
     assertThat(console.send("PUT", "/schedules/" + id, body).status()).isEqualTo(200);
     assertThat(console.get("/schedules/" + id + "?upcoming=3").json().get("upcoming")).hasSize(3);
-    String hourly = "{\"type\": \"purchase\", \"input\": {\"item\": \"x\", \"cents\": 1}, \"everyMs\": 3600000, \"headers\": {\"tenant\": \"blue\"}}";
+    String hourly =
+        "{\"type\": \"purchase\", \"input\": {\"item\": \"x\", \"cents\": 1}, \"everyMs\": 3600000, \"headers\": {\"tenant\": \"blue\"}}";
     assertThat(console.send("PUT", "/schedules/" + id, hourly).status()).isEqualTo(409);
-    assertThat(console.send("PUT", "/schedules/" + id + "?replace=false", hourly).status()).isEqualTo(409);
-    assertThat(console.send("PUT", "/schedules/" + id + "?replace=true&dryRun=true", hourly).json().get("command").asString())
+    assertThat(console.send("PUT", "/schedules/" + id + "?replace=false", hourly).status())
+        .isEqualTo(409);
+    assertThat(
+            console
+                .send("PUT", "/schedules/" + id + "?replace=true&dryRun=true", hourly)
+                .json()
+                .get("command")
+                .asString())
         .contains("--header=tenant=blue --replace");
     assertThat(console.get("/schedules/" + id).json().has("everyMs")).isFalse();
-    assertThat(console.send("PUT", "/schedules/" + id + "?replace=true", hourly).status()).isEqualTo(200);
-    assertThat(console.get("/schedules/" + id).json().at("/headers/tenant").asString()).isEqualTo("blue");
-    assertThat(console.send("PUT", "/schedules/" + id + "?replace=true", body).status()).isEqualTo(200);
+    assertThat(console.send("PUT", "/schedules/" + id + "?replace=true", hourly).status())
+        .isEqualTo(200);
+    assertThat(console.get("/schedules/" + id).json().at("/headers/tenant").asString())
+        .isEqualTo("blue");
+    assertThat(console.send("PUT", "/schedules/" + id + "?replace=true", body).status())
+        .isEqualTo(200);
     String seen = console.get("/schedules/" + id).json().get("revision").asString();
     console.post("/schedules/" + id + "/pause?revision=" + seen, null);
-    assertThat(console.send("PUT", "/schedules/" + id + "?replace=true&revision=" + seen, hourly).json().get("detail").asString())
+    assertThat(
+            console
+                .send("PUT", "/schedules/" + id + "?replace=true&revision=" + seen, hourly)
+                .json()
+                .get("detail")
+                .asString())
         .contains("somebody else has changed it");
     assertThat(console.get("/schedules/" + id).json().get("paused").asBoolean()).isTrue();
     console.post("/schedules/" + id + "/resume", null);
     console.post("/schedules/" + id + "/trigger", null);
     Instant day = Instant.parse("2026-07-01T00:00:00Z");
     JsonNode filled =
-        console.post("/schedules/" + id + "/backfill?dryRun=true", "{\"from\": \"" + day + "\", \"before\": \"" + day.plus(Duration.ofDays(2)) + "\"}").json();
-    assertThat(filled.get("times").valueStream().map(JsonNode::asString)).containsExactly("2026-07-01T04:00:00Z", "2026-07-02T04:00:00Z");
+        console
+            .post(
+                "/schedules/" + id + "/backfill?dryRun=true",
+                "{\"from\": \"" + day + "\", \"before\": \"" + day.plus(Duration.ofDays(2)) + "\"}")
+            .json();
+    assertThat(filled.get("times").valueStream().map(JsonNode::asString))
+        .containsExactly("2026-07-01T04:00:00Z", "2026-07-02T04:00:00Z");
     assertThat(console.get("/schedules").json().get("schedules")).isNotEmpty();
     assertThat(console.send("DELETE", "/schedules/" + id, null).status()).isEqualTo(200);
   }
@@ -616,7 +857,8 @@ class InterfaceTest {
     assertThat(console.send("PUT", queue + seen, "{\"running\": 7}").status()).isEqualTo(200);
     assertThat(console.send("PUT", queue + seen, "{\"running\": 8}").status()).isEqualTo(409);
     assertThat(console.post(queue + "/pause" + seen, null).status()).isEqualTo(409);
-    assertThat(console.send("DELETE", queue + seen, null).json().get("detail").asString()).contains("somebody else has changed it");
+    assertThat(console.send("DELETE", queue + seen, null).json().get("detail").asString())
+        .contains("somebody else has changed it");
     assertThat(console.send("PUT", queue + "?revision=none", "{}").status()).isEqualTo(409);
     assertThat(console.get(queue).json().at("/limits/running").asInt()).isEqualTo(7);
     assertThat(console.get(queue).json().get("paused").asBoolean()).isFalse();
@@ -628,17 +870,29 @@ class InterfaceTest {
   void queuesAreCreatedShownAndChanged() {
     String queue = "/queues/mail%20out";
     assertThat(console.get(queue).status()).isEqualTo(404);
-    assertThat(console.send("PUT", queue + "?dryRun=true", "{\"running\": 5, \"rate\": 200}").json().get("command").asString())
-        .isEqualTo("raftoral queue put --running=5 --running-per-key=0 --rate=200/1000ms --burst=11 --waiting=1000000 --kept-for=40000ms --long-sleep=0ms 'mail out'");
-    assertThat(console.send("PUT", queue, "{\"running\": 5, \"runningPerKey\": 1}").status()).isEqualTo(200);
+    assertThat(
+            console
+                .send("PUT", queue + "?dryRun=true", "{\"running\": 5, \"rate\": 200}")
+                .json()
+                .get("command")
+                .asString())
+        .isEqualTo(
+            "raftoral queue put --running=5 --running-per-key=0 --rate=200/1000ms --burst=11 --waiting=1000000 --kept-for=40000ms --long-sleep=0ms 'mail out'");
+    assertThat(console.send("PUT", queue, "{\"running\": 5, \"runningPerKey\": 1}").status())
+        .isEqualTo(200);
     assertThat(console.get(queue).json().at("/limits/running").asInt()).isEqualTo(5);
     assertThat(console.get(queue).json().get("places")).isEmpty();
     console.post(queue + "/pause", null);
     String body =
         "{\"type\": \"purchase\", \"id\": \"queued\", \"input\": {\"item\": \"x\", \"cents\": 1}, \"queue\": {\"name\": \"mail out\", \"key\": \"mia\"}}";
-    assertThat(console.post("/runs?dryRun=true", body).json().get("command").asString()).contains("--queue='mail out' --key=mia");
+    assertThat(console.post("/runs?dryRun=true", body).json().get("command").asString())
+        .contains("--queue='mail out' --key=mia");
     assertThat(console.post("/runs", body).status()).isEqualTo(200);
-    assertThat(console.post("/runs", body.replace("mail out", "nowhere").replace("queued", "lost")).status()).isEqualTo(404);
+    assertThat(
+            console
+                .post("/runs", body.replace("mail out", "nowhere").replace("queued", "lost"))
+                .status())
+        .isEqualTo(404);
     JsonNode full = console.get(queue).json();
     assertThat(full.get("waiting").asInt()).isEqualTo(1);
     assertThat(full.at("/waits/0/workflow").asString()).isEqualTo("queued");
@@ -652,7 +906,12 @@ class InterfaceTest {
     assertThat(console.post(queue + "/purge", null).status()).isEqualTo(200);
     String changed = console.get(queue).json().get("revision").asString();
     for (int i = 0; i < 2; i++) {
-      assertThat(console.post(queue + "/purge?revision=" + changed, null, "Idempotency-Key", "once").status()).as("try %s", i + 1).isEqualTo(200);
+      assertThat(
+              console
+                  .post(queue + "/purge?revision=" + changed, null, "Idempotency-Key", "once")
+                  .status())
+          .as("try %s", i + 1)
+          .isEqualTo(200);
     }
     assertThat(console.send("PUT", queue, "{\"running\": -1}").status()).isEqualTo(400);
     changesOfOthersStay(queue);
@@ -663,9 +922,19 @@ class InterfaceTest {
   @Test
   void anActiveReplicaIsRetriedButNotLeftOut() {
     String id = started("book");
-    assertThat(console.post("/runs/" + id + "/replicas/retry", "{\"node\": \"n1\"}").json().at("/replicas/0/state").asString())
+    assertThat(
+            console
+                .post("/runs/" + id + "/replicas/retry", "{\"node\": \"n1\"}")
+                .json()
+                .at("/replicas/0/state")
+                .asString())
         .isEqualTo("ACTIVE");
-    assertThat(console.post("/runs/" + id + "/replicas/skip", "{\"node\": \"n1\"}").json().get("detail").asString())
+    assertThat(
+            console
+                .post("/runs/" + id + "/replicas/skip", "{\"node\": \"n1\"}")
+                .json()
+                .get("detail")
+                .asString())
         .contains("n1 is the owner of");
     assertThat(console.post("/runs/" + id + "/replicas/skip", null).status()).isEqualTo(200);
   }
@@ -685,10 +954,12 @@ class InterfaceTest {
     String path = "/runs/" + id;
     console.post(path + "/terminate", null, "Idempotency-Key", "once");
     console.post(path + "/restart", "{\"position\": 0}");
-    assertThat(console.post(path + "/terminate", null, "Idempotency-Key", "once").status()).isEqualTo(200);
+    assertThat(console.post(path + "/terminate", null, "Idempotency-Key", "once").status())
+        .isEqualTo(200);
     assertThat(console.get(path).json().get("status").asString()).isEqualTo("RUNNING");
     console.post(path + "/cancel", null, "Idempotency-Key", "other");
-    assertThat(console.get(path + "/result").json().get("status").asString()).isEqualTo("CANCELLED");
+    assertThat(console.get(path + "/result").json().get("status").asString())
+        .isEqualTo("CANCELLED");
   }
 
   @Test
@@ -696,21 +967,31 @@ class InterfaceTest {
     String path = "/runs/" + ended("book");
     String seen = "?run=" + console.get(path).json().get("run").asLong();
     var restarted = console.post(path + "/restart" + seen, "{\"position\": 0}");
-    assertThat(restarted.json().get("command").asString()).startsWith("raftoral workflow restart --run=");
-    for (String action : List.of("/restart", "/cancel", "/terminate", "/signals/decision", "/updates/discount")) {
+    assertThat(restarted.json().get("command").asString())
+        .startsWith("raftoral workflow restart --run=");
+    for (String action :
+        List.of("/restart", "/cancel", "/terminate", "/signals/decision", "/updates/discount")) {
       var refused = console.post(path + action + seen, "{}");
       assertThat(refused.status()).as(action).isEqualTo(409);
       assertThat(refused.json().get("code").asString()).as(action).isEqualTo("RUN_ENDED");
-      assertThat(refused.json().get("detail").asString()).as(action).contains("restarted or started anew");
+      assertThat(refused.json().get("detail").asString())
+          .as(action)
+          .contains("restarted or started anew");
     }
     assertThat(console.get(path + "/earlier").json().get("runs")).hasSize(2);
     assertThat(console.post(path + "/terminate?run=0", null).status()).isEqualTo(400);
-    assertThat(console.post(path + "/restart?run=" + console.get(path).json().get("run").asLong(), null).status()).isEqualTo(200);
+    assertThat(
+            console
+                .post(path + "/restart?run=" + console.get(path).json().get("run").asLong(), null)
+                .status())
+        .isEqualTo(200);
   }
 
   private static JsonNode batch(String body) {
     String id = console.post("/batches", body).json().get("batch").asString();
-    await().until(() -> console.get("/batches/" + id).json().get("state").asString().equals("FINISHED"));
+    await()
+        .until(
+            () -> console.get("/batches/" + id).json().get("state").asString().equals("FINISHED"));
     return console.get("/batches/" + id).json();
   }
 
@@ -718,8 +999,12 @@ class InterfaceTest {
   void whatWasRepairedCountsAsFailedNoMoreAndIsNotRepairedAgain() {
     BROKEN.set(true);
     List<String> ids = IntStream.range(0, 3).mapToObj(_ -> started("fragile")).toList();
-    ids.forEach(id -> assertThat(console.get("/runs/" + id + "/result").json().get("status").asString()).isEqualTo("FAILED"));
-    List<Long> seen = ids.stream().map(id -> console.get("/runs/" + id).json().get("run").asLong()).toList();
+    ids.forEach(
+        id ->
+            assertThat(console.get("/runs/" + id + "/result").json().get("status").asString())
+                .isEqualTo("FAILED"));
+    List<Long> seen =
+        ids.stream().map(id -> console.get("/runs/" + id).json().get("run").asLong()).toList();
     BROKEN.set(false);
     for (String id : ids.subList(0, 2)) {
       console.post("/runs/" + id + "/restart", "{\"position\": 0}");
@@ -729,35 +1014,50 @@ class InterfaceTest {
     assertThat(found("text=RAGILE-&newest=true")).hasSize(3);
     assertThat(found("text=ragile&failure=BROKEN&newest=true")).containsExactly(ids.get(2));
     JsonNode page = console.get("/runs?text=ragile&newest=false").json();
-    assertThat(page.at("/failures/0").toString()).isEqualTo("{\"failure\":\"IllegalStateException: broken\",\"runs\":3}");
-    assertThat(console.get("/runs?text=ragile&failure=broken").json().at("/runs/0/error").asString())
+    assertThat(page.at("/failures/0").toString())
+        .isEqualTo("{\"failure\":\"IllegalStateException: broken\",\"runs\":3}");
+    assertThat(
+            console.get("/runs?text=ragile&failure=broken").json().at("/runs/0/error").asString())
         .isEqualTo("java.lang.IllegalStateException: broken");
     assertThat(found("status=FAILED&idPrefix=fragile&newest=true")).containsExactly(ids.get(2));
-    assertThat(console.get("/statistics").json().get("workflows").valueStream().mapToLong(count -> count.get("runs").asLong()).sum())
+    assertThat(
+            console
+                .get("/statistics")
+                .json()
+                .get("workflows")
+                .valueStream()
+                .mapToLong(count -> count.get("runs").asLong())
+                .sum())
         .isEqualTo(console.get("/runs?newest=true").json().get("total").asLong());
     String anew = "{\"action\": \"RESTART\", \"position\": 0, ";
     String filter = anew + "\"filter\": {\"status\": [\"FAILED\"], \"idPrefix\": \"fragile\"}}";
     JsonNode plan = console.post("/batches?dryRun=true", filter).json();
     assertThat(plan.get("total").asInt()).isEqualTo(1);
     assertThat(plan.get("leftOut").asInt()).isEqualTo(2);
-    assertThat(plan.get("command").asString()).startsWith("raftoral workflow list --status=FAILED --id-prefix=fragile --newest ");
+    assertThat(plan.get("command").asString())
+        .startsWith("raftoral workflow list --status=FAILED --id-prefix=fragile --newest ");
 
     // Somebody has chosen all three before two of them were restarted.
     String chosen = ids.stream().map(id -> '"' + id + '"').toList() + ", \"runs\": " + seen + "}";
     JsonNode batch = batch(anew + "\"ids\": " + chosen);
-    assertThat(List.of(batch.get("done").asInt(), batch.get("refused").asInt())).containsExactly(1, 2);
+    assertThat(List.of(batch.get("done").asInt(), batch.get("refused").asInt()))
+        .containsExactly(1, 2);
     for (String id : ids) {
       assertThat(console.get("/runs/" + id + "/earlier").json().get("runs")).hasSize(2);
     }
-    assertThat(console.post("/batches", anew + "\"ids\": [\"x\"], \"runs\": []}").status()).isEqualTo(400);
+    assertThat(console.post("/batches", anew + "\"ids\": [\"x\"], \"runs\": []}").status())
+        .isEqualTo(400);
   }
 
-  /** A proxy sends the same request to another node if the first one dies before it has answered. */
+  /**
+   * A proxy sends the same request to another node if the first one dies before it has answered.
+   */
   @Test
   void aBatchThatTwoConsolesHearOfIsCarriedOutOnce() {
     String gone = started("twice");
     List<String> ids = List.of(started("twice"), started("twice"));
-    String body = "{\"action\": \"SIGNAL\", \"signal\": \"note\", \"filter\": {\"status\": [\"RUNNING\"], \"idPrefix\": \"twice\"}}";
+    String body =
+        "{\"action\": \"SIGNAL\", \"signal\": \"note\", \"filter\": {\"status\": [\"RUNNING\"], \"idPrefix\": \"twice\"}}";
     TestConsole other = TestConsole.beside(console.node, console.client());
     try (var _ = other.console) {
       for (TestConsole each : List.of(console, other)) {
@@ -780,21 +1080,28 @@ class InterfaceTest {
     JsonNode before = console.get(path + "/journal").json().at("/entries/0");
     JsonNode charged = console.get(path + "/timeline").json().at("/bars/0");
     assertThat(charged.get("name").asString()).isEqualTo("charge");
-    assertThat(before.get("input")).hasToString("{\"cents\":1000,\"item\":\"book\"}").hasToString(charged.get("input").asString());
-    assertThat(before.get("key").asString()).startsWith("test-").endsWith("/1").isEqualTo(charged.get("key").asString());
+    assertThat(before.get("input"))
+        .hasToString("{\"cents\":1000,\"item\":\"book\"}")
+        .hasToString(charged.get("input").asString());
+    assertThat(before.get("key").asString())
+        .startsWith("test-")
+        .endsWith("/1")
+        .isEqualTo(charged.get("key").asString());
 
     assertThat(console.post(path + "/restart", "{\"position\": 2}").status()).isEqualTo(200);
     JsonNode after = console.get(path + "/journal").json().at("/entries/0");
     assertThat(after.get("time")).isEqualTo(before.get("time"));
     assertThat(after.get("key")).isEqualTo(before.get("key"));
     assertThat(after.get("input")).isEqualTo(before.get("input"));
-    assertThat(console.get(path + "/timeline").json().at("/bars/0").get("from")).isEqualTo(charged.get("from"));
+    assertThat(console.get(path + "/timeline").json().at("/bars/0").get("from"))
+        .isEqualTo(charged.get("from"));
   }
 
   @Test
   void aJournalIsReadInPagesOfAnySize() {
     String path = "/runs/" + ended("book") + "/journal";
-    List<String> whole = console.get(path).json().get("entries").valueStream().map(JsonNode::toString).toList();
+    List<String> whole =
+        console.get(path).json().get("entries").valueStream().map(JsonNode::toString).toList();
     for (int limit : List.of(1, 2, whole.size() - 1, whole.size(), 1000)) {
       List<String> found = new ArrayList<>();
       String token = "";
@@ -817,10 +1124,17 @@ class InterfaceTest {
   void runsAreCountedByTheReleaseThatHasEndedThem() {
     String id = ended("book");
     JsonNode groups = console.get("/runs?type=purchase&groupBy=release").json().get("groups");
-    String release = groups.valueStream().map(each -> each.get("value").asString()).filter(each -> !each.isEmpty()).findFirst().orElseThrow();
+    String release =
+        groups
+            .valueStream()
+            .map(each -> each.get("value").asString())
+            .filter(each -> !each.isEmpty())
+            .findFirst()
+            .orElseThrow();
     assertThat(release).startsWith("code ");
     JsonNode found = console.get("/runs?limit=1000&release=" + release.replace(" ", "%20")).json();
-    assertThat(found.get("runs").valueStream().map(run -> run.get("workflow").asString())).contains(id);
+    assertThat(found.get("runs").valueStream().map(run -> run.get("workflow").asString()))
+        .contains(id);
     assertThat(found.get("command").asString()).contains("#release=");
     assertThat(console.get("/runs?release=0.0.1").json().get("total").asInt()).isZero();
   }
@@ -831,7 +1145,13 @@ class InterfaceTest {
     console.post(path + "/signals/note", "1");
     console.post(path + "/updates/discount", "10");
     console.post(path + "/terminate", "{\"reason\": \"double order\"}");
-    assertThat(console.get(path).json().get("actions").valueStream().map(one -> one.get("kind").asString() + " " + one.get("about").asString()))
+    assertThat(
+            console
+                .get(path)
+                .json()
+                .get("actions")
+                .valueStream()
+                .map(one -> one.get("kind").asString() + " " + one.get("about").asString()))
         .containsExactly("signal note", "update discount", "terminate double order");
     assertThat(console.get(path).json().at("/actions/0/by").asString()).isEqualTo("loopback");
     console.post(path + "/restart", "{\"position\": 0}");
@@ -850,7 +1170,8 @@ class InterfaceTest {
   void badInputIsRefusedWithWhatToDo() {
     String id = started("book");
     assertThat(console.get("/runs/nobody").status()).isEqualTo(404);
-    assertThat(console.get("/runs/nobody").json().get("code").asString()).isEqualTo("UNKNOWN_WORKFLOW");
+    assertThat(console.get("/runs/nobody").json().get("code").asString())
+        .isEqualTo("UNKNOWN_WORKFLOW");
     assertThat(console.get("/nothing").status()).isEqualTo(404);
     assertThat(console.post("/cluster", null).status()).isEqualTo(405);
     assertThat(console.get("/runs?limt=5").json().get("detail").asString()).contains("limt");
@@ -860,13 +1181,39 @@ class InterfaceTest {
     assertThat(console.get("/runs/%ff").status()).isEqualTo(400);
     assertThat(console.post("/runs", "{\"type\": \"purchase\"").status()).isEqualTo(400);
     assertThat(console.post("/runs", "null").status()).isEqualTo(400);
-    assertThat(console.post("/runs", "{\"type\": \"purchase\", \"id\": \"x\", \"imput\": 1}").json().get("detail").asString()).contains("imput");
-    assertThat(console.post("/runs", "{\"type\": \"nothing\", \"id\": \"x\"}").json().get("code").asString()).isEqualTo("UNKNOWN_TYPE");
-    assertThat(console.post("/runs", "{\"type\": \"purchase\", \"id\": \"x\", \"input\": {\"item\": \"x\", \"cent\": 1}}").json().get("detail").asString())
+    assertThat(
+            console
+                .post("/runs", "{\"type\": \"purchase\", \"id\": \"x\", \"imput\": 1}")
+                .json()
+                .get("detail")
+                .asString())
+        .contains("imput");
+    assertThat(
+            console
+                .post("/runs", "{\"type\": \"nothing\", \"id\": \"x\"}")
+                .json()
+                .get("code")
+                .asString())
+        .isEqualTo("UNKNOWN_TYPE");
+    assertThat(
+            console
+                .post(
+                    "/runs",
+                    "{\"type\": \"purchase\", \"id\": \"x\", \"input\": {\"item\": \"x\", \"cent\": 1}}")
+                .json()
+                .get("detail")
+                .asString())
         .contains("cent");
-    assertThat(console.post("/runs/" + id + "/signals/decision", "{", "Idempotency-Key", "k").status()).isEqualTo(400);
-    assertThat(console.post("/runs/" + id + "/signals/decision", "1", "Idempotency-Key", "k".repeat(257)).status()).isEqualTo(400);
-    assertThat(console.send("PUT", "/schedules/x", "{\"type\": \"purchase\"}").status()).isEqualTo(400);
+    assertThat(
+            console.post("/runs/" + id + "/signals/decision", "{", "Idempotency-Key", "k").status())
+        .isEqualTo(400);
+    assertThat(
+            console
+                .post("/runs/" + id + "/signals/decision", "1", "Idempotency-Key", "k".repeat(257))
+                .status())
+        .isEqualTo(400);
+    assertThat(console.send("PUT", "/schedules/x", "{\"type\": \"purchase\"}").status())
+        .isEqualTo(400);
     var tooLarge = console.post("/runs", '"' + "a".repeat(5 << 20) + '"');
     assertThat(tooLarge.status()).isEqualTo(413);
     assertThat(tooLarge.json().get("detail").asString()).contains("4 MiB");

@@ -34,23 +34,32 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs {@code examples/python} as real processes against three nodes, each with a console. Needs {@code python3}. */
+/**
+ * Runs {@code examples/python} as real processes against three nodes, each with a console. Needs
+ * {@code python3}.
+ */
 @Timeout(180)
 class PythonWorkerIT {
-  private static final Path SCRIPT = Path.of(System.getProperty("raftoral.root"), "examples/python/word_count.py");
+  private static final Path SCRIPT =
+      Path.of(System.getProperty("raftoral.root"), "examples/python/word_count.py");
   private static final String TOKEN = "0123456789abcdef-worker";
   private static final Duration PATIENCE = Duration.ofSeconds(60);
 
   record Book(List<String> pages) {}
 
   private static final TaskType<Book, Integer> COUNT_WORDS =
-      TaskType.of("count-words", Book.class, Integer.class).withRetry(RetryPolicy.exponential(5, Duration.ofMillis(10)));
+      TaskType.of("count-words", Book.class, Integer.class)
+          .withRetry(RetryPolicy.exponential(5, Duration.ofMillis(10)));
 
   /** Counts the words of a book with the given number of pages, each of three words. */
   private static final WorkflowType<Integer, Integer> COUNT =
       WorkflowType.of(
-          "count", 1, Integer.class, Integer.class,
-          (context, pages) -> context.task(COUNT_WORDS, new Book(Collections.nCopies(pages, "één two 三"))).call());
+          "count",
+          1,
+          Integer.class,
+          Integer.class,
+          (context, pages) ->
+              context.task(COUNT_WORDS, new Book(Collections.nCopies(pages, "één two 三"))).call());
 
   @TempDir private Path directory;
   private final List<RaftoralNode> nodes = new ArrayList<>();
@@ -67,7 +76,11 @@ class PythonWorkerIT {
     }
 
     void signal(String name) throws IOException, InterruptedException {
-      assertThat(new ProcessBuilder("sh", "-c", "kill -" + name + " " + process.pid()).start().waitFor()).isZero();
+      assertThat(
+              new ProcessBuilder("sh", "-c", "kill -" + name + " " + process.pid())
+                  .start()
+                  .waitFor())
+          .isZero();
     }
   }
 
@@ -89,8 +102,17 @@ class PythonWorkerIT {
                     .start()));
     await()
         .atMost(PATIENCE)
-        .until(() -> client().clusterStatus().nodes().stream().filter(node -> node.console() != null && !node.role().equals("learner")).count() == 3);
-    consoles = client().clusterStatus().nodes().stream().map(NodeStatus::console).map(String::valueOf).toList();
+        .until(
+            () ->
+                client().clusterStatus().nodes().stream()
+                        .filter(node -> node.console() != null && !node.role().equals("learner"))
+                        .count()
+                    == 3);
+    consoles =
+        client().clusterStatus().nodes().stream()
+            .map(NodeStatus::console)
+            .map(String::valueOf)
+            .toList();
   }
 
   @AfterEach
@@ -107,18 +129,35 @@ class PythonWorkerIT {
     return startWorker(token, Map.of());
   }
 
-  private PythonProcess startWorker(String token, Map<String, String> environment) throws IOException {
+  private PythonProcess startWorker(String token, Map<String, String> environment)
+      throws IOException {
     Path output = directory.resolve("worker-" + processes.size() + ".log");
     ProcessBuilder builder =
-        new ProcessBuilder("python3", "-B", SCRIPT.toString()).redirectErrorStream(true).redirectOutput(output.toFile());
-    builder.environment().putAll(Map.of("RAFTORAL_CONSOLES", String.join(",", consoles), "RAFTORAL_TOKEN", token, "RAFTORAL_LEASE_SECONDS", "3"));
+        new ProcessBuilder("python3", "-B", SCRIPT.toString())
+            .redirectErrorStream(true)
+            .redirectOutput(output.toFile());
+    builder
+        .environment()
+        .putAll(
+            Map.of(
+                "RAFTORAL_CONSOLES",
+                String.join(",", consoles),
+                "RAFTORAL_TOKEN",
+                token,
+                "RAFTORAL_LEASE_SECONDS",
+                "3"));
     builder.environment().putAll(environment);
     processes.add(builder.start());
     return new PythonProcess(processes.getLast(), output);
   }
 
   private void awaitProgress(String id) {
-    await().atMost(PATIENCE).until(() -> client().describe(id).activities().stream().anyMatch(each -> each.reported() != null));
+    await()
+        .atMost(PATIENCE)
+        .until(
+            () ->
+                client().describe(id).activities().stream()
+                    .anyMatch(each -> each.reported() != null));
   }
 
   @Test
@@ -128,7 +167,8 @@ class PythonWorkerIT {
     assertThat(unauthorized.log()).contains("status 401");
 
     PythonProcess worker = startWorker(TOKEN);
-    assertThatThrownBy(() -> client().start(COUNT, "empty", 0).result()).hasMessageContaining("the document has no pages");
+    assertThatThrownBy(() -> client().start(COUNT, "empty", 0).result())
+        .hasMessageContaining("the document has no pages");
     assertThat(worker.log()).doesNotContain("Attempt 2");
 
     var _ = client().start(COUNT, "endless", 10_000);
@@ -155,9 +195,11 @@ class PythonWorkerIT {
   void aWorkerUsesTlsOnlyWithAConsoleThatItTrusts() throws Exception {
     TlsFiles files = new TestAuthority(directory).issueServer("console");
     ConsoleOptions options =
-        ConsoleOptions.on("127.0.0.1:0", new Tls(files.authority(), files.certificate(), files.key()))
+        ConsoleOptions.on(
+                "127.0.0.1:0", new Tls(files.authority(), files.certificate(), files.key()))
             .withTokens(directory.resolve("tokens"));
-    try (ConsoleProvider.Console console = new ConsoleStarter().open(options, client(), new ConsoleProvider.Home("test", null))) {
+    try (ConsoleProvider.Console console =
+        new ConsoleStarter().open(options, client(), new ConsoleProvider.Home("test", null))) {
       consoles = List.of(console.url());
       startWorker(TOKEN).awaitLog("CERTIFICATE_VERIFY_FAILED");
       startWorker(TOKEN, Map.of("RAFTORAL_CA_FILE", files.authority().toString()));

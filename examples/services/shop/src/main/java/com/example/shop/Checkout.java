@@ -43,7 +43,10 @@ public class Checkout {
     return bank.charge(order, cents, Workflow.operationKey());
   }
 
-  /** Runs at most once, on a worker. If that worker or the run's node dies meanwhile, the outcome is unknown. */
+  /**
+   * Runs at most once, on a worker. If that worker or the run's node dies meanwhile, the outcome is
+   * unknown.
+   */
   private String print(String order) {
     return Workflow.task(LABEL, order).withDelivery(Delivery.AT_MOST_ONCE).call();
   }

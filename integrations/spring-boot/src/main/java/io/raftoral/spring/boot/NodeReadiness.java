@@ -9,9 +9,10 @@ import org.springframework.boot.availability.ReadinessState;
 import org.springframework.boot.health.application.ReadinessStateHealthIndicator;
 
 /**
- * In place of Boot's own readiness: the application is ready when it says so and its node has caught up with a leader. It
- * stays ready when the leader is lost, which all instances notice at once: requests wait for the next one.
- * An enforced replay check withholds readiness until the build has passed.
+ * In place of Boot's own readiness: the application is ready when it says so and its node has
+ * caught up with a leader. It stays ready when the leader is lost, which all instances notice at
+ * once: requests wait for the next one. An enforced replay check withholds readiness until the
+ * build has passed.
  */
 final class NodeReadiness extends ReadinessStateHealthIndicator {
   private final RaftoralNode node;
@@ -33,7 +34,10 @@ final class NodeReadiness extends ReadinessStateHealthIndicator {
     try {
       NodeHealth health = node.health();
       caughtUp |= health.caughtUp();
-      return caughtUp && !health.gated() && health.failure() == null && health.applyLag() <= maxApplyLag;
+      return caughtUp
+          && !health.gated()
+          && health.failure() == null
+          && health.applyLag() <= maxApplyLag;
     } catch (NodeStoppedException notRunning) {
       // It starts again from the beginning.
       caughtUp = false;

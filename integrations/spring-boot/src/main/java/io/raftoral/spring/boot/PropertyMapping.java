@@ -24,7 +24,8 @@ final class PropertyMapping {
   private final Environment environment;
   private final BundleCertificates certificates;
 
-  PropertyMapping(RaftoralProperties properties, Environment environment, BundleCertificates certificates) {
+  PropertyMapping(
+      RaftoralProperties properties, Environment environment, BundleCertificates certificates) {
     this.properties = properties;
     this.environment = environment;
     this.certificates = certificates;
@@ -35,13 +36,20 @@ final class PropertyMapping {
   NodeBuilder node() {
     String name =
         required(
-            "raftoral.node", properties.node(), "this node's name, such as n1, different for each instance of the service");
+            "raftoral.node",
+            properties.node(),
+            "this node's name, such as n1, different for each instance of the service");
     Path data =
         required(
-            "raftoral.data-dir", properties.dataDir(), "a directory for the node's log and state, on a disk that outlives the process");
+            "raftoral.data-dir",
+            properties.dataDir(),
+            "a directory for the node's log and state, on a disk that outlives the process");
     if (data.startsWith("~") && !Files.exists(data)) {
       throw new ConfigurationException(
-          "raftoral.data-dir is " + data + ", and nobody replaces ~ in properties: write ${user.home}" + data.toString().substring(1));
+          "raftoral.data-dir is "
+              + data
+              + ", and nobody replaces ~ in properties: write ${user.home}"
+              + data.toString().substring(1));
     }
     NodeBuilder builder =
         Raftoral.node(name)
@@ -66,24 +74,31 @@ final class PropertyMapping {
     if (properties.join().isEmpty()) {
       if (properties.peers().isEmpty()) {
         throw new ConfigurationException(
-            "raftoral.peers is not set: it is the address of each node by its name, such as raftoral.peers." + name
+            "raftoral.peers is not set: it is the address of each node by its name, such as raftoral.peers."
+                + name
                 + "=127.0.0.1:7101");
       }
       if (!StringUtils.hasText(listen) && !properties.peers().containsKey(name)) {
         throw new ConfigurationException(
-            "raftoral.node is \"" + name + "\", but raftoral.peers names " + properties.peers().keySet()
+            "raftoral.node is \""
+                + name
+                + "\", but raftoral.peers names "
+                + properties.peers().keySet()
                 + ": write one of these. Names that come from environment variables are in lower case, without dashes");
       }
       builder.peers(properties.peers());
       listen = !StringUtils.hasText(listen) ? properties.peers().get(name) : listen;
-      // Only a node that is alone has port 0. If peers are named, a customizer replaces them, as in tests.
+      // Only a node that is alone has port 0. If peers are named, a customizer replaces them, as in
+      // tests.
       if (listen == null || !listen.endsWith(":0")) {
         PeerSources.check(properties.peers().keySet(), data, environment);
       }
     } else {
       builder.join(String.join(",", properties.join()));
     }
-    builder.listen(required("raftoral.listen", listen, "where the node accepts connections, such as 0.0.0.0:7101"));
+    builder.listen(
+        required(
+            "raftoral.listen", listen, "where the node accepts connections, such as 0.0.0.0:7101"));
     if (StringUtils.hasText(properties.advertise())) {
       builder.advertise(properties.advertise());
     }
@@ -118,7 +133,9 @@ final class PropertyMapping {
     } else if (period != null && rule.status() != null) {
       builder.retention(rule.status(), period);
     } else {
-      throw new ConfigurationException("each of raftoral.retention-rules needs a period, and a type, a status or both, but one is " + rule);
+      throw new ConfigurationException(
+          "each of raftoral.retention-rules needs a period, and a type, a status or both, but one is "
+              + rule);
     }
   }
 

@@ -28,7 +28,10 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.core.env.Environment;
 
-/** A node or a client, as {@link RaftoralProperties} say. Each bean steps back for one of the application's own. */
+/**
+ * A node or a client, as {@link RaftoralProperties} say. Each bean steps back for one of the
+ * application's own.
+ */
 @AutoConfiguration(after = SslAutoConfiguration.class)
 @ConditionalOnBooleanProperty(name = "raftoral.enabled", matchIfMissing = true)
 @EnableConfigurationProperties({RaftoralProperties.class, WorkerProperties.class})
@@ -46,7 +49,8 @@ public final class RaftoralAutoConfiguration {
   }
 
   @Bean
-  PropertyMapping raftoralPropertyMapping(RaftoralProperties properties, Environment environment, BundleCertificates certificates) {
+  PropertyMapping raftoralPropertyMapping(
+      RaftoralProperties properties, Environment environment, BundleCertificates certificates) {
     return new PropertyMapping(properties, environment, certificates);
   }
 
@@ -73,19 +77,27 @@ public final class RaftoralAutoConfiguration {
   }
 
   @Bean
-  QueueDeclarations raftoralQueueDeclarations(RaftoralProperties properties, RaftoralClient client) {
+  QueueDeclarations raftoralQueueDeclarations(
+      RaftoralProperties properties, RaftoralClient client) {
     return new QueueDeclarations(
-        client, properties.queues().entrySet().stream().collect(Collectors.toMap(Map.Entry::getKey, queue -> queue.getValue().limits())));
+        client,
+        properties.queues().entrySet().stream()
+            .collect(Collectors.toMap(Map.Entry::getKey, queue -> queue.getValue().limits())));
   }
 
   /** What nodes run, those of tests included. */
   @Bean
   @ConditionalOnMissingBean
   Workflows raftoralWorkflows(
-      RaftoralProperties properties, Environment environment, ConfigurableListableBeanFactory beans) {
+      RaftoralProperties properties,
+      Environment environment,
+      ConfigurableListableBeanFactory beans) {
     String lint = properties.workflows().lint();
     return new Workflows(
-        beans, environment, properties.workflows().packages(), lint == null ? LintPolicy.DEFAULT : LintPolicy.parse(lint));
+        beans,
+        environment,
+        properties.workflows().packages(),
+        lint == null ? LintPolicy.DEFAULT : LintPolicy.parse(lint));
   }
 
   @Bean
@@ -94,7 +106,8 @@ public final class RaftoralAutoConfiguration {
   }
 
   @Bean
-  WorkerLifecycle raftoralWorkerLifecycle(RaftoralClient client, TaskHandlers handlers, WorkerProperties properties) {
+  WorkerLifecycle raftoralWorkerLifecycle(
+      RaftoralClient client, TaskHandlers handlers, WorkerProperties properties) {
     return new WorkerLifecycle(client, handlers, properties);
   }
 
@@ -136,7 +149,8 @@ public final class RaftoralAutoConfiguration {
     /** Does not need the node to be there: beans that workflows take may use the client. */
     @Bean
     @ConditionalOnMissingBean
-    RaftoralClient raftoralClient(ObjectProvider<NodeLifecycle> lifecycle, ObjectProvider<RaftoralNode> node) {
+    RaftoralClient raftoralClient(
+        ObjectProvider<NodeLifecycle> lifecycle, ObjectProvider<RaftoralNode> node) {
       NodeLifecycle own = lifecycle.getIfAvailable();
       return own == null ? node.getObject().client() : own.client();
     }
@@ -150,7 +164,9 @@ public final class RaftoralAutoConfiguration {
     @Bean
     @ConditionalOnMissingBean
     RaftoralClient raftoralClient(
-        PropertyMapping settings, ObjectProvider<ClientInterceptor> interceptors, ObjectProvider<ValueCodec> codec) {
+        PropertyMapping settings,
+        ObjectProvider<ClientInterceptor> interceptors,
+        ObjectProvider<ValueCodec> codec) {
       ClientOptions options = settings.client();
       ValueCodec own = codec.getIfAvailable();
       options = own == null ? options : options.withValueCodec(own);

@@ -21,15 +21,20 @@ import org.springframework.core.env.SystemEnvironmentPropertySource;
 import org.springframework.util.ClassUtils;
 
 /**
- * Settings that do not mean what they seem to. Spring passes over names that nobody knows, so that values stay unencrypted with
- * {@code raftoral.encryption-key}, and takes times without a unit for milliseconds.
+ * Settings that do not mean what they seem to. Spring passes over names that nobody knows, so that
+ * values stay unencrypted with {@code raftoral.encryption-key}, and takes times without a unit for
+ * milliseconds.
  */
 final class SettingChecks {
   private static final ConfigurationPropertyName ALL = ConfigurationPropertyName.of("raftoral");
 
-  /** What Kubernetes puts into the environment for a service of this name, and what the command reads. */
+  /**
+   * What Kubernetes puts into the environment for a service of this name, and what the command
+   * reads.
+   */
   private static final Pattern OF_OTHERS =
-      Pattern.compile("raftoral\\.((.*\\.)?(service\\.(host|port)|port)(\\W.*)?|java\\.opts|no\\.build|tls)");
+      Pattern.compile(
+          "raftoral\\.((.*\\.)?(service\\.(host|port)|port)(\\W.*)?|java\\.opts|no\\.build|tls)");
 
   /** In an artifact that depends on this one, and that an application may do without. */
   private static final String OF_AGENTS = "io.raftoral.spring.ai.RaftoralAiProperties";
@@ -42,13 +47,16 @@ final class SettingChecks {
     add(ALL.append("transactions"), TransactionsProperties.class);
     add(ALL.append("worker"), WorkerProperties.class);
     if (ClassUtils.isPresent(OF_AGENTS, SettingChecks.class.getClassLoader())) {
-      add(ALL.append("ai"), ClassUtils.resolveClassName(OF_AGENTS, SettingChecks.class.getClassLoader()));
+      add(
+          ALL.append("ai"),
+          ClassUtils.resolveClassName(OF_AGENTS, SettingChecks.class.getClassLoader()));
     }
   }
 
   private void add(ConfigurationPropertyName prefix, Class<?> type) {
     for (RecordComponent each : type.getRecordComponents()) {
-      ConfigurationPropertyName name = prefix.append(each.getName().replaceAll("([A-Z])", "-$1").toLowerCase(Locale.ROOT));
+      ConfigurationPropertyName name =
+          prefix.append(each.getName().replaceAll("([A-Z])", "-$1").toLowerCase(Locale.ROOT));
       if (each.getType().isRecord()) {
         add(name, each.getType());
       } else {
@@ -64,13 +72,19 @@ final class SettingChecks {
     for (ConfigurationPropertySource source : ConfigurationPropertySources.get(environment)) {
       if (source instanceof IterableConfigurationPropertySource iterable) {
         boolean isShell = source.getUnderlyingSource() instanceof SystemEnvironmentPropertySource;
-        iterable.stream().filter(ALL::isAncestorOf).forEach(name -> checks.check(source, name, isShell, wrong));
+        iterable.stream()
+            .filter(ALL::isAncestorOf)
+            .forEach(name -> checks.check(source, name, isShell, wrong));
       }
     }
     return wrong;
   }
 
-  private void check(ConfigurationPropertySource source, ConfigurationPropertyName name, boolean isShell, List<String> wrong) {
+  private void check(
+      ConfigurationPropertySource source,
+      ConfigurationPropertyName name,
+      boolean isShell,
+      List<String> wrong) {
     ConfigurationProperty property = source.getConfigurationProperty(name);
     if (property == null || isShell && OF_OTHERS.matcher(name.toString()).matches()) {
       return;
@@ -79,21 +93,39 @@ final class SettingChecks {
     Class<?> type = type(name, isShell);
     if (type == null) {
       ConfigurationPropertyName near =
-          known.keySet().stream().min(Comparator.comparingInt(each -> distance(text(each), text(name)))).orElseThrow();
+          known.keySet().stream()
+              .min(Comparator.comparingInt(each -> distance(text(each), text(name))))
+              .orElseThrow();
       wrong.add(
-          name + place + " is no setting of Raftoral, and does nothing"
-              + (distance(text(near), text(name)) <= Math.max(1, (text(name).length() - ALL.toString().length()) / 4) ? ": write " + near : ""));
-    } else if (type == Duration.class && String.valueOf(property.getValue()).strip().matches("[1-9]\\d*")) {
-      wrong.add(name + "=" + property.getValue() + place + " has no unit, and means milliseconds: write one, as in 30s or 30d");
+          name
+              + place
+              + " is no setting of Raftoral, and does nothing"
+              + (distance(text(near), text(name))
+                      <= Math.max(1, (text(name).length() - ALL.toString().length()) / 4)
+                  ? ": write " + near
+                  : ""));
+    } else if (type == Duration.class
+        && String.valueOf(property.getValue()).strip().matches("[1-9]\\d*")) {
+      wrong.add(
+          name
+              + "="
+              + property.getValue()
+              + place
+              + " has no unit, and means milliseconds: write one, as in 30s or 30d");
     }
   }
 
-  /** The type of a setting, null if there is none of this name. In a shell, underscores stand for dots and dashes. */
+  /**
+   * The type of a setting, null if there is none of this name. In a shell, underscores stand for
+   * dots and dashes.
+   */
   private @Nullable Class<?> type(ConfigurationPropertyName name, boolean isShell) {
     for (Map.Entry<ConfigurationPropertyName, Class<?>> each : known.entrySet()) {
       boolean isCollection = each.getValue() == Map.class || each.getValue() == List.class;
       boolean isPart = isCollection && each.getKey().isAncestorOf(name);
-      if (each.getKey().equals(name) || isPart || isShell && text(each.getKey()).equals(text(name))) {
+      if (each.getKey().equals(name)
+          || isPart
+          || isShell && text(each.getKey()).equals(text(name))) {
         return each.getValue();
       }
     }

@@ -7,14 +7,14 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * Marks a bean method as the code of a {@linkplain io.raftoral.workflow.TaskType task}. An application with such
- * methods runs a {@link io.raftoral.workflow.Worker}, in node mode and in client mode, which the
- * {@code raftoral.worker} properties configure.
+ * Marks a bean method as the code of a {@linkplain io.raftoral.workflow.TaskType task}. An
+ * application with such methods runs a {@link io.raftoral.workflow.Worker}, in node mode and in
+ * client mode, which the {@code raftoral.worker} properties configure.
  *
- * <p>The method may take the task's input and an {@link io.raftoral.workflow.EffectContext}, both optional and in any
- * order. Its return value is the task's result, and an exception fails the attempt. It is called concurrently and
- * through the bean's proxy, so annotations such as {@code @Transactional} apply. It must not return before its work is
- * done.
+ * <p>The method may take the task's input and an {@link io.raftoral.workflow.EffectContext}, both
+ * optional and in any order. Its return value is the task's result, and an exception fails the
+ * attempt. It is called concurrently and through the bean's proxy, so annotations such as
+ * {@code @Transactional} apply. It must not return before its work is done.
  */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)

@@ -18,7 +18,10 @@ import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.core.annotation.AnnotationUtils;
 import org.springframework.util.ClassUtils;
 
-/** The application's {@link TaskHandler} methods, for registration on a worker of a real or a simulated cluster. */
+/**
+ * The application's {@link TaskHandler} methods, for registration on a worker of a real or a
+ * simulated cluster.
+ */
 public final class TaskHandlers {
   private static final Logger LOG = LoggerFactory.getLogger(TaskHandlers.class);
 
@@ -60,7 +63,13 @@ public final class TaskHandlers {
                 TaskMethod other = methods.putIfAbsent(annotation.value(), added);
                 if (other != null) {
                   throw new ConfigurationException(
-                      "task " + annotation.value() + " has two handlers, " + other + " and " + added + ": remove one");
+                      "task "
+                          + annotation.value()
+                          + " has two handlers, "
+                          + other
+                          + " and "
+                          + added
+                          + ": remove one");
                 }
               });
     }
@@ -87,7 +96,8 @@ public final class TaskHandlers {
           (MethodIntrospector.MetadataLookup<TaskHandler>)
               method -> AnnotatedElementUtils.findMergedAnnotation(method, TaskHandler.class));
     } catch (IllegalStateException | LinkageError unresolvable) {
-      // A library's bean may have methods whose optional dependencies are missing. That must not stop the application.
+      // A library's bean may have methods whose optional dependencies are missing. That must not
+      // stop the application.
       LOG.debug("Cannot inspect {} for @TaskHandler methods", type.getName(), unresolvable);
       return Map.of();
     }

@@ -38,12 +38,21 @@ final class TaskMethod implements TaskBody<@Nullable Object, @Nullable Object> {
     this.bean = bean;
     description = "@TaskHandler " + ClassUtils.getQualifiedMethodName(method, targetClass);
     parameters = method.getParameterTypes();
-    List<Type> inputs = Arrays.stream(method.getGenericParameterTypes()).filter(each -> each != EffectContext.class).toList();
+    List<Type> inputs =
+        Arrays.stream(method.getGenericParameterTypes())
+            .filter(each -> each != EffectContext.class)
+            .toList();
     if (inputs.size() > 1) {
-      throw invalid("has " + inputs.size() + " input parameters, but a task has one input: combine them in a record");
+      throw invalid(
+          "has "
+              + inputs.size()
+              + " input parameters, but a task has one input: combine them in a record");
     }
     if (isAsynchronous(method.getReturnType())) {
-      throw invalid("returns " + method.getReturnType().getSimpleName() + ": wait for the result, and return the value");
+      throw invalid(
+          "returns "
+              + method.getReturnType().getSimpleName()
+              + ": wait for the result, and return the value");
     }
     if (AopUtils.isCglibProxy(bean) && Modifier.isFinal(method.getModifiers())) {
       throw invalid("is final, so the bean's proxy cannot delegate to it: remove the modifier");
@@ -69,7 +78,10 @@ final class TaskMethod implements TaskBody<@Nullable Object, @Nullable Object> {
   }
 
   private static TypeRef<@Nullable Object> resolve(Type declared, Class<?> targetClass) {
-    return TypeRef.of(declared == void.class ? Void.class : GenericTypeResolver.resolveType(declared, targetClass));
+    return TypeRef.of(
+        declared == void.class
+            ? Void.class
+            : GenericTypeResolver.resolveType(declared, targetClass));
   }
 
   private ConfigurationException invalid(String problem) {

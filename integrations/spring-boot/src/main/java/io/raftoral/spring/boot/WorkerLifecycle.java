@@ -7,8 +7,8 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.context.SmartLifecycle;
 
 /**
- * Runs a worker if the application has task handlers. It stops after the web server, whose last requests may wait for
- * tasks, and before the node and the beans, which running tasks still need.
+ * Runs a worker if the application has task handlers. It stops after the web server, whose last
+ * requests may wait for tasks, and before the node and the beans, which running tasks still need.
  */
 final class WorkerLifecycle implements SmartLifecycle {
   private final RaftoralClient client;
@@ -42,7 +42,8 @@ final class WorkerLifecycle implements SmartLifecycle {
     try {
       setter.run();
     } catch (ConfigurationException invalid) {
-      throw new ConfigurationException("raftoral.worker." + property + ": " + invalid.getMessage(), invalid);
+      throw new ConfigurationException(
+          "raftoral.worker." + property + ": " + invalid.getMessage(), invalid);
     }
   }
 

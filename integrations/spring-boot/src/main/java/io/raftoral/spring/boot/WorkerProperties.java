@@ -10,9 +10,11 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  *
  * @param enabled whether this process executes its @TaskHandler methods
  * @param concurrency how many tasks this process executes concurrently
- * @param lease how long a node waits for this worker's heartbeat before the attempt times out; 1s to 10m
+ * @param lease how long a node waits for this worker's heartbeat before the attempt times out; 1s
+ *     to 10m
  * @param name the worker's name in the console and CLI; HOSTNAME with a random suffix unless set
- * @param shutdownTimeout how long running tasks may take to finish at shutdown before they are interrupted
+ * @param shutdownTimeout how long running tasks may take to finish at shutdown before they are
+ *     interrupted
  */
 @ConfigurationProperties("raftoral.worker")
 record WorkerProperties(

@@ -64,12 +64,15 @@ class RaftoralAutoConfigurationTest {
 
   private ApplicationContextRunner nodeOne() {
     return new ApplicationContextRunner()
-        .withConfiguration(AutoConfigurations.of(RaftoralAutoConfiguration.class, SslAutoConfiguration.class))
-        .withPropertyValues("spring.application.name=shop", "raftoral.node=n1", "raftoral.data-dir=" + directory);
+        .withConfiguration(
+            AutoConfigurations.of(RaftoralAutoConfiguration.class, SslAutoConfiguration.class))
+        .withPropertyValues(
+            "spring.application.name=shop", "raftoral.node=n1", "raftoral.data-dir=" + directory);
   }
 
   private static String advice(@Nullable Throwable failure) {
-    FailureAnalysis analysis = new RaftoralFailureAnalyzer().analyze(Objects.requireNonNull(failure));
+    FailureAnalysis analysis =
+        new RaftoralFailureAnalyzer().analyze(Objects.requireNonNull(failure));
     return Objects.requireNonNull(analysis).getDescription() + "\n" + analysis.getAction();
   }
 
@@ -77,7 +80,9 @@ class RaftoralAutoConfigurationTest {
   void withoutANameForTheClusterNothingStarts() {
     application()
         .withPropertyValues("spring.application.name=")
-        .run(context -> assertThat(advice(context.getStartupFailure())).contains("Set raftoral.cluster"));
+        .run(
+            context ->
+                assertThat(advice(context.getStartupFailure())).contains("Set raftoral.cluster"));
   }
 
   @Test
@@ -86,7 +91,9 @@ class RaftoralAutoConfigurationTest {
       String address = "127.0.0.1:" + taken.getLocalPort();
       application()
           .withPropertyValues("raftoral.console=" + address)
-          .run(context -> assertThat(advice(context.getStartupFailure())).contains("console", address));
+          .run(
+              context ->
+                  assertThat(advice(context.getStartupFailure())).contains("console", address));
     }
   }
 
@@ -106,7 +113,9 @@ class RaftoralAutoConfigurationTest {
     assertThat(marker).doesNotExist();
     application()
         .withPropertyValues("raftoral.log-store=paper")
-        .run(context -> assertThat(context).getFailure().hasStackTraceContaining("raftoral.log-store"));
+        .run(
+            context ->
+                assertThat(context).getFailure().hasStackTraceContaining("raftoral.log-store"));
   }
 
   @Test
@@ -115,8 +124,10 @@ class RaftoralAutoConfigurationTest {
         .withPropertyValues("raftoral.owners=every-node", "raftoral.labels=gpu,eu")
         .run(
             context -> {
-              assertThat(context.getBean(RaftoralProperties.class).owners()).isSameAs(Owners.EVERY_NODE);
-              assertThat(context.getBean(RaftoralProperties.class).labels()).containsExactly("gpu", "eu");
+              assertThat(context.getBean(RaftoralProperties.class).owners())
+                  .isSameAs(Owners.EVERY_NODE);
+              assertThat(context.getBean(RaftoralProperties.class).labels())
+                  .containsExactly("gpu", "eu");
             });
     application()
         .withPropertyValues("raftoral.owners=all")
@@ -130,7 +141,10 @@ class RaftoralAutoConfigurationTest {
   void theMemoryBudgetReachesTheNode() {
     application()
         .withPropertyValues("raftoral.limits.run-memory=2KB")
-        .run(context -> assertThat(advice(context.getStartupFailure())).contains("must be at least 1048576, but is 2048"));
+        .run(
+            context ->
+                assertThat(advice(context.getStartupFailure()))
+                    .contains("must be at least 1048576, but is 2048"));
   }
 
   @Test
@@ -138,7 +152,10 @@ class RaftoralAutoConfigurationTest {
     application().run(context -> assertThat(context).hasNotFailed());
     application()
         .withPropertyValues("spring.application.name=store")
-        .run(context -> assertThat(advice(context.getStartupFailure())).contains("Set raftoral.cluster=shop on every node"));
+        .run(
+            context ->
+                assertThat(advice(context.getStartupFailure()))
+                    .contains("Set raftoral.cluster=shop on every node"));
   }
 
   /** The jar names one node for development, and the environment others. */
@@ -167,14 +184,19 @@ class RaftoralAutoConfigurationTest {
         .run(
             context ->
                 assertThat(advice(context.getStartupFailure()))
-                    .contains("a cluster of 4 nodes", "n1 from test", "shop0, shop1, shop2 from systemEnvironment", "in one of these places"));
+                    .contains(
+                        "a cluster of 4 nodes",
+                        "n1 from test",
+                        "shop0, shop1, shop2 from systemEnvironment",
+                        "in one of these places"));
     assertThat(directory).isEmptyDirectory();
   }
 
   @Test
   void aPlaceThatNamesAllNodesMayOverrideAddressesOfAnother() {
     deployed("N1").run(context -> assertThat(context).hasNotFailed());
-    deployed("N1", "N2").run(context -> assertThat(advice(context.getStartupFailure())).doesNotContain("places"));
+    deployed("N1", "N2")
+        .run(context -> assertThat(advice(context.getStartupFailure())).doesNotContain("places"));
   }
 
   /** As the command takes it, from a shell that has both. */
@@ -182,45 +204,72 @@ class RaftoralAutoConfigurationTest {
   void peersThatSpringPassesOverFoundNoClusterOfOthers() {
     inShell(Map.of("RAFTORAL_PEERS", "n1=127.0.0.1:7101,n2=127.0.0.1:7102"))
         .withPropertyValues("raftoral.peers.n1=127.0.0.1:7101")
-        .run(context -> assertThat(advice(context.getStartupFailure())).contains("one text in systemEnvironment", "[n1]"));
+        .run(
+            context ->
+                assertThat(advice(context.getStartupFailure()))
+                    .contains("one text in systemEnvironment", "[n1]"));
   }
 
   @Test
   void peersMayBeOneTextAsTheCommandTakesIt() {
     named("n1=127.0.0.1:0").run(context -> assertThat(context).hasNotFailed());
     named("n1=127.0.0.1:7101,127.0.0.1:7102")
-        .run(context -> assertThat(advice(context.getStartupFailure())).contains("\"127.0.0.1:7102\" is not name=host:port", "raftoral.peers"));
-    named("n1=127.0.0.1:7101 n1=127.0.0.1:7102").run(context -> assertThat(advice(context.getStartupFailure())).contains("names n1 twice"));
+        .run(
+            context ->
+                assertThat(advice(context.getStartupFailure()))
+                    .contains("\"127.0.0.1:7102\" is not name=host:port", "raftoral.peers"));
+    named("n1=127.0.0.1:7101 n1=127.0.0.1:7102")
+        .run(context -> assertThat(advice(context.getStartupFailure())).contains("names n1 twice"));
   }
 
   @Test
   void aNodeThatIsNoPeerIsToldTheirNames() {
     application()
         .withPropertyValues("raftoral.node=N1")
-        .run(context -> assertThat(advice(context.getStartupFailure())).contains("\"N1\"", "[n1]", "lower case"));
+        .run(
+            context ->
+                assertThat(advice(context.getStartupFailure()))
+                    .contains("\"N1\"", "[n1]", "lower case"));
   }
 
   @Test
   void aHomeDirectoryThatNobodyFillsInIsRefused() {
     application()
         .withPropertyValues("raftoral.data-dir=~/data")
-        .run(context -> assertThat(advice(context.getStartupFailure())).contains("${user.home}/data"));
+        .run(
+            context ->
+                assertThat(advice(context.getStartupFailure())).contains("${user.home}/data"));
   }
 
   @Test
   void settingsThatDoNotMeanWhatTheySeemToAreNamed() {
     inShell(
             Map.of(
-                "RAFTORAL_ELECTION_TIMEOUT", "3s", "RAFTORAL_LIMITS_OPENRUNS", "7", "RAFTORAL_RETENSION", "30d",
-                "RAFTORAL_SERVICE_HOST", "10.0.0.1", "RAFTORAL_PORT_7101_TCP", "tcp://10.0.0.1:7101"))
+                "RAFTORAL_ELECTION_TIMEOUT",
+                "3s",
+                "RAFTORAL_LIMITS_OPENRUNS",
+                "7",
+                "RAFTORAL_RETENSION",
+                "30d",
+                "RAFTORAL_SERVICE_HOST",
+                "10.0.0.1",
+                "RAFTORAL_PORT_7101_TCP",
+                "tcp://10.0.0.1:7101"))
         .withPropertyValues(
-            "raftoral.encryption-key=keys", "raftoral.client.timeout=30000", "raftoral.labels[0]=gpu", "raftoral.dataDir=" + directory,
-            "raftoral.transactions.create-tables=true", "raftoral.own.thing=1")
+            "raftoral.encryption-key=keys",
+            "raftoral.client.timeout=30000",
+            "raftoral.labels[0]=gpu",
+            "raftoral.dataDir=" + directory,
+            "raftoral.transactions.create-tables=true",
+            "raftoral.own.thing=1")
         .run(
             context ->
                 assertThat(SettingChecks.of(context.getEnvironment()))
                     // Properties of the build.
-                    .filteredOn(each -> System.getProperties().stringPropertyNames().stream().noneMatch(each::startsWith))
+                    .filteredOn(
+                        each ->
+                            System.getProperties().stringPropertyNames().stream()
+                                .noneMatch(each::startsWith))
                     .extracting(each -> each.replaceAll(" \\(.*?\\)", ""))
                     .containsExactlyInAnyOrder(
                         "raftoral.retension is no setting of Raftoral, and does nothing: write raftoral.retention",
@@ -244,10 +293,16 @@ class RaftoralAutoConfigurationTest {
         .run(context -> assertThat(context).hasNotFailed());
     application()
         .withPropertyValues(rule + "status=running", rule + "period=30d")
-        .run(context -> assertThat(advice(context.getStartupFailure())).contains("finished runs, not to status RUNNING"));
+        .run(
+            context ->
+                assertThat(advice(context.getStartupFailure()))
+                    .contains("finished runs, not to status RUNNING"));
     application()
         .withPropertyValues(rule + "type=Checkout")
-        .run(context -> assertThat(advice(context.getStartupFailure())).contains("raftoral.retention-rules needs a period"));
+        .run(
+            context ->
+                assertThat(advice(context.getStartupFailure()))
+                    .contains("raftoral.retention-rules needs a period"));
   }
 
   /** Whoever has founded such a cluster has to be able to start its nodes. */
@@ -255,7 +310,12 @@ class RaftoralAutoConfigurationTest {
   void whereThereAreDataNothingIsFoundedAndNothingRefused() {
     deployed().run(context -> assertThat(context).hasNotFailed());
     // The directory has a word on it, though.
-    deployed("N2").run(context -> assertThat(advice(context.getStartupFailure())).contains("n2").doesNotContain("places"));
+    deployed("N2")
+        .run(
+            context ->
+                assertThat(advice(context.getStartupFailure()))
+                    .contains("n2")
+                    .doesNotContain("places"));
   }
 
   @Test
@@ -264,7 +324,8 @@ class RaftoralAutoConfigurationTest {
         .withPropertyValues("raftoral.workflows.packages=" + Injected.class.getPackageName())
         .run(
             context ->
-                assertThat(advice(context.getStartupFailure())).contains("field bank: take a Runnable in the constructor"));
+                assertThat(advice(context.getStartupFailure()))
+                    .contains("field bank: take a Runnable in the constructor"));
   }
 
   @Configuration(proxyBeanMethods = false)
@@ -286,7 +347,9 @@ class RaftoralAutoConfigurationTest {
 
     @Bean
     NodeBuilderCustomizer more() {
-      return builder -> builder.register(WorkflowType.of("More", 1, String.class, String.class, (run, input) -> input + "!"));
+      return builder ->
+          builder.register(
+              WorkflowType.of("More", 1, String.class, String.class, (run, input) -> input + "!"));
     }
   }
 
@@ -294,7 +357,8 @@ class RaftoralAutoConfigurationTest {
   void constructorsAreCalledBySpringsRulesAndTypesAreFoundAsBeans() {
     application()
         .withUserConfiguration(Friends.class)
-        .withPropertyValues("raftoral.workflows.packages=" + Greeting.class.getPackageName(), "whom=world")
+        .withPropertyValues(
+            "raftoral.workflows.packages=" + Greeting.class.getPackageName(), "whom=world")
         .run(
             context -> {
               RaftoralClient client = context.getBean(RaftoralClient.class);
@@ -346,7 +410,9 @@ class RaftoralAutoConfigurationTest {
               context.start();
               context.getBean(Witness.class).look("again");
             });
-    assertThat(Witness.SEEN).containsExactly("made no node", "running 1", "stopped no node", "again 1", "destroyed no node");
+    assertThat(Witness.SEEN)
+        .containsExactly(
+            "made no node", "running 1", "stopped no node", "again 1", "destroyed no node");
   }
 
   @Test
@@ -357,14 +423,20 @@ class RaftoralAutoConfigurationTest {
               String address = service.getBean(RaftoralNode.class).address();
               application()
                   .withConfiguration(
-                      AutoConfigurations.of(RaftoralHealthAutoConfiguration.class, RaftoralMetricsAutoConfiguration.class))
+                      AutoConfigurations.of(
+                          RaftoralHealthAutoConfiguration.class,
+                          RaftoralMetricsAutoConfiguration.class))
                   .withClassLoader(
-                      new FilteredClassLoader("io.raftoral.workflow.node", "io.raftoral.workflow.metrics", "org.rocksdb"))
+                      new FilteredClassLoader(
+                          "io.raftoral.workflow.node",
+                          "io.raftoral.workflow.metrics",
+                          "org.rocksdb"))
                   .withPropertyValues("raftoral.mode=client", "raftoral.peers.n1=" + address)
                   .run(
                       context -> {
                         assertThat(context).doesNotHaveBean(RaftoralNode.class);
-                        assertThat(context.getBean(RaftoralClient.class).clusterStatus().nodes()).hasSize(1);
+                        assertThat(context.getBean(RaftoralClient.class).clusterStatus().nodes())
+                            .hasSize(1);
                       });
             });
   }
@@ -378,12 +450,16 @@ class RaftoralAutoConfigurationTest {
             context -> {
               SimpleMeterRegistry registry = context.getBean(SimpleMeterRegistry.class);
               context.getBean(RaftoralClient.class).clusterStatus();
-              double term = registry.get("raftoral.raft.term").tag("cluster", "shop").gauge().value();
+              double term =
+                  registry.get("raftoral.raft.term").tag("cluster", "shop").gauge().value();
               context.stop();
               context.start();
               await()
                   .atMost(Duration.ofSeconds(30))
-                  .untilAsserted(() -> assertThat(registry.get("raftoral.raft.term").gauge().value()).isGreaterThan(term));
+                  .untilAsserted(
+                      () ->
+                          assertThat(registry.get("raftoral.raft.term").gauge().value())
+                              .isGreaterThan(term));
             });
   }
 
@@ -404,11 +480,17 @@ class RaftoralAutoConfigurationTest {
         .withBean(
             WorkflowType.class,
             () ->
-                WorkflowType.of("Order", 1, String.class, String.class, (run, input) ->
-                    run.sideEffect("charge", String.class, call -> "receipt").call()))
+                WorkflowType.of(
+                    "Order",
+                    1,
+                    String.class,
+                    String.class,
+                    (run, input) ->
+                        run.sideEffect("charge", String.class, call -> "receipt").call()))
         .run(
             context -> {
-              assertThat(context.getBean(RaftoralClient.class).start("Order", "o", "\"\"").result()).isEqualTo("\"receipt\"");
+              assertThat(context.getBean(RaftoralClient.class).start("Order", "o", "\"\"").result())
+                  .isEqualTo("\"receipt\"");
               assertThat(observed).contains("raftoral.start", "raftoral.effect");
             });
   }
@@ -416,20 +498,26 @@ class RaftoralAutoConfigurationTest {
   @Test
   void anSslBundleProtectsNodesAndClients() throws Exception {
     TestAuthority authority = new TestAuthority(directory.resolve("ca"));
-    ApplicationContextRunner node = withBundle(authority.issue(CertificateIdentity.node("shop", "n1"), DAY));
-    ApplicationContextRunner client = withBundle(authority.issue(CertificateIdentity.client("shop", "tester"), DAY));
+    ApplicationContextRunner node =
+        withBundle(authority.issue(CertificateIdentity.node("shop", "n1"), DAY));
+    ApplicationContextRunner client =
+        withBundle(authority.issue(CertificateIdentity.client("shop", "tester"), DAY));
     node.withPropertyValues("raftoral.data-dir=" + directory.resolve("data"))
         .run(
             service -> {
               String address = "raftoral.peers.n1=" + service.getBean(RaftoralNode.class).address();
               client
                   .withPropertyValues("raftoral.mode=client", address)
-                  .run(context -> assertThat(context.getBean(RaftoralClient.class).clusterStatus().nodes()).hasSize(1));
+                  .run(
+                      context ->
+                          assertThat(context.getBean(RaftoralClient.class).clusterStatus().nodes())
+                              .hasSize(1));
               application()
                   .withPropertyValues("raftoral.mode=client", "raftoral.client.timeout=1s", address)
                   .run(
                       context ->
-                          assertThatThrownBy(() -> context.getBean(RaftoralClient.class).clusterStatus())
+                          assertThatThrownBy(
+                                  () -> context.getBean(RaftoralClient.class).clusterStatus())
                               .isInstanceOf(RaftoralException.class));
             });
   }
@@ -447,9 +535,12 @@ class RaftoralAutoConfigurationTest {
   @Test
   void aSwitchTurnsItOff() {
     new ApplicationContextRunner()
-        .withConfiguration(AutoConfigurations.of(RaftoralAutoConfiguration.class, SslAutoConfiguration.class))
+        .withConfiguration(
+            AutoConfigurations.of(RaftoralAutoConfiguration.class, SslAutoConfiguration.class))
         .withPropertyValues("raftoral.enabled=false")
-        .run(context -> assertThat(context.getBeansOfType(RaftoralClient.class)).isEqualTo(Map.of()));
+        .run(
+            context ->
+                assertThat(context.getBeansOfType(RaftoralClient.class)).isEqualTo(Map.of()));
   }
 
   @Configuration(proxyBeanMethods = false)
@@ -462,13 +553,18 @@ class RaftoralAutoConfigurationTest {
 
   @Test
   void valuesAreEncryptedWithAFileOfKeysOrTheApplicationsOwnCodec() throws IOException {
-    Path keys = Files.writeString(directory.resolve("keys"), "encrypt file AAAAAAAAAAAAAAAAAAAAAA==\n");
+    Path keys =
+        Files.writeString(directory.resolve("keys"), "encrypt file AAAAAAAAAAAAAAAAAAAAAA==\n");
     ApplicationContextRunner greeting =
         application()
             .withUserConfiguration(Friends.class)
             .withPropertyValues(
-                "raftoral.workflows.packages=" + Greeting.class.getPackageName(), "whom=world", "raftoral.encryption-keys=" + keys);
-    greeting.withPropertyValues("raftoral.data-dir=" + directory.resolve("1")).run(context -> assertEncrypted(context, "file"));
+                "raftoral.workflows.packages=" + Greeting.class.getPackageName(),
+                "whom=world",
+                "raftoral.encryption-keys=" + keys);
+    greeting
+        .withPropertyValues("raftoral.data-dir=" + directory.resolve("1"))
+        .run(context -> assertEncrypted(context, "file"));
     greeting
         .withPropertyValues("raftoral.data-dir=" + directory.resolve("2"))
         .withUserConfiguration(Encrypting.class)
@@ -479,10 +575,17 @@ class RaftoralAutoConfigurationTest {
     RaftoralClient client = context.getBean(RaftoralClient.class);
     assertThat(client.start(Greeting::run, "g").result()).isEqualTo("hello, world");
     String node = "raftoral.peers.n1=" + context.getBean(RaftoralNode.class).address();
-    ApplicationContextRunner outside = application().withPropertyValues("raftoral.mode=client", node);
-    outside.run(other -> assertThat(other.getBean(RaftoralClient.class).describe("g").result()).startsWith("\"encrypted (key " + key + ", "));
+    ApplicationContextRunner outside =
+        application().withPropertyValues("raftoral.mode=client", node);
+    outside.run(
+        other ->
+            assertThat(other.getBean(RaftoralClient.class).describe("g").result())
+                .startsWith("\"encrypted (key " + key + ", "));
     outside
         .withPropertyValues("raftoral.encryption-keys=" + directory.resolve("keys"))
-        .run(other -> assertThat(other.getBean(RaftoralClient.class).describe("g").result()).contains(key.equals("file") ? "hello" : "encrypted"));
+        .run(
+            other ->
+                assertThat(other.getBean(RaftoralClient.class).describe("g").result())
+                    .contains(key.equals("file") ? "hello" : "encrypted"));
   }
 }

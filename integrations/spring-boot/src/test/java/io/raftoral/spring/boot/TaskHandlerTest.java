@@ -34,21 +34,32 @@ class TaskHandlerTest {
   record Item(String name, int cents) {}
 
   private static final TaskType<List<Item>, Integer> TOTAL =
-      TaskType.of("total", new TypeRef<List<Item>>() {}, new TypeRef<Integer>() {}).withRetry(RetryPolicy.NONE);
+      TaskType.of("total", new TypeRef<List<Item>>() {}, new TypeRef<Integer>() {})
+          .withRetry(RetryPolicy.NONE);
 
   private static final WorkflowType<String, String> ORDER =
-      WorkflowType.of("order", 1, String.class, String.class, (context, name) -> {
-        int total = context.task(TOTAL, List.of(new Item(name, 40), new Item(name, 2))).call();
-        context.task(task("notify", Void.class), name).call();
-        try {
-          return context.task(task("print", String.class), name).call();
-        } catch (SideEffectFailedException failed) {
-          return total + " " + failed.failureType();
-        }
-      });
+      WorkflowType.of(
+          "order",
+          1,
+          String.class,
+          String.class,
+          (context, name) -> {
+            int total = context.task(TOTAL, List.of(new Item(name, 40), new Item(name, 2))).call();
+            context.task(task("notify", Void.class), name).call();
+            try {
+              return context.task(task("print", String.class), name).call();
+            } catch (SideEffectFailedException failed) {
+              return total + " " + failed.failureType();
+            }
+          });
 
   private static final WorkflowType<String, String> SLOW =
-      WorkflowType.of("slow", 1, String.class, String.class, (context, name) -> context.task(task("slow", String.class), name).call());
+      WorkflowType.of(
+          "slow",
+          1,
+          String.class,
+          String.class,
+          (context, name) -> context.task(task("slow", String.class), name).call());
 
   @TempDir private Path directory;
 
@@ -111,18 +122,21 @@ class TaskHandlerTest {
 
   private static ApplicationContextRunner application() {
     return new ApplicationContextRunner()
-        .withConfiguration(AutoConfigurations.of(RaftoralAutoConfiguration.class, SslAutoConfiguration.class))
+        .withConfiguration(
+            AutoConfigurations.of(RaftoralAutoConfiguration.class, SslAutoConfiguration.class))
         .withPropertyValues("spring.application.name=shop");
   }
 
   private ApplicationContextRunner nodeMode() {
     return application()
-        .withPropertyValues("raftoral.node=n1", "raftoral.peers.n1=127.0.0.1:0", "raftoral.data-dir=" + directory)
+        .withPropertyValues(
+            "raftoral.node=n1", "raftoral.peers.n1=127.0.0.1:0", "raftoral.data-dir=" + directory)
         .withBean("order", WorkflowType.class, () -> ORDER);
   }
 
   private static ApplicationContextRunner clientMode(RaftoralNode node) {
-    return application().withPropertyValues("raftoral.mode=client", "raftoral.client.addresses=" + node.address());
+    return application()
+        .withPropertyValues("raftoral.mode=client", "raftoral.client.addresses=" + node.address());
   }
 
   private RaftoralNode startNode() {
@@ -153,11 +167,15 @@ class TaskHandlerTest {
         .run(
             context -> {
               RaftoralClient client = context.getBean(RaftoralClient.class);
-              assertThat(client.start(ORDER, "o-1", "pen").result()).isEqualTo("42 java.io.IOException");
+              assertThat(client.start(ORDER, "o-1", "pen").result())
+                  .isEqualTo("42 java.io.IOException");
               assertThat(target.notified).containsExactly("o-1 pen");
               assertThat(intercepted).containsSubsequence("total", "send", "print");
-              assertThat(client.tasks().status().workers()).extracting(TaskStatus.ConnectedWorker::name).containsExactly("w1");
-              assertThat(SettingChecks.of(context.getEnvironment())).noneMatch(warning -> warning.contains("raftoral.worker"));
+              assertThat(client.tasks().status().workers())
+                  .extracting(TaskStatus.ConnectedWorker::name)
+                  .containsExactly("w1");
+              assertThat(SettingChecks.of(context.getEnvironment()))
+                  .noneMatch(warning -> warning.contains("raftoral.worker"));
             });
   }
 
@@ -165,11 +183,13 @@ class TaskHandlerTest {
   void aClientExecutesLazyHandlersUnlessItsWorkerIsDisabled() {
     try (RaftoralNode node = startNode()) {
       var run = node.client().start(ORDER, "o-1", "pen");
-      ApplicationContextRunner client = clientMode(node).withBean(Handlers.class, Handlers::new, bean -> bean.setLazyInit(true));
+      ApplicationContextRunner client =
+          clientMode(node).withBean(Handlers.class, Handlers::new, bean -> bean.setLazyInit(true));
       client
           .withPropertyValues("raftoral.worker.enabled=false")
           .run(context -> assertThat(context.getBean(WorkerLifecycle.class).isRunning()).isFalse());
-      clientMode(node).run(context -> assertThat(context.getBean(WorkerLifecycle.class).isRunning()).isFalse());
+      clientMode(node)
+          .run(context -> assertThat(context.getBean(WorkerLifecycle.class).isRunning()).isFalse());
       client.run(context -> assertThat(run.result()).isEqualTo("42 java.io.IOException"));
     }
   }
@@ -236,15 +256,19 @@ class TaskHandlerTest {
     try (RaftoralNode node = startNode()) {
       ApplicationContextRunner valid = clientMode(node).withBean(Handlers.class, Handlers::new);
       assertFails(valid.withBean(TwoInputs.class), "TwoInputs.handle has 2 input parameters");
-      assertFails(valid.withBean(Asynchronous.class), "Asynchronous.handle returns CompletableFuture");
+      assertFails(
+          valid.withBean(Asynchronous.class), "Asynchronous.handle returns CompletableFuture");
       assertFails(valid.withBean(BadName.class), "BadName.handle: ");
       assertFails(valid.withBean(SecondPrinter.class), "task print has two handlers");
-      assertFails(valid.withPropertyValues("raftoral.worker.concurrency=0"), "raftoral.worker.concurrency: ");
+      assertFails(
+          valid.withPropertyValues("raftoral.worker.concurrency=0"),
+          "raftoral.worker.concurrency: ");
       assertFails(valid.withPropertyValues("raftoral.worker.lease=10"), "raftoral.worker.lease: ");
     }
   }
 
   private static void assertFails(ApplicationContextRunner application, String message) {
-    application.run(context -> assertThat(context).getFailure().cause().hasMessageContaining(message));
+    application.run(
+        context -> assertThat(context).getFailure().cause().hasMessageContaining(message));
   }
 }

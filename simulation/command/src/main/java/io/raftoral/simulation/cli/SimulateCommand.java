@@ -35,7 +35,8 @@ import picocli.CommandLine.Option;
 /**
  * Runs whole simulated clusters from seeds, or one from a plan file.
  *
- * <p>Exit codes: 0 all invariants held; 1 safety, 2 liveness, 3 crash or assertion, 4 non-determinism; 5 wrong usage.
+ * <p>Exit codes: 0 all invariants held; 1 safety, 2 liveness, 3 crash or assertion, 4
+ * non-determinism; 5 wrong usage.
  */
 @Command(
     name = "simulate",
@@ -52,43 +53,66 @@ public final class SimulateCommand implements Callable<Integer> {
   /** Seeds after which a run counts as long: then every mark must have been hit. */
   private static final int LONG_RUN_SEEDS = 2_000;
 
-  @Option(names = "--seeds", defaultValue = "1..200", description = "One seed or a range (default: ${DEFAULT-VALUE}).")
+  @Option(
+      names = "--seeds",
+      defaultValue = "1..200",
+      description = "One seed or a range (default: ${DEFAULT-VALUE}).")
   private String seeds = "1..200";
 
-  @Option(names = "--nodes", defaultValue = "0", description = "Voters, 1 to 9 (default: drawn from the seed).")
+  @Option(
+      names = "--nodes",
+      defaultValue = "0",
+      description = "Voters, 1 to 9 (default: drawn from the seed).")
   private int nodes;
 
   @Option(
       names = "--profile",
       defaultValue = "swarm",
-      description = "Which faults: swarm, election, partition, crash, disk, membership, workflow, upgrade, deploy, owners, queues (default: swarm).")
+      description =
+          "Which faults: swarm, election, partition, crash, disk, membership, workflow, upgrade, deploy, owners, queues (default: swarm).")
   private String profile = "swarm";
 
   @Option(
       names = "--owners",
       paramLabel = "leader|every-node",
-      description = "Who acts for workflows, with --profile workflow (default: drawn from the seed).")
+      description =
+          "Who acts for workflows, with --profile workflow (default: drawn from the seed).")
   private @Nullable String owners;
 
-  @Option(names = "--time-limit", description = "Stop after this wall-clock time, such as 90s or 10m.")
+  @Option(
+      names = "--time-limit",
+      description = "Stop after this wall-clock time, such as 90s or 10m.")
   private @Nullable String timeLimit;
 
-  @Option(names = "--plan", description = "Replay the plan in this file instead of drawing plans from seeds.")
+  @Option(
+      names = "--plan",
+      description = "Replay the plan in this file instead of drawing plans from seeds.")
   private @Nullable Path planFile;
 
-  @Option(names = "--log", defaultValue = "none", description = "full: print every event of the run (one seed or plan).")
+  @Option(
+      names = "--log",
+      defaultValue = "none",
+      description = "full: print every event of the run (one seed or plan).")
   private String log = "none";
 
-  @Option(names = "--jobs", defaultValue = "1", description = "Threads; each runs a seed of its own (default: 1).")
+  @Option(
+      names = "--jobs",
+      defaultValue = "1",
+      description = "Threads; each runs a seed of its own (default: 1).")
   private int jobs;
 
   @Option(names = "--stats", description = "Print rates and how often each rare path was taken.")
   private boolean stats;
 
-  @Option(names = "--twice", description = "Run every seed twice and compare the hashes over all events.")
+  @Option(
+      names = "--twice",
+      description = "Run every seed twice and compare the hashes over all events.")
   private boolean twice;
 
-  @Option(names = "--shrink-runs", defaultValue = "400", description = "Runs that shrinking may take (default: 400).")
+  @Option(
+      names = "--shrink-runs",
+      defaultValue = "400",
+      description = "Runs that shrinking may take (default: 400).")
   private int shrinkRuns = PlanShrinker.DEFAULT_BUDGET_RUNS;
 
   @Option(
@@ -99,10 +123,14 @@ public final class SimulateCommand implements Callable<Integer> {
 
   @Option(
       names = "--planted",
-      description = "Plant these bugs (or all) into the production classes, one by one, and look for them; --time-limit is for each.")
+      description =
+          "Plant these bugs (or all) into the production classes, one by one, and look for them; --time-limit is for each.")
   private @Nullable String planted;
 
-  @Option(names = "--max-seeds", defaultValue = "2000", description = "Seeds to find a planted bug in (default: 2000).")
+  @Option(
+      names = "--max-seeds",
+      defaultValue = "2000",
+      description = "Seeds to find a planted bug in (default: 2000).")
   private long maxSeeds;
 
   private final PrintStream console;
@@ -161,7 +189,8 @@ public final class SimulateCommand implements Callable<Integer> {
     int foundBugs = 0;
     double seconds = 0;
     console.printf("%-40s %8s %8s  %s%n", "planted bug", "seeds", "core s", "found by");
-    try (WorkerJvm worker = new WorkerJvm(bugs.stream().map(PlantedBug::profile).distinct().toArray(Profile[]::new))) {
+    try (WorkerJvm worker =
+        new WorkerJvm(bugs.stream().map(PlantedBug::profile).distinct().toArray(Profile[]::new))) {
       worker.start();
       for (PlantedBug bug : bugs) {
         Duration before = worker.cpuTime();
@@ -171,12 +200,19 @@ public final class SimulateCommand implements Callable<Integer> {
         foundBugs += found == null ? 0 : 1;
         console.printf(
             "%-40s %8s %8.1f  %s%n",
-            bug, found == null ? "-" : "" + found.seeds(), taken, found == null ? "NOT FOUND" : found.invariant());
+            bug,
+            found == null ? "-" : "" + found.seeds(),
+            taken,
+            found == null ? "NOT FOUND" : found.invariant());
       }
     }
     console.printf(
         "simulate: %s%d of %d planted bugs were found in %.1f minutes of a core, %.1f a minute%n",
-        foundBugs == bugs.size() ? "ok, " : "", foundBugs, bugs.size(), seconds / 60, foundBugs * 60 / Math.max(1, seconds));
+        foundBugs == bugs.size() ? "ok, " : "",
+        foundBugs,
+        bugs.size(),
+        seconds / 60,
+        foundBugs * 60 / Math.max(1, seconds));
     return foundBugs == bugs.size() ? ExitCodes.OK : ExitCodes.SAFETY;
   }
 
@@ -186,9 +222,13 @@ public final class SimulateCommand implements Callable<Integer> {
   }
 
   private int one(SimPlan plan) {
-    Trace trace = log.equals("full") ? Trace.following(line -> console.println(Trace.line(line))) : Trace.recent();
+    Trace trace =
+        log.equals("full")
+            ? Trace.following(line -> console.println(Trace.line(line)))
+            : Trace.recent();
     RunResult result = Simulation.run(plan, trace);
-    console.printf("seed %d: %d events, hash %016x%n", plan.seed(), result.counts().events(), result.hash());
+    console.printf(
+        "seed %d: %d events, hash %016x%n", plan.seed(), result.counts().events(), result.hash());
     Violation violation = result.violation();
     if (violation == null) {
       console.println("simulate: ok");
@@ -206,7 +246,8 @@ public final class SimulateCommand implements Callable<Integer> {
     SeedRange range = SeedRange.parse(seeds);
     Profile drawn = parseProfile();
     if (nodes < 0 || nodes > SimPlan.MAX_NODES) {
-      throw new IllegalArgumentException("--nodes is 1 to " + SimPlan.MAX_NODES + ", but is " + nodes);
+      throw new IllegalArgumentException(
+          "--nodes is 1 to " + SimPlan.MAX_NODES + ", but is " + nodes);
     }
     if (jobs < 1) {
       throw new IllegalArgumentException("--jobs must be at least 1, but is " + jobs);
@@ -276,12 +317,15 @@ public final class SimulateCommand implements Callable<Integer> {
       return null;
     }
     if (planted != null || planFile != null || parseProfile() != Profile.WORKFLOW) {
-      throw new IllegalArgumentException("--owners is for seeds of --profile workflow, without --plan and --planted");
+      throw new IllegalArgumentException(
+          "--owners is for seeds of --profile workflow, without --plan and --planted");
     }
     return Arrays.stream(OwnerPolicy.values())
         .filter(known -> known.toString().equals(owners))
         .findFirst()
-        .orElseThrow(() -> new IllegalArgumentException("--owners is leader or every-node, but is " + owners));
+        .orElseThrow(
+            () ->
+                new IllegalArgumentException("--owners is leader or every-node, but is " + owners));
   }
 
   private int run(SeedRange range, Profile drawn, long limitNanos, AtomicBoolean interrupted)
@@ -289,17 +333,21 @@ public final class SimulateCommand implements Callable<Integer> {
     SeedReport progress = new SeedReport(console, range.count());
     List<RunResult> different = new java.util.concurrent.CopyOnWriteArrayList<>();
     SeedRunner[] runner = new SeedRunner[1];
-    runner[0] = new SeedRunner(
-        seed -> plan(seed, drawn),
-        range.first(),
-        range.last(),
-        () -> interrupted.get() || !different.isEmpty() || progress.elapsed().toNanos() > limitNanos,
-        result -> {
-          if (twice && result.ok() && Simulation.run(result.plan()).hash() != result.hash()) {
-            different.add(result);
-          }
-          progress.tick(runner[0].counts());
-        });
+    runner[0] =
+        new SeedRunner(
+            seed -> plan(seed, drawn),
+            range.first(),
+            range.last(),
+            () ->
+                interrupted.get()
+                    || !different.isEmpty()
+                    || progress.elapsed().toNanos() > limitNanos,
+            result -> {
+              if (twice && result.ok() && Simulation.run(result.plan()).hash() != result.hash()) {
+                different.add(result);
+              }
+              progress.tick(runner[0].counts());
+            });
     runner[0].run(jobs);
     progress.end(runner[0].counts());
     if (stats) {
@@ -307,8 +355,11 @@ public final class SimulateCommand implements Callable<Integer> {
     }
     if (!different.isEmpty()) {
       SimPlan plan = different.getFirst().plan();
-      console.println("simulate: seed " + plan.seed() + " gave two different runs; "
-          + FailureReport.firstDifference(plan));
+      console.println(
+          "simulate: seed "
+              + plan.seed()
+              + " gave two different runs; "
+              + FailureReport.firstDifference(plan));
       return ExitCodes.NON_DETERMINISM;
     }
     RunResult failure = runner[0].failure();
@@ -328,8 +379,14 @@ public final class SimulateCommand implements Callable<Integer> {
         return ExitCodes.LIVENESS;
       }
     }
-    console.println("simulate: ok (" + runner.counts().runs() + " of " + range.count() + " seeds in "
-        + elapsed.toSeconds() + " s)");
+    console.println(
+        "simulate: ok ("
+            + runner.counts().runs()
+            + " of "
+            + range.count()
+            + " seeds in "
+            + elapsed.toSeconds()
+            + " s)");
     return ExitCodes.OK;
   }
 }

@@ -67,12 +67,17 @@ public final class MutantReport {
           finders.merge(found.substring(found.indexOf(' ') + 1), 1, Integer::sum);
         }
         if (judged % EVERY == 0) {
-          out.printf("%d of %d changes tried, %d not noticed, %d s%n",
-              judged, mutants.size(), unnoticed, Duration.ofNanos(System.nanoTime() - began).toSeconds());
+          out.printf(
+              "%d of %d changes tried, %d not noticed, %d s%n",
+              judged,
+              mutants.size(),
+              unnoticed,
+              Duration.ofNanos(System.nanoTime() - began).toSeconds());
         }
       }
     }
-    out.printf("%d changes tried, %d noticed, %d not; by what:%n", judged, judged - unnoticed, unnoticed);
+    out.printf(
+        "%d changes tried, %d noticed, %d not; by what:%n", judged, judged - unnoticed, unnoticed);
     finders.forEach((invariant, count) -> out.printf("  %-28s %5d%n", invariant, count));
   }
 

@@ -22,7 +22,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 
-/** A change of one method of one class. A patch that changes nothing is an error: the class has moved on without it. */
+/**
+ * A change of one method of one class. A patch that changes nothing is an error: the class has
+ * moved on without it.
+ */
 sealed interface Patch {
   /** In place of an ordinal: every instruction that fits. */
   int ALL = -1;
@@ -36,39 +39,65 @@ sealed interface Patch {
   /** The method does nothing but return a constant. */
   record Returns(String className, String method, long value) implements Patch {}
 
-  /** Inside the method, calls of {@code callee} answer a constant instead: null where an object is due, nothing at all. */
+  /**
+   * Inside the method, calls of {@code callee} answer a constant instead: null where an object is
+   * due, nothing at all.
+   */
   record CallAnswers(String className, String method, String callee, long value) implements Patch {}
 
-  /** Like {@link CallAnswers}, but only while a field of this object, of the named type, is not null. */
-  record CallAnswersIfSet(String className, String method, String callee, long value, String field, String type)
+  /**
+   * Like {@link CallAnswers}, but only while a field of this object, of the named type, is not
+   * null.
+   */
+  record CallAnswersIfSet(
+      String className, String method, String callee, long value, String field, String type)
       implements Patch {}
 
-  /** Inside the method, the {@code ordinal}-th call of {@code callee}, from 0, answers a constant. */
-  record OneCallAnswers(String className, String method, String callee, int ordinal, long value) implements Patch {}
-
-  /** Inside the method, the {@code ordinal}-th call of {@code callee}, whose last two arguments are longs, answers the first. */
-  record CallGivesFirst(String className, String method, String callee, int ordinal) implements Patch {}
-
-  /** Inside the method, calls of {@code callee} call another method of the same class and type. */
-  record CallsOther(String className, String method, String callee, String other) implements Patch {}
-
-  /** Inside the method, the {@code ordinal}-th conditional branch, from 0, always or never jumps. */
-  record BranchForced(String className, String method, int ordinal, boolean jumps) implements Patch {}
-
-  /** Inside the method, reads of one field read another of the same type. */
-  record ReadsOtherField(String className, String method, String field, String other) implements Patch {}
+  /**
+   * Inside the method, the {@code ordinal}-th call of {@code callee}, from 0, answers a constant.
+   */
+  record OneCallAnswers(String className, String method, String callee, int ordinal, long value)
+      implements Patch {}
 
   /**
-   * Inside the method, the {@code ordinal}-th read of a long variable, from 0, asks another object instead.
+   * Inside the method, the {@code ordinal}-th call of {@code callee}, whose last two arguments are
+   * longs, answers the first.
+   */
+  record CallGivesFirst(String className, String method, String callee, int ordinal)
+      implements Patch {}
+
+  /** Inside the method, calls of {@code callee} call another method of the same class and type. */
+  record CallsOther(String className, String method, String callee, String other)
+      implements Patch {}
+
+  /**
+   * Inside the method, the {@code ordinal}-th conditional branch, from 0, always or never jumps.
+   */
+  record BranchForced(String className, String method, int ordinal, boolean jumps)
+      implements Patch {}
+
+  /** Inside the method, reads of one field read another of the same type. */
+  record ReadsOtherField(String className, String method, String field, String other)
+      implements Patch {}
+
+  /**
+   * Inside the method, the {@code ordinal}-th read of a long variable, from 0, asks another object
+   * instead.
    *
    * @param field of this object, that has the other one
    * @param type the field's, an interface
    * @param callee its method, without arguments
    */
-  record VariableAsks(String className, String method, int ordinal, String field, String type, String callee) implements Patch {}
+  record VariableAsks(
+      String className, String method, int ordinal, String field, String type, String callee)
+      implements Patch {}
 
-  /** Inside the method, the {@code ordinal}-th read of a long variable, from 0, reads a field of this object instead. */
-  record VariableReads(String className, String method, int ordinal, String field) implements Patch {}
+  /**
+   * Inside the method, the {@code ordinal}-th read of a long variable, from 0, reads a field of
+   * this object instead.
+   */
+  record VariableReads(String className, String method, int ordinal, String field)
+      implements Patch {}
 
   /** Inside the method, a field of type long is set to a constant. */
   record Sets(String className, String method, String field, long value) implements Patch {}
@@ -104,7 +133,8 @@ sealed interface Patch {
     return switch (this) {
       case Returns p ->
           (builder, element) -> {
-            if (element instanceof MethodModel method && method.methodName().equalsString(p.method())) {
+            if (element instanceof MethodModel method
+                && method.methodName().equalsString(p.method())) {
               changes.incrementAndGet();
               builder.transformMethod(method, returning(method, p.value()));
             } else {
@@ -113,7 +143,8 @@ sealed interface Patch {
           };
       case Skips p ->
           (builder, element) -> {
-            if (element instanceof MethodModel method && method.methodName().equalsString(p.method())) {
+            if (element instanceof MethodModel method
+                && method.methodName().equalsString(p.method())) {
               changes.incrementAndGet();
               builder.transformMethod(method, skipping());
             } else {
@@ -122,41 +153,71 @@ sealed interface Patch {
           };
       case ComparesEqual p ->
           replacing(
-              p.method(), p.nth() - 1, changes, OperatorInstruction.class,
+              p.method(),
+              p.nth() - 1,
+              changes,
+              OperatorInstruction.class,
               compare -> compare.opcode() == Opcode.LCMP,
               (builder, compare) -> builder.pop2().pop2().loadConstant(0));
       case CallAnswers p ->
           replacing(
-              p.method(), ALL, changes, InvokeInstruction.class,
+              p.method(),
+              ALL,
+              changes,
+              InvokeInstruction.class,
               call -> call.name().equalsString(p.callee()),
               (builder, call) -> answer(builder, call, p.value()));
       case CallAnswersIfSet p ->
           replacing(
-              p.method(), ALL, changes, InvokeInstruction.class,
+              p.method(),
+              ALL,
+              changes,
+              InvokeInstruction.class,
               call -> call.name().equalsString(p.callee()),
               (builder, call) ->
                   builder
                       .aload(0)
                       .getfield(ClassDesc.of(p.className()), p.field(), ClassDesc.of(p.type()))
-                      .ifThenElse(Opcode.IFNONNULL, set -> answer(set, call, p.value()), unset -> unset.with(call)));
+                      .ifThenElse(
+                          Opcode.IFNONNULL,
+                          set -> answer(set, call, p.value()),
+                          unset -> unset.with(call)));
       case OneCallAnswers p ->
           replacing(
-              p.method(), p.ordinal(), changes, InvokeInstruction.class,
+              p.method(),
+              p.ordinal(),
+              changes,
+              InvokeInstruction.class,
               call -> call.name().equalsString(p.callee()),
               (builder, call) -> answer(builder, call, p.value()));
       case CallGivesFirst p ->
           replacing(
-              p.method(), p.ordinal(), changes, InvokeInstruction.class,
+              p.method(),
+              p.ordinal(),
+              changes,
+              InvokeInstruction.class,
               call -> call.name().equalsString(p.callee()),
               (builder, call) -> builder.pop2());
       case CallsOther p ->
           replacing(
-              p.method(), ALL, changes, InvokeInstruction.class,
+              p.method(),
+              ALL,
+              changes,
+              InvokeInstruction.class,
               call -> call.name().equalsString(p.callee()),
-              (builder, call) -> builder.invoke(call.opcode(), call.owner().asSymbol(), p.other(), call.typeSymbol(), call.isInterface()));
+              (builder, call) ->
+                  builder.invoke(
+                      call.opcode(),
+                      call.owner().asSymbol(),
+                      p.other(),
+                      call.typeSymbol(),
+                      call.isInterface()));
       case BranchForced p ->
           replacing(
-              p.method(), p.ordinal(), changes, BranchInstruction.class,
+              p.method(),
+              p.ordinal(),
+              changes,
+              BranchInstruction.class,
               branch -> operands(branch.opcode()) > 0,
               (builder, branch) -> {
                 for (int i = operands(branch.opcode()); i > 0; i--) {
@@ -168,27 +229,46 @@ sealed interface Patch {
               });
       case ReadsOtherField p ->
           replacing(
-              p.method(), ALL, changes, FieldInstruction.class,
+              p.method(),
+              ALL,
+              changes,
+              FieldInstruction.class,
               read -> read.name().equalsString(p.field()),
               (builder, read) ->
-                  builder.fieldAccess(read.opcode(), read.owner().asSymbol(), p.other(), read.typeSymbol()));
+                  builder.fieldAccess(
+                      read.opcode(), read.owner().asSymbol(), p.other(), read.typeSymbol()));
       case VariableAsks p ->
           replacing(
-              p.method(), p.ordinal(), changes, LoadInstruction.class,
+              p.method(),
+              p.ordinal(),
+              changes,
+              LoadInstruction.class,
               read -> read.typeKind() == TypeKind.LONG,
               (builder, read) ->
                   builder
                       .aload(0)
                       .getfield(ClassDesc.of(p.className()), p.field(), ClassDesc.of(p.type()))
-                      .invokeinterface(ClassDesc.of(p.type()), p.callee(), MethodTypeDesc.of(ConstantDescs.CD_long)));
+                      .invokeinterface(
+                          ClassDesc.of(p.type()),
+                          p.callee(),
+                          MethodTypeDesc.of(ConstantDescs.CD_long)));
       case VariableReads p ->
           replacing(
-              p.method(), p.ordinal(), changes, LoadInstruction.class,
+              p.method(),
+              p.ordinal(),
+              changes,
+              LoadInstruction.class,
               read -> read.typeKind() == TypeKind.LONG,
-              (builder, read) -> builder.aload(0).getfield(ClassDesc.of(p.className()), p.field(), ConstantDescs.CD_long));
+              (builder, read) ->
+                  builder
+                      .aload(0)
+                      .getfield(ClassDesc.of(p.className()), p.field(), ConstantDescs.CD_long));
       case Sets p ->
           replacing(
-              p.method(), ALL, changes, FieldInstruction.class,
+              p.method(),
+              ALL,
+              changes,
+              FieldInstruction.class,
               write -> write.opcode() == Opcode.PUTFIELD && write.name().equalsString(p.field()),
               (builder, write) -> builder.pop2().loadConstant(p.value()).with(write));
     };
@@ -200,7 +280,12 @@ sealed interface Patch {
    * @param ordinal which of those that are {@code wanted}, from 0 on; {@link #ALL} for each
    */
   private static <I extends Instruction> ClassTransform replacing(
-      String method, int ordinal, AtomicInteger changes, Class<I> kind, Predicate<I> wanted, BiConsumer<CodeBuilder, I> instead) {
+      String method,
+      int ordinal,
+      AtomicInteger changes,
+      Class<I> kind,
+      Predicate<I> wanted,
+      BiConsumer<CodeBuilder, I> instead) {
     AtomicInteger seen = new AtomicInteger();
     return ClassTransform.transformingMethodBodies(
         model -> model.methodName().equalsString(method),
@@ -220,10 +305,11 @@ sealed interface Patch {
     TypeKind kind = TypeKind.from(method.methodTypeSymbol().returnType());
     return (builder, element) -> {
       if (element instanceof CodeModel) {
-        builder.withCode(code -> {
-          constant(code, kind, value);
-          code.return_(kind);
-        });
+        builder.withCode(
+            code -> {
+              constant(code, kind, value);
+              code.return_(kind);
+            });
       } else {
         builder.with(element);
       }
@@ -244,7 +330,8 @@ sealed interface Patch {
   private static int operands(Opcode opcode) {
     return switch (opcode) {
       case IFEQ, IFNE, IFLT, IFGE, IFGT, IFLE, IFNULL, IFNONNULL -> 1;
-      case IF_ICMPEQ, IF_ICMPNE, IF_ICMPLT, IF_ICMPGE, IF_ICMPGT, IF_ICMPLE, IF_ACMPEQ, IF_ACMPNE -> 2;
+      case IF_ICMPEQ, IF_ICMPNE, IF_ICMPLT, IF_ICMPGE, IF_ICMPGT, IF_ICMPLE, IF_ACMPEQ, IF_ACMPNE ->
+          2;
       default -> 0;
     };
   }

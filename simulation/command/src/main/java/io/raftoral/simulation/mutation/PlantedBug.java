@@ -22,41 +22,66 @@ import org.jspecify.annotations.Nullable;
 
 /** Bugs that the simulator has to find, each one rule of the production code switched off. */
 public enum PlantedBug {
-  // The rules of the journal back each other up: where one alone would do no harm, its second line of defence goes too.
+  // The rules of the journal back each other up: where one alone would do no harm, its second line
+  // of defence goes too.
   NO_FENCE(
       "an outcome is accepted in an entry of another term than it was computed in",
-      new Returns(Names.APPLIER, "fence", 1), new ComparesEqual(Names.APPLIER, "chain", 2)),
+      new Returns(Names.APPLIER, "fence", 1),
+      new ComparesEqual(Names.APPLIER, "chain", 2)),
   NO_CHAIN(
       "an outcome is accepted whatever its author knew of the journal, also from a thread that was rebuilt too early",
-      new Returns(Names.APPLIER, "chain", 1), new CallAnswers(Names.REPLICA + "RunHost", "rebuildIfResolved", "isResolved", 1)),
+      new Returns(Names.APPLIER, "chain", 1),
+      new CallAnswers(Names.REPLICA + "RunHost", "rebuildIfResolved", "isResolved", 1)),
   SECOND_INTENT(
       "a position takes a second intent, and whoever finds one proposes another",
-      new Returns(Names.APPLIER, "intentFree", 1), new CallAnswers(Names.REPLICA + "BranchEffects", "tryResolveRight", "hasIntent", 0)),
+      new Returns(Names.APPLIER, "intentFree", 1),
+      new CallAnswers(Names.REPLICA + "BranchEffects", "tryResolveRight", "hasIntent", 0)),
   NO_OUTPUT_COMMIT(
-      "effects begin before what they rest on is committed", new Skips(Names.REPLICA + "BranchJournal", "awaitOutputCommit")),
+      "effects begin before what they rest on is committed",
+      new Skips(Names.REPLICA + "BranchJournal", "awaitOutputCommit")),
   RIGHT_FOR_EVERYBODY(
-      "whoever finds an intent runs its at-most-once effect", new Returns(Names.REPLICA + "BranchEffects", "acquireExecutionRight", 1)),
+      "whoever finds an intent runs its at-most-once effect",
+      new Returns(Names.REPLICA + "BranchEffects", "acquireExecutionRight", 1)),
   TASK_BEFORE_COMMIT(
       "a worker gets a task as soon as it asks, before the output commit and the intent",
-      new CallAnswersIfSet(Names.ATTEMPT, "run", "awaitOutputCommit", 0, "remote", Names.REMOTE_BODY),
-      new CallAnswersIfSet(Names.ATTEMPT, "run", "acquireExecutionRight", 1, "remote", Names.REMOTE_BODY)),
-  TASK_WAITS_IN_ITS_BODY("a task commits its intent and starts before it has a worker", new Skips(Names.ATTEMPT, "awaitWorker")),
+      new CallAnswersIfSet(
+          Names.ATTEMPT, "run", "awaitOutputCommit", 0, "remote", Names.REMOTE_BODY),
+      new CallAnswersIfSet(
+          Names.ATTEMPT, "run", "acquireExecutionRight", 1, "remote", Names.REMOTE_BODY)),
+  TASK_WAITS_IN_ITS_BODY(
+      "a task commits its intent and starts before it has a worker",
+      new Skips(Names.ATTEMPT, "awaitWorker")),
   TASK_OFFERED_AGAIN(
-      "an execution goes to another worker when its lease expires", new CallsOther(Names.TASK_BOARD, "checkLease", "giveUp", "release")),
-  TASK_ID_REUSED("a restarted node issues the same execution IDs again", new Returns(Names.TASK_BOARD, "processNumber", 0)),
+      "an execution goes to another worker when its lease expires",
+      new CallsOther(Names.TASK_BOARD, "checkLease", "giveUp", "release")),
+  TASK_ID_REUSED(
+      "a restarted node issues the same execution IDs again",
+      new Returns(Names.TASK_BOARD, "processNumber", 0)),
   TASK_LEASE_FROM_RESPONSE(
       "a worker counts its lease from the response instead of the request",
-      new VariableAsks(Names.WORKER + "WorkerLoop", "renew", 0, "runtime", Names.WORKER + "WorkerRuntime", "nowMs")),
-  LOST_WORKER_IS_NO_TIMEOUT("an expired lease fails the attempt with an ordinary exception", new Skips(Names.REMOTE_BODY, "timeOut")),
+      new VariableAsks(
+          Names.WORKER + "WorkerLoop",
+          "renew",
+          0,
+          "runtime",
+          Names.WORKER + "WorkerRuntime",
+          "nowMs")),
+  LOST_WORKER_IS_NO_TIMEOUT(
+      "an expired lease fails the attempt with an ordinary exception",
+      new Skips(Names.REMOTE_BODY, "timeOut")),
   TASK_FAILURE_WRAPPED(
-      "a worker's exception is recorded inside another one", new BranchForced(Names.OPERATION + "RunContext", "logFailure", 0, true)),
+      "a worker's exception is recorded inside another one",
+      new BranchForced(Names.OPERATION + "RunContext", "logFailure", 0, true)),
   TASK_NOT_WITHDRAWN(
-      "a waiting task stays on the board when its attempt is discarded", new CallAnswers(Names.REMOTE_BODY, "close", "withdraw", 0)),
+      "a waiting task stays on the board when its attempt is discarded",
+      new CallAnswers(Names.REMOTE_BODY, "close", "withdraw", 0)),
   NO_REBUILD_BARRIER(
       "a thread is rebuilt while proposals of the old one are under way",
-      new CallAnswers(Names.REPLICA + "RunHost", "rebuildIfResolved", "isResolved", 1), new ComparesEqual(Names.APPLIER, "chain", 2)),
+      new CallAnswers(Names.REPLICA + "RunHost", "rebuildIfResolved", "isResolved", 1),
+      new ComparesEqual(Names.APPLIER, "chain", 2)),
   EFFECTS_AFTER_TRANSFER(
-      "effects go on while leadership is handed over", new Skips(Names.REPLICA + "EffectGuard", "stopForLeadershipTransfer")),
+      "effects go on while leadership is handed over",
+      new Skips(Names.REPLICA + "EffectGuard", "stopForLeadershipTransfer")),
   ACTIVE_BEFORE_OWN_TERM_IS_APPLIED(
       "a leader is active before it has applied an entry of its own term",
       new ComparesEqual(Names.ENGINE + "WorkflowEngine", "activateIfReady", 1)),
@@ -71,110 +96,176 @@ public enum PlantedBug {
       new CallAnswers(Names.REPLICA + "RunHost", "deactivate", "hasBeenActive", 0)),
   SHADOWS_RUN_EFFECTS(
       "followers act as if they were active",
-      new Returns(Names.REPLICA + "RunHost", "isActive", 1), new Returns(Names.REPLICA + "EffectGuard", "tryStart", 1)),
+      new Returns(Names.REPLICA + "RunHost", "isActive", 1),
+      new Returns(Names.REPLICA + "EffectGuard", "tryStart", 1)),
   FOREIGN_OUTCOMES_COUNT_AS_OWN(
-      "an outcome of another thread confirms one's own", new CallAnswers(Names.REPLICA + "RunHost", "onOutcomesApplied", "hasAuthor", 1)),
+      "an outcome of another thread confirms one's own",
+      new CallAnswers(Names.REPLICA + "RunHost", "onOutcomesApplied", "hasAuthor", 1)),
   COMPLETION_MATCHED_BY_NAME(
       "a completion accepts the response to any completion with its name",
       new CallAnswers("io.raftoral.workflow.wire.CompletionToken", "signal", "id", 0)),
   // Workflows with owners.
   FORMER_OWNER_COUNTS(
-      "an outcome is accepted from an owner whose epoch is over", Profile.OWNERS, new Returns(Names.APPLIER, "fence", 1)),
+      "an outcome is accepted from an owner whose epoch is over",
+      Profile.OWNERS,
+      new Returns(Names.APPLIER, "fence", 1)),
   RESTART_KEEPS_WORKFLOWS(
-      "a node that restarts goes on with the workflows of its former process", Profile.OWNERS, new Sets(Names.HOLDER, "<init>", "life", 1)),
+      "a node that restarts goes on with the workflows of its former process",
+      Profile.OWNERS,
+      new Sets(Names.HOLDER, "<init>", "life", 1)),
   EVERYBODY_OWNS_EVERYTHING(
-      "a process acts for workflows that another one owns", Profile.OWNERS, new CallAnswers(Names.OWNERS + "Ownership", "epoch", "equals", 1)),
+      "a process acts for workflows that another one owns",
+      Profile.OWNERS,
+      new CallAnswers(Names.OWNERS + "Ownership", "epoch", "equals", 1)),
   PERMIT_OUTLIVES_SILENCE(
       "a permit lasts longer than the silence after which others get the workflows",
-      Profile.OWNERS, new CallAnswers(Names.OWNERS + "OwnerLease", "expiryNanos", "leaseMs", 60_000)),
+      Profile.OWNERS,
+      new CallAnswers(Names.OWNERS + "OwnerLease", "expiryNanos", "leaseMs", 60_000)),
   PERMIT_COUNTS_FROM_ANSWER(
-      "a permit counts from when the answer comes, and not from when it was asked for", Profile.OWNERS,
-      // Grace periods delay the reassignment of nearly every busy slot, which hides this bug. A cluster below format 4 has none.
+      "a permit counts from when the answer comes, and not from when it was asked for",
+      Profile.OWNERS,
+      // Grace periods delay the reassignment of nearly every busy slot, which hides this bug. A
+      // cluster below format 4 has none.
       new Skips(Names.OWNERS + "Ownership", "reportLongRunning"),
-      new VariableAsks(Names.OWNERS + "OwnerLease", "lambda$renew$0", 1, "runtime", Names.RUNTIME, "nowMs"),
-      new VariableAsks(Names.OWNERS + "OwnerLease", "lambda$renew$0", 0, "runtime", Names.RUNTIME, "nanoTime")),
+      new VariableAsks(
+          Names.OWNERS + "OwnerLease", "lambda$renew$0", 1, "runtime", Names.RUNTIME, "nowMs"),
+      new VariableAsks(
+          Names.OWNERS + "OwnerLease", "lambda$renew$0", 0, "runtime", Names.RUNTIME, "nanoTime")),
   WORKFLOWS_TAKEN_TOO_EARLY(
       "the workflows of a process go to others while its permit lasts",
-      Profile.OWNERS, new Returns(Names.OWNERS + "LeaseTimes", "ownerTimeoutMs", 1)),
+      Profile.OWNERS,
+      new Returns(Names.OWNERS + "LeaseTimes", "ownerTimeoutMs", 1)),
   PERMIT_BESIDE_A_TAKE(
       "a process gets a permit while its workflows are being handed to others",
-      Profile.OWNERS, new CallAnswers(Names.OWNERS + "LeaseGrantor", "grant", "containsKey", 0)),
+      Profile.OWNERS,
+      new CallAnswers(Names.OWNERS + "LeaseGrantor", "grant", "containsKey", 0)),
   NEW_LEADER_TAKES_AT_ONCE(
       "a new leader hands workflows to others without regard to permits that the one before has given",
-      Profile.OWNERS, new CallAnswers(Names.OWNERS + "LeaseGrantor", "onElected", "nanoTime", 0)),
+      Profile.OWNERS,
+      new CallAnswers(Names.OWNERS + "LeaseGrantor", "onElected", "nanoTime", 0)),
   GRACE_IGNORED(
       "a slot is reassigned while its owner relies on a grace period",
-      Profile.OWNERS, new Returns(Names.OWNERS + "LeaseGrantor", "mayRelyOnGrace", 0)),
+      Profile.OWNERS,
+      new Returns(Names.OWNERS + "LeaseGrantor", "mayRelyOnGrace", 0)),
   GRACE_OUTLIVES_SILENCE(
       "a grace period lasts longer than the silence after which its slot is reassigned",
-      Profile.OWNERS, new CallAnswers(Names.OWNERS + "OwnerLease", "grace", "graceMs", 60_000)),
+      Profile.OWNERS,
+      new CallAnswers(Names.OWNERS + "OwnerLease", "grace", "graceMs", 60_000)),
   GRACE_KEPT_WHEN_ISOLATED(
       "an owner keeps its grace period although the others take it for dead",
-      Profile.OWNERS, new Returns(Names.OWNERS + "OwnerLease", "isIsolated", 0)),
+      Profile.OWNERS,
+      new Returns(Names.OWNERS + "OwnerLease", "isIsolated", 0)),
   GRACE_NOT_INHERITED(
       "a new leader removes the marks of grace periods that its predecessor granted",
-      Profile.OWNERS, new Skips(Names.OWNERS + "GraceMarks", "inherit")),
+      Profile.OWNERS,
+      new Skips(Names.OWNERS + "GraceMarks", "inherit")),
   VOTERS_SILENCE_IGNORED(
       "a new leader and its voters forget that they have followed another one until now",
-      Profile.OWNERS, new Returns(Names.RAFT + "Elections", "quietTicks", 1_000_000)),
+      Profile.OWNERS,
+      new Returns(Names.RAFT + "Elections", "quietTicks", 1_000_000)),
   ANSWERED_BY_A_FORMER_OWNER(
-      "a request is answered by a process that no longer acts for the workflow", Profile.OWNERS,
+      "a request is answered by a process that no longer acts for the workflow",
+      Profile.OWNERS,
       new Returns(Names.ENGINE + "EngineRequests", "confirmOwnerOrFail", 1)),
   GIVEN_BESIDE_AN_EFFECT(
       "workflows are given away while side effects of them run",
-      Profile.OWNERS, new CallAnswers(Names.LIFECYCLE + "SlotHandoff", "busySlots", "hasEffectInFlight", 0), new Skips(Names.REPLICA + "EffectGuard", "removeBusy")),
+      Profile.OWNERS,
+      new CallAnswers(Names.LIFECYCLE + "SlotHandoff", "busySlots", "hasEffectInFlight", 0),
+      new Skips(Names.REPLICA + "EffectGuard", "removeBusy")),
   APPENDED_A_TERM_LATE(
-      "what an owner has brought to one leader is appended by a later one", new Skips(Names.DRIVER + "Proposals", "refuseOfOtherTerms")),
+      "what an owner has brought to one leader is appended by a later one",
+      new Skips(Names.DRIVER + "Proposals", "refuseOfOtherTerms")),
   SENT_AGAIN_AT_ONCE(
-      "what an owner has brought to the leader goes into the log again when it has heard no answer", Profile.OWNERS,
-      new BranchForced(Names.OWNERS + "RelayReceiver", "receive", 6, true), new BranchForced(Names.OWNERS + "RelayReceiver", "receive", 4, true)),
+      "what an owner has brought to the leader goes into the log again when it has heard no answer",
+      Profile.OWNERS,
+      new BranchForced(Names.OWNERS + "RelayReceiver", "receive", 6, true),
+      new BranchForced(Names.OWNERS + "RelayReceiver", "receive", 4, true)),
   TOKEN_IS_THE_TERM(
-      "a side effect's token is as old as its workflow's owner, so that whoever has seen a newer one refuses it", Profile.OWNERS,
+      "a side effect's token is as old as its workflow's owner, so that whoever has seen a newer one refuses it",
+      Profile.OWNERS,
       new CallGivesFirst(Names.OWNERS + "Ownership", "fencingToken", "max", 0)),
   // Upgrades: what the group's format does not have yet, and what it has no longer.
   SCHEDULE_FIELD_TOO_EARLY(
       "schedules are stored with a field that nodes of the older release leave out",
       new CallAnswers(Names.ENGINE + "state.apply.ScheduleState", "withLastDueTime", "format", 2)),
   HEADERS_TOO_EARLY(
-      "runs get headers before every node can store them", new CallAnswers(Names.ENGINE + "Commands", "headers", "format", 2)),
+      "runs get headers before every node can store them",
+      new CallAnswers(Names.ENGINE + "Commands", "headers", "format", 2)),
   CONTINUED_IDS_TOO_EARLY(
       "ids are stored with the first run that they go on from before every node does so",
       new CallAnswers(Names.STATE_WRITER, "encodeIdRecord", "format", 3)),
   OLD_TIMERS_STAY(
       "the index of timers, which newer formats do not have, is not removed with the old format",
       new CallAnswers(Names.STATE_WRITER, "raiseFormat", "deleteRange", 0)),
-  START_TWICE("a start does not look whether its id is taken", new CallAnswers(Names.ENGINE + "state.apply.Starts", "start", "info", 0)),
+  START_TWICE(
+      "a start does not look whether its id is taken",
+      new CallAnswers(Names.ENGINE + "state.apply.Starts", "start", "info", 0)),
   OVERLAP_IGNORED(
       "a schedule does not look whether the run before is over",
       new CallAnswers(Names.ENGINE + "state.apply.ScheduleState", "fire", "openRun", 0)),
   QUEUE_NEVER_FULL(
-      "a queue does not look how many of its runs have not ended", new Returns(Names.ENGINE + "state.queue.LiveQueue", "isFull", 0)),
-  KEYS_IGNORED("runs of one key begin beside one another", new Returns(Names.ENGINE + "state.queue.LiveQueue", "isBelowKeyLimit", 1)),
-  QUEUE_ORDER_REVERSED("of a key's runs the last one begins first", new CallsOther(Names.QUEUE_LINES, "add", "addLast", "addFirst")),
-  QUEUED_RUN_LOST("a run leaves its queue and is not woken", new CallAnswers(Names.QUEUE_STATE, "startQueuedRun", "wakeDispatched", 0)),
+      "a queue does not look how many of its runs have not ended",
+      new Returns(Names.ENGINE + "state.queue.LiveQueue", "isFull", 0)),
+  KEYS_IGNORED(
+      "runs of one key begin beside one another",
+      new Returns(Names.ENGINE + "state.queue.LiveQueue", "isBelowKeyLimit", 1)),
+  QUEUE_ORDER_REVERSED(
+      "of a key's runs the last one begins first",
+      new CallsOther(Names.QUEUE_LINES, "add", "addLast", "addFirst")),
+  QUEUED_RUN_LOST(
+      "a run leaves its queue and is not woken",
+      new CallAnswers(Names.QUEUE_STATE, "startQueuedRun", "wakeDispatched", 0)),
   QUEUED_RUN_DOUBLED(
-      "a start into a queue that is repeated makes a second run", new CallAnswers(Names.ENGINE + "state.apply.Starts", "startWithOptions", "info", 0)),
-  RATE_IGNORED("runs begin as fast as there is room", new Returns(Names.ENGINE + "state.queue.LiveQueue", "nextAllowedStartMs", 0)),
-  PRIORITY_IGNORED("every place goes to the oldest turn", new ComparesEqual(Names.QUEUE_LINES, "nextPriority", 1)),
-  PRIORITY_STARVES("no place goes to the oldest turn", new BranchForced(Names.QUEUE_LINES, "nextPriority", 0, true)),
-  KEY_KEEPS_ITS_TURN("a key goes first until none of its runs waits", new CallAnswers(Names.QUEUE_LINES, "dispatchNext", "removePosition", 0)),
-  DUPLICATE_TAKEN("several runs wait under one deduplication key", new OneCallAnswers(Names.QUEUE_STATE, "rejectionReasonIn", "get", 0, 0)),
-  DEDUPLICATION_KEY_KEPT("a deduplication key stays taken when its run has begun", new Skips(Names.QUEUE_STATE, "releaseDeduplicationKey")),
+      "a start into a queue that is repeated makes a second run",
+      new CallAnswers(Names.ENGINE + "state.apply.Starts", "startWithOptions", "info", 0)),
+  RATE_IGNORED(
+      "runs begin as fast as there is room",
+      new Returns(Names.ENGINE + "state.queue.LiveQueue", "nextAllowedStartMs", 0)),
+  PRIORITY_IGNORED(
+      "every place goes to the oldest turn",
+      new ComparesEqual(Names.QUEUE_LINES, "nextPriority", 1)),
+  PRIORITY_STARVES(
+      "no place goes to the oldest turn",
+      new BranchForced(Names.QUEUE_LINES, "nextPriority", 0, true)),
+  KEY_KEEPS_ITS_TURN(
+      "a key goes first until none of its runs waits",
+      new CallAnswers(Names.QUEUE_LINES, "dispatchNext", "removePosition", 0)),
+  DUPLICATE_TAKEN(
+      "several runs wait under one deduplication key",
+      new OneCallAnswers(Names.QUEUE_STATE, "rejectionReasonIn", "get", 0, 0)),
+  DEDUPLICATION_KEY_KEPT(
+      "a deduplication key stays taken when its run has begun",
+      new Skips(Names.QUEUE_STATE, "releaseDeduplicationKey")),
   // No queue is touched at the two places where these read that instead.
-  PAUSE_IGNORED("runs begin while their queue is paused", new ReadsOtherField(Names.QUEUE_STATE, "dispatch", "paused", "isTouched")),
-  DRAIN_IGNORED("a queue that drains takes runs", new ReadsOtherField(Names.QUEUE_STATE, "rejectionReasonIn", "draining", "isTouched")),
-  PURGE_IGNORED("runs that were purged go on waiting", new Sets(Names.QUEUE_STATE, "change", "purgedBefore", 0)),
+  PAUSE_IGNORED(
+      "runs begin while their queue is paused",
+      new ReadsOtherField(Names.QUEUE_STATE, "dispatch", "paused", "isTouched")),
+  DRAIN_IGNORED(
+      "a queue that drains takes runs",
+      new ReadsOtherField(Names.QUEUE_STATE, "rejectionReasonIn", "draining", "isTouched")),
+  PURGE_IGNORED(
+      "runs that were purged go on waiting",
+      new Sets(Names.QUEUE_STATE, "change", "purgedBefore", 0)),
   PLACE_NOT_AWAITED(
-      "a side effect runs before it has a place of its queue", new Returns(Names.LIMITER + "EffectPermits$PermitRequest", "isGranted", 1),
+      "a side effect runs before it has a place of its queue",
+      new Returns(Names.LIMITER + "EffectPermits$PermitRequest", "isGranted", 1),
       new Returns(Names.LIMITER + "EffectPermits$PermitRequest", "isSafeToStart", 1)),
   PLACES_LOST_TOO_EARLY(
-      "a process loses the places of its side effects while it runs them", new Returns(Names.PLACE_STATE, "heartbeatTimeoutMs", 600)),
+      "a process loses the places of its side effects while it runs them",
+      new Returns(Names.PLACE_STATE, "heartbeatTimeoutMs", 600)),
   PLACE_FREE_AFTER_AN_INTERRUPT(
       "the place of a side effect that was interrupted is free at once, though the world goes on with it",
-      new CallAnswers(Names.LIMITER + "EffectPermits$PermitRequest", "releaseAfterInterrupt", "permitRetentionMs", 0)),
+      new CallAnswers(
+          Names.LIMITER + "EffectPermits$PermitRequest",
+          "releaseAfterInterrupt",
+          "permitRetentionMs",
+          0)),
   PLACE_PASSED_ON_TOO_LONG(
-      "a process goes on passing a place on that it has given back", new Returns(Names.LIMITER + "PermitCache", "remove", 0)),
-  KEYS_OF_EFFECTS_IGNORED("side effects of one key run beside one another", new Skips(Names.ENGINE + "state.queue.LiveQueue", "addEffectPermits")),
+      "a process goes on passing a place on that it has given back",
+      new Returns(Names.LIMITER + "PermitCache", "remove", 0)),
+  KEYS_OF_EFFECTS_IGNORED(
+      "side effects of one key run beside one another",
+      new Skips(Names.ENGINE + "state.queue.LiveQueue", "addEffectPermits")),
   WAITING_TIMES_FORGOTTEN(
       "what waits for a run to end does not begin when it has",
       new CallAnswers(Names.ENGINE + "state.apply.ScheduleState", "onRunsEnded", "schedule", 0)),
@@ -182,126 +273,181 @@ public enum PlantedBug {
       "of several times that came due in an outage a schedule makes up for the first one alone",
       new CallAnswers(Names.ENGINE + "schedule.Scheduler", "dueCommand", "catchUpMs", 0)),
   DELETED_SCHEDULE_STAYS_DUE(
-      "a schedule is deleted, and stays among those that are due", new OneCallAnswers(Names.ENGINE + "state.apply.ScheduleState", "remove", "delete", 0, 0)),
+      "a schedule is deleted, and stays among those that are due",
+      new OneCallAnswers(Names.ENGINE + "state.apply.ScheduleState", "remove", "delete", 0, 0)),
   SCHEDULE_STAYS_DUE(
       "a schedule moves on, and stays among those that are due",
       new CallAnswers(Names.ENGINE + "state.apply.ScheduleState", "put", "delete", 0)),
-  TIMERS_FIRE_EARLY("a timer does not look at the clock", new ComparesEqual(Names.OPERATION + "BranchWaits$Timer", "poll", 1)),
+  TIMERS_FIRE_EARLY(
+      "a timer does not look at the clock",
+      new ComparesEqual(Names.OPERATION + "BranchWaits$Timer", "poll", 1)),
   RETRY_WITHOUT_PROOF(
       "an at-most-once effect is tried again after any failure",
       new Returns(Names.OPERATION + "EffectCall", "provesNotExecuted", 1)),
   STATE_CALLED_DURABLE_TOO_EARLY(
       "the log is compacted up to what is applied, durable or not",
-      new ReadsOtherField(Names.ENGINE + "Durability", "durableIndex", "durableIndex", "writtenIndex")),
+      new ReadsOtherField(
+          Names.ENGINE + "Durability", "durableIndex", "durableIndex", "writtenIndex")),
   FLUSH_COUNTS_WHAT_CAME_MEANWHILE(
       "what is written while the state is made durable counts as durable too",
       new VariableReads(Names.ENGINE + "Durability", "flush", 0, "writtenIndex")),
-  ID_FREE_TOO_EARLY("an id is free as soon as one of its runs is removed", new CallAnswers(Names.STATE_WRITER, "deleteExpiredRuns", "isNewest", 1)),
-  RECORDS_LEFT_BEHIND("a run is removed, and its journal stays", new CallAnswers(Names.STATE_WRITER, "deleteExpiredRuns", "deleteRange", 0)),
+  ID_FREE_TOO_EARLY(
+      "an id is free as soon as one of its runs is removed",
+      new CallAnswers(Names.STATE_WRITER, "deleteExpiredRuns", "isNewest", 1)),
+  RECORDS_LEFT_BEHIND(
+      "a run is removed, and its journal stays",
+      new CallAnswers(Names.STATE_WRITER, "deleteExpiredRuns", "deleteRange", 0)),
   SLEEP_WITHOUT_A_LAST_LOOK(
-      "a thread sleeps on though something was applied since it looked", new ComparesEqual(Names.REPLICA + "BranchJournal", "shouldPollAgain", 1)),
+      "a thread sleeps on though something was applied since it looked",
+      new ComparesEqual(Names.REPLICA + "BranchJournal", "shouldPollAgain", 1)),
   REQUEST_TO_END_IGNORED(
-      "a run does not learn that it is to end", new Returns(Names.REPLICA + "BranchScope", "pendingCancel", 0)),
+      "a run does not learn that it is to end",
+      new Returns(Names.REPLICA + "BranchScope", "pendingCancel", 0)),
   REQUEST_TO_END_LOST_WITH_A_SNAPSHOT(
       "a replica whose state is replaced by a snapshot does not learn from it that its run is to end",
       new CallAnswers(Names.REPLICA + "RunHost", "onSnapshotRestored", "setRequests", 0)),
   WAITING_OVERLOOKS_REQUESTS(
-      "whoever waits for a time takes no signal or update", new CallAnswers(Names.OPERATION + "BranchWaits$SignalOrEvent", "poll", "nextSignal", 0)),
+      "whoever waits for a time takes no signal or update",
+      new CallAnswers(Names.OPERATION + "BranchWaits$SignalOrEvent", "poll", "nextSignal", 0)),
   // The memory budget.
-  EVICTED_RUN_MISSES_ITS_TIMER("an evicted run is not loaded when its timer is due", new Skips(Names.REPLICA + "Residency", "setAlarm")),
-  FINISHED_RUN_KEEPS_MEMORY("a run that has ended stays charged to the budget", new CallAnswers(Names.REPLICA + "RunHost", "markClosed", "close", 0)),
+  EVICTED_RUN_MISSES_ITS_TIMER(
+      "an evicted run is not loaded when its timer is due",
+      new Skips(Names.REPLICA + "Residency", "setAlarm")),
+  FINISHED_RUN_KEEPS_MEMORY(
+      "a run that has ended stays charged to the budget",
+      new CallAnswers(Names.REPLICA + "RunHost", "markClosed", "close", 0)),
   // Quarantine.
   CRASHES_NEVER_QUARANTINE(
-      "a run that kills its process is tried again however often it does", new Returns(Names.QUARANTINE + "Suspect", "isQuarantined", 0)),
-  QUARANTINE_NEVER_ENDS("an operator's release leaves the run quarantined", new Skips(Names.QUARANTINE + "CrashGuard", "release")),
-  // Queues in which workflows sleep, have children and are restarted, and whose side effects stand in line when a node fails.
+      "a run that kills its process is tried again however often it does",
+      new Returns(Names.QUARANTINE + "Suspect", "isQuarantined", 0)),
+  QUARANTINE_NEVER_ENDS(
+      "an operator's release leaves the run quarantined",
+      new Skips(Names.QUARANTINE + "CrashGuard", "release")),
+  // Queues in which workflows sleep, have children and are restarted, and whose side effects stand
+  // in line when a node fails.
   LONG_SLEEP_KEEPS_ITS_PLACE(
-      "a run keeps its place through a long sleep", Profile.QUEUES,
+      "a run keeps its place through a long sleep",
+      Profile.QUEUES,
       new Skips(Names.QUEUE_STATE, "releasePermitIfLongSleep")),
   SHORT_SLEEP_FREES_ITS_PLACE(
-      "a run gives its place back however short its sleep is", Profile.QUEUES,
+      "a run gives its place back however short its sleep is",
+      Profile.QUEUES,
       new ComparesEqual(Names.QUEUE_STATE, "releasePermitIfLongSleep", 2)),
   PLACE_FREED_WHILE_AN_EFFECT_WAITS(
-      "a run gives its place back while its side effect waits for one", Profile.QUEUES,
+      "a run gives its place back while its side effect waits for one",
+      Profile.QUEUES,
       new CallAnswers(Names.APPLIER, "putToSleep", "isEmpty", 1)),
   ANY_NUMBER_MAY_WAIT(
-      "a queue does not look how many wait", Profile.QUEUES,
+      "a queue does not look how many wait",
+      Profile.QUEUES,
       new CallAnswers(Names.QUEUE_STATE, "rejectionReasonIn", "waiting", Long.MAX_VALUE)),
   FULL_TOO_EARLY(
-      "a queue is full as soon as one waits", Profile.QUEUES,
+      "a queue is full as soon as one waits",
+      Profile.QUEUES,
       new CallAnswers(Names.QUEUE_STATE, "rejectionReasonIn", "waiting", 1)),
   CHILD_SKIPS_ITS_QUEUE(
-      "a child begins without a place", Profile.QUEUES,
+      "a child begins without a place",
+      Profile.QUEUES,
       new CallAnswers(Names.ENGINE + "state.apply.Starts", "startChild", "find", 0)),
   SCHEDULE_OVERFILLS_ITS_QUEUE(
-      "a queue that is full or drains takes the run of a schedule", Profile.QUEUES,
-      new CallAnswers(Names.ENGINE + "state.apply.ScheduleState", "startRun", "rejectionReason", 0)),
+      "a queue that is full or drains takes the run of a schedule",
+      Profile.QUEUES,
+      new CallAnswers(
+          Names.ENGINE + "state.apply.ScheduleState", "startRun", "rejectionReason", 0)),
   RESTART_SKIPS_ITS_QUEUE(
-      "a run that is restarted while it waits, or after its end, begins without a place", Profile.QUEUES,
-      new CallAnswers(Names.ENGINE + "state.apply.Starts", "restart", "allocateTicketForRestart", 0)),
+      "a run that is restarted while it waits, or after its end, begins without a place",
+      Profile.QUEUES,
+      new CallAnswers(
+          Names.ENGINE + "state.apply.Starts", "restart", "allocateTicketForRestart", 0)),
   RESTART_GIVES_UP_ITS_PLACE(
-      "a run that has begun waits again when it is restarted", Profile.QUEUES,
+      "a run that has begun waits again when it is restarted",
+      Profile.QUEUES,
       new CallAnswers(Names.ENGINE + "state.apply.Starts", "restart", "isQueued", 1)),
   NEW_RUN_HAS_NO_PLACE(
-      "a run that continues as a new one gives its place to somebody else", Profile.QUEUES,
+      "a run that continues as a new one gives its place to somebody else",
+      Profile.QUEUES,
       new CallAnswers(Names.QUEUE_STATE, "releaseEndedRun", "continuedAsNew", 0)),
   NEW_RUN_LEAKS_ITS_PLACE(
-      "the place that a run has handed on stays taken for ever", Profile.QUEUES,
+      "the place that a run has handed on stays taken for ever",
+      Profile.QUEUES,
       new CallAnswers(Names.QUEUE_STATE, "releaseEndedRun", "putNew", 0)),
   EFFECTS_OUTRUN_THE_RATE(
-      "a side effect that finds room does not look at the rate", Profile.QUEUES,
-      new CallAnswers(Names.ENGINE + "state.queue.LiveQueue", "hasCapacity", "nextAllowedStartMs", 0)),
+      "a side effect that finds room does not look at the rate",
+      Profile.QUEUES,
+      new CallAnswers(
+          Names.ENGINE + "state.queue.LiveQueue", "hasCapacity", "nextAllowedStartMs", 0)),
   PLACES_LENT_UNDER_A_RATE(
-      "places are passed on in a queue that has a rate", Profile.QUEUES,
+      "places are passed on in a queue that has a rate",
+      Profile.QUEUES,
       new CallAnswers(Names.ENGINE + "state.queue.LiveQueue", "lending", "rate", 0)),
   EFFECT_JUMPS_THE_LINE(
-      "a side effect that finds room goes before those that wait", Profile.QUEUES,
+      "a side effect that finds room goes before those that wait",
+      Profile.QUEUES,
       new CallAnswers(Names.QUEUE_LINES, "tryGrantImmediately", "hasEligibleWaiters", 0)),
   EFFECT_JUMPS_ITS_KEY(
-      "a side effect that finds room does not look how many of its key run", Profile.QUEUES,
+      "a side effect that finds room does not look how many of its key run",
+      Profile.QUEUES,
       new CallAnswers(Names.QUEUE_LINES, "tryGrantImmediately", "isBelowKeyLimit", 1)),
   KEY_OF_EFFECTS_STAYS_BLOCKED(
-      "a key gets no turn when the place of its side effect is free", Profile.QUEUES,
+      "a key gets no turn when the place of its side effect is free",
+      Profile.QUEUES,
       new CallAnswers(Names.QUEUE_LINES, "releaseEffectPermit", "updatePositions", 0)),
   PLACE_LENT_PAST_OTHER_LINES(
-      "a place is passed on though other keys and priorities wait", Profile.QUEUES,
+      "a place is passed on though other keys and priorities wait",
+      Profile.QUEUES,
       new ComparesEqual(Names.PLACE_STATE, "grant", 1)),
   SLEEPER_GOES_TO_THE_END(
-      "a side effect whose run has slept stands at the end of its line", Profile.QUEUES,
+      "a side effect whose run has slept stands at the end of its line",
+      Profile.QUEUES,
       new Returns(Names.ENGINE + "state.queue.ParkedWaiters", "find", 0)),
   SLEEPER_NOT_WOKEN(
-      "a run sleeps on when its side effect has a place", Profile.QUEUES,
+      "a run sleeps on when its side effect has a place",
+      Profile.QUEUES,
       new Skips(Names.ENGINE + "state.queue.ParkedWaiters", "wakeToClaim")),
   LATE_PLACES_KEPT(
-      "a dead node keeps every place that comes for it", Profile.QUEUES,
+      "a dead node keeps every place that comes for it",
+      Profile.QUEUES,
       new Skips(Names.ENGINE + "state.queue.PermitHolders", "markUnconfirmed")),
   LATE_PLACE_USED_AT_ONCE(
-      "a side effect begins in a late place before its process was heard again", Profile.QUEUES,
+      "a side effect begins in a late place before its process was heard again",
+      Profile.QUEUES,
       new Returns(Names.ENGINE + "state.model.Applied$PermitDecision", "requiredHeartbeatMs", 0)),
   LATE_PLACE_FREED_AT_ONCE(
-      "a process has no time to answer for a late place", Profile.QUEUES,
+      "a process has no time to answer for a late place",
+      Profile.QUEUES,
       new CallAnswers(Names.ENGINE + "state.queue.PermitHolders", "markUnconfirmed", "clockMs", 0)),
   PLACES_IN_USE_GO_WITH_LATE_ONES(
-      "a process that does not answer for a late place loses all its places", Profile.QUEUES,
+      "a process that does not answer for a late place loses all its places",
+      Profile.QUEUES,
       new CallAnswers(Names.PLACE_STATE, "lambda$revokeExpired$0", "lastHeartbeatMs", 0)),
   // The other field is true of every question that is read from the store.
   DEAD_NODE_KEEPS_ITS_TURNS(
-      "a process that does not answer for a late place stays in line", Profile.QUEUES,
-      new ReadsOtherField(Names.PLACE_STATE, "lambda$revokeExpired$0", "granted", "isQuestionWritten")),
+      "a process that does not answer for a late place stays in line",
+      Profile.QUEUES,
+      new ReadsOtherField(
+          Names.PLACE_STATE, "lambda$revokeExpired$0", "granted", "isQuestionWritten")),
   // Lost disks, snapshots and upgrades once more.
   FOUNDING_LEARNED_WITH_THE_LOG(
       "a node that gets a snapshot does not know the group's founding before its log is written",
       new OneCallAnswers(Names.RAFT + "Follower", "receive", "learn", 1, 0)),
   MEMBERS_OF_SNAPSHOT_IGNORED(
-      "a node that installs a snapshot keeps the members that it knew", new CallAnswers(Names.RAFT + "RaftCore", "restore", "switchTo", 0)),
+      "a node that installs a snapshot keeps the members that it knew",
+      new CallAnswers(Names.RAFT + "RaftCore", "restore", "switchTo", 0)),
   SNAPSHOT_PART_TAKEN_TWICE(
-      "a part of a snapshot is taken wherever it belongs", new CallAnswers(Names.DRIVER + "SnapshotReceiver", "arrived", "equals", 1)),
+      "a part of a snapshot is taken wherever it belongs",
+      new CallAnswers(Names.DRIVER + "SnapshotReceiver", "arrived", "equals", 1)),
   FORMAT_RAISED_BESIDE_AN_OLD_NODE(
-      "the group gets a new format while a member does not know it", Profile.UPGRADE, new Returns(Names.CLUSTER + "ClusterCapabilities", "announcedFormat", 3)),
+      "the group gets a new format while a member does not know it",
+      Profile.UPGRADE,
+      new Returns(Names.CLUSTER + "ClusterCapabilities", "announcedFormat", 3)),
   NEW_REQUESTS_TOO_EARLY(
-      "the log holds what only the newer release understands", Profile.UPGRADE, new Skips(Names.CLUSTER + "ClusterCapabilities", "requireFormat")),
+      "the log holds what only the newer release understands",
+      Profile.UPGRADE,
+      new Skips(Names.CLUSTER + "ClusterCapabilities", "requireFormat")),
   RELEASE_NAMED_TOO_EARLY(
-      "runs end with a field that older nodes leave out", Profile.UPGRADE, new CallAnswers(Names.OPERATION + "RunCode", "run", "format", 3)),
+      "runs end with a field that older nodes leave out",
+      Profile.UPGRADE,
+      new CallAnswers(Names.OPERATION + "RunCode", "run", "format", 3)),
 
   // Rollouts and rollbacks of workflow code.
   MARKER_TAKEN_BY_OLDER_RUNS(
@@ -320,7 +466,8 @@ public enum PlantedBug {
   VOTE_WITHOUT_UP_TO_DATE_CHECK(
       "votes go to candidates whose log is behind", new Returns(Names.LOG, "isUpToDate", 1)),
   PROMISE_BEFORE_DURABLE(
-      "votes and acknowledgements leave before the write they rest on", new Returns(Names.RAFT + "Outbox", "promises", 0)),
+      "votes and acknowledgements leave before the write they rest on",
+      new Returns(Names.RAFT + "Outbox", "promises", 0)),
   COMMIT_OLD_TERM_BY_COUNTING(
       "entries of older terms are committed by counting (figure 8)",
       new CallAnswers(Names.LOG, "maybeCommit", "matches", 1)),
@@ -333,95 +480,139 @@ public enum PlantedBug {
   JOINT_VOTE_BY_NEW_HALF(
       "a joint configuration elects by the majority of its new half alone",
       new ReadsOtherField(Names.MEMBERSHIP, "agree", "outgoing", "incoming")),
-  READ_WITHOUT_QUORUM("reads are served without a round of heartbeats",
+  READ_WITHOUT_QUORUM(
+      "reads are served without a round of heartbeats",
       new Returns(Names.RAFT + "Reads", "confirmedRound", Long.MAX_VALUE)),
-  READ_BEFORE_COMMIT_IN_TERM("a new leader serves reads before it has committed in its term",
+  READ_BEFORE_COMMIT_IN_TERM(
+      "a new leader serves reads before it has committed in its term",
       new Returns(Names.RAFT + "RaftCore", "hasCommittedInTerm", 1)),
-  CAMPAIGN_WITH_UNAPPLIED_CHANGE("a node campaigns by a configuration that is not in force any more",
+  CAMPAIGN_WITH_UNAPPLIED_CHANGE(
+      "a node campaigns by a configuration that is not in force any more",
       new Returns(Names.RAFT + "Elections", "hasUnappliedConfChange", 0)),
-  CHANGES_OVERLAP("a membership change is appended before the one before it is applied",
+  CHANGES_OVERLAP(
+      "a membership change is appended before the one before it is applied",
       new Returns(Names.RAFT + "Leader", "comesTooEarly", 0)),
-  VOTE_DESPITE_LEASE("a node that has confirmed a lease votes for another",
-      new Returns(Names.RAFT + "Elections", "isBound", 0), new Returns(Names.RAFT + "Elections", "isBoundByLease", 0)),
-  TRANSFER_KEEPS_LEASE("a leader keeps its lease while it hands leadership over",
+  VOTE_DESPITE_LEASE(
+      "a node that has confirmed a lease votes for another",
+      new Returns(Names.RAFT + "Elections", "isBound", 0),
+      new Returns(Names.RAFT + "Elections", "isBoundByLease", 0)),
+  TRANSFER_KEEPS_LEASE(
+      "a leader keeps its lease while it hands leadership over",
       new Returns(Names.RAFT + "Leader", "transferEndsLease", 0),
       new CallAnswers(Names.DRIVER + "GroupLoop", "transfer", "endLeaseForThisTerm", 0),
       new CallAnswers(Names.DRIVER + "GroupLoop", "send", "endLeaseForThisTerm", 0)),
-  VOTE_FORGOTTEN_ON_RESTART("a node that restarts does not know whom it voted for",
+  VOTE_FORGOTTEN_ON_RESTART(
+      "a node that restarts does not know whom it voted for",
       new CallAnswers(Names.RAFT + "RaftCore", "<init>", "votedFor", 0)),
-  VOTE_AFTER_DATA_LOSS("a node that has lost its data votes before it has caught up",
+  VOTE_AFTER_DATA_LOSS(
+      "a node that has lost its data votes before it has caught up",
       new Returns(Names.RAFT + "Amnesia", "allowsVoteFor", 1)),
-  ANSWERS_AFTER_DATA_LOSS("a node that has lost its data counts before a leader has forgotten what it acknowledged",
+  ANSWERS_AFTER_DATA_LOSS(
+      "a node that has lost its data counts before a leader has forgotten what it acknowledged",
       new Returns(Names.RAFT + "Amnesia", "isTakenIn", 1)),
-  AMNESIA_FORGOTTEN("a node that has lost its data votes again after one more restart",
+  AMNESIA_FORGOTTEN(
+      "a node that has lost its data votes again after one more restart",
       new CallAnswers(Names.RAFT + "RaftCore", "<init>", "amnesic", 0)),
-  OLD_PROMISES_KEPT("a leader counts on what a node acknowledged before it lost its data",
+  OLD_PROMISES_KEPT(
+      "a leader counts on what a node acknowledged before it lost its data",
       new CallAnswers(Names.RAFT + "Reads", "readmit", "forget", 0)),
-  TAKEN_IN_BY_ANYBODY("a leader takes in a node without data although no quorum follows it",
+  TAKEN_IN_BY_ANYBODY(
+      "a leader takes in a node without data although no quorum follows it",
       new Returns(Names.RAFT + "Reads", "heldWithout", Long.MAX_VALUE)),
-  ANOTHER_FOUNDING_FOLLOWED("a node with data follows a group that was founded anew without them",
+  ANOTHER_FOUNDING_FOLLOWED(
+      "a node with data follows a group that was founded anew without them",
       new Returns(Names.RAFT + "Founding", "isForeign", 0)),
-  STALE_LOG_BELIEVED("a log that another history has left goes on after a snapshot that its state has installed",
+  STALE_LOG_BELIEVED(
+      "a log that another history has left goes on after a snapshot that its state has installed",
       new ComparesEqual(Names.DRIVER + "Persistence", "<init>", 3)),
-  SNAPSHOT_INSTALLED_TOO_EARLY("a snapshot is installed while parts of it are being stored",
+  SNAPSHOT_INSTALLED_TOO_EARLY(
+      "a snapshot is installed while parts of it are being stored",
       new BranchForced(Names.DRIVER + "SnapshotReceiver", "stored", 2, false)),
-  APPEND_TRUNCATES_MATCHING_ENTRIES("an append that comes late takes away what a later one added",
+  APPEND_TRUNCATES_MATCHING_ENTRIES(
+      "an append that comes late takes away what a later one added",
       new OneCallAnswers(Names.LOG, "maybeAppend", "matches", 1, 0)),
-  COMMIT_BEYOND_WHAT_WAS_VERIFIED("a follower commits what the leader has committed, whatever it holds there itself",
+  COMMIT_BEYOND_WHAT_WAS_VERIFIED(
+      "a follower commits what the leader has committed, whatever it holds there itself",
       new CallGivesFirst(Names.LOG, "maybeAppend", "min", 0)),
-  LEASE_OUTLIVES_ITS_PROMISE("a lease is longer than followers refuse to vote",
+  LEASE_OUTLIVES_ITS_PROMISE(
+      "a lease is longer than followers refuse to vote",
       new Returns(Names.RAFT + "Reads", "leaseDurationTicks", 60)),
-  LEASE_OUTLIVES_SUSPENSION("a lease ends by the clock that stands still while the machine is suspended",
+  LEASE_OUTLIVES_SUSPENSION(
+      "a lease ends by the clock that stands still while the machine is suspended",
       new CallAnswers(Names.DRIVER + "GroupHandle", "leaseUntilNanos", "nowMs", 0)),
-  OLD_SNAPSHOT_ACCEPTED("a snapshot from the past replaces a newer log",
+  OLD_SNAPSHOT_ACCEPTED(
+      "a snapshot from the past replaces a newer log",
       new OneCallAnswers(Names.RAFT + "RaftCore", "restore", "committed", 0, -1),
       new CallAnswers(Names.RAFT + "RaftCore", "restore", "matches", 0)),
-  WINDOW_NEVER_OPENS("acknowledged appends still count as under way",
+  WINDOW_NEVER_OPENS(
+      "acknowledged appends still count as under way",
       new CallAnswers(Names.RAFT + "Replication", "accepted", "free", 0)),
-  APPENDS_INTO_CONGESTION("a leader goes on sending appends where the way is congested",
+  APPENDS_INTO_CONGESTION(
+      "a leader goes on sending appends where the way is congested",
       new Returns(Names.RAFT + "RaftCore", "isCongested", 0)),
-  CONGESTION_NEVER_ENDS("a leader does not hear that a way is free again",
+  CONGESTION_NEVER_ENDS(
+      "a leader does not hear that a way is free again",
       new CallAnswers(Names.RAFT + "RaftCore", "setCongested", "remove", 0)),
-  QUORUM_NOT_CHECKED("a leader does not notice that nobody answers",
+  QUORUM_NOT_CHECKED(
+      "a leader does not notice that nobody answers",
       new Returns(Names.RAFT + "Leader", "heardFromQuorum", 1)),
-  REMOVED_LEADER_STAYS("a leader that is no member any more goes on leading",
+  REMOVED_LEADER_STAYS(
+      "a leader that is no member any more goes on leading",
       new CallAnswers(Names.RAFT + "RaftCore", "switchTo", "stepDownOnRemoval", 0)),
-  UNCOMMITTED_BYTES_LEAK("what was applied still counts as uncommitted",
+  UNCOMMITTED_BYTES_LEAK(
+      "what was applied still counts as uncommitted",
       new CallAnswers(Names.RAFT + "Leader", "applied", "freeUpTo", 0)),
-  READ_AT_NO_INDEX("a read waits for nothing that the leader has committed",
+  READ_AT_NO_INDEX(
+      "a read waits for nothing that the leader has committed",
       new CallAnswers(Names.RAFT + "Reads", "ask", "committed", 0)),
-  COMPACTION_PAST_DURABLE_STATE("the log is compacted up to the snapshot, whatever of the state is durable",
+  COMPACTION_PAST_DURABLE_STATE(
+      "the log is compacted up to the snapshot, whatever of the state is durable",
       new CallGivesFirst(Names.DRIVER + "Compaction", "compactTo", "min", 0)),
-  HARD_STATE_NOT_MERGED("of Readys that are merged into one write the hard state is lost",
+  HARD_STATE_NOT_MERGED(
+      "of Readys that are merged into one write the hard state is lost",
       new OneCallAnswers(Names.DRIVER + "Persistence", "merge", "hardState", 0, 0)),
-  COMMIT_INDEX_WRITTEN_LATE("entries are durable before the commit index of those that they rest on",
+  COMMIT_INDEX_WRITTEN_LATE(
+      "entries are durable before the commit index of those that they rest on",
       new ReadsOtherField(Names.DRIVER + "Persistence", "committedNow", "newest", "written")),
-  SYNC_NOT_ASKED_FOR("the driver does not ask for a sync",
+  SYNC_NOT_ASKED_FOR(
+      "the driver does not ask for a sync",
       new CallAnswers(Names.DRIVER + "Persistence", "merge", "mustSync", 0)),
-  GROUP_NOT_WRITTEN("of several groups that wait for the disk one is forgotten",
+  GROUP_NOT_WRITTEN(
+      "of several groups that wait for the disk one is forgotten",
       new OneCallAnswers(Names.DRIVER + "RaftDriver", "write", "add", 1, 0)),
-  PROPOSALS_NEVER_RELEASED("proposals keep their place in the inbox for ever",
+  PROPOSALS_NEVER_RELEASED(
+      "proposals keep their place in the inbox for ever",
       new CallAnswers(Names.DRIVER + "Proposals", "propose", "release", 0)),
-  ACKNOWLEDGED_WITHOUT_SYNC("the log store does not sync",
+  ACKNOWLEDGED_WITHOUT_SYNC(
+      "the log store does not sync",
       new CallAnswers(Names.STORE + "GroupCommitLog", "encode", "sync", 0)),
-  ACKNOWLEDGED_AFTER_FAILED_SYNC("the log store goes on after a sync that failed",
+  ACKNOWLEDGED_AFTER_FAILED_SYNC(
+      "the log store goes on after a sync that failed",
       new Returns(Names.STORE + "GroupCommitLog", "failure", 0)),
-  VOID_ENTRIES_STAY("entries that a shorter write makes void stay on the disk",
+  VOID_ENTRIES_STAY(
+      "entries that a shorter write makes void stay on the disk",
       new CallGivesFirst(Names.STORE + "StoredGroupLog", "queue", "max", 0)),
-  CHECKSUM_IGNORED("records are read whatever their checksum says",
+  CHECKSUM_IGNORED(
+      "records are read whatever their checksum says",
       new BranchForced(Names.STORE + "LogRecords", "open", 1, true),
       new BranchForced(Names.WAL + "Segment$Content", "isRecord", 3, false)),
-  HARD_STATE_NOT_STORED("the log store does not write the hard state",
+  HARD_STATE_NOT_STORED(
+      "the log store does not write the hard state",
       new CallAnswers(Names.STORE + "GroupCommitLog", "encode", "putHardState", 0)),
-  TERMS_NOT_TRUNCATED("the log's table of terms keeps what was overwritten",
+  TERMS_NOT_TRUNCATED(
+      "the log's table of terms keeps what was overwritten",
       new CallAnswers(Names.STORE + "StoredGroupLog", "append", "clear", 0)),
-  LOG_CACHE_NOT_TRUNCATED("the cache of the log's end keeps what was overwritten",
+  LOG_CACHE_NOT_TRUNCATED(
+      "the cache of the log's end keeps what was overwritten",
       new OneCallAnswers(Names.STORE + "StoredGroupLog", "append", "forget", 0, 0)),
-  DOUBTFUL_RECORDS_BELIEVED("a log is opened without writing again what may never have reached the disk",
+  DOUBTFUL_RECORDS_BELIEVED(
+      "a log is opened without writing again what may never have reached the disk",
       new Skips(Names.WAL + "SegmentFiles", "writeAgain")),
-  LOG_WRITTEN_OVER_TOO_EARLY("files of the log are used again before what was moved out of them is durable",
+  LOG_WRITTEN_OVER_TOO_EARLY(
+      "files of the log are used again before what was moved out of them is durable",
       new OneCallAnswers(Names.SEGMENTS + "SegmentBackend", "free", "sync", 1, 0)),
-  LOG_CUT_BEFORE_SNAPSHOT_IS_DURABLE("the log is replaced before the snapshot's state is durable",
+  LOG_CUT_BEFORE_SNAPSHOT_IS_DURABLE(
+      "the log is replaced before the snapshot's state is durable",
       new Returns(Names.DRIVER + "Persistence", "isHeldBack", 0));
 
   private static final class Names {
@@ -460,15 +651,24 @@ public enum PlantedBug {
   private static final long SEEDS_AT_ONCE = 20;
 
   private final String what;
+
   /** Made by {@code List.of}, which cannot change, though its type does not say so. */
   @SuppressWarnings("ImmutableEnumChecker")
   private final List<Patch> patches;
 
   private final Profile profile;
 
-  /** One that is looked for where its first patch is: in the engine where workflows run, all others in the swarm. */
+  /**
+   * One that is looked for where its first patch is: in the engine where workflows run, all others
+   * in the swarm.
+   */
   PlantedBug(String what, Patch... patches) {
-    this(what, patches[0].className().startsWith("io.raftoral.workflow.") ? Profile.WORKFLOW : Profile.SWARM, patches);
+    this(
+        what,
+        patches[0].className().startsWith("io.raftoral.workflow.")
+            ? Profile.WORKFLOW
+            : Profile.SWARM,
+        patches);
   }
 
   PlantedBug(String what, Profile profile, Patch... patches) {
@@ -490,19 +690,33 @@ public enum PlantedBug {
    */
   public record Found(long seeds, String invariant) {}
 
-  /** Tries the seeds 1 to {@code maxSeeds} while the bug is in the production classes; null if none finds it. */
+  /**
+   * Tries the seeds 1 to {@code maxSeeds} while the bug is in the production classes; null if none
+   * finds it.
+   */
   public @Nullable Found find(WorkerJvm worker, long maxSeeds) {
     return find(worker, maxSeeds, PATIENCE);
   }
 
-  /** The same, and gives up when the search has taken {@code limit} of a core's time, give or take a few seeds. */
+  /**
+   * The same, and gives up when the search has taken {@code limit} of a core's time, give or take a
+   * few seeds.
+   */
   public @Nullable Found find(WorkerJvm worker, long maxSeeds, Duration limit) {
     Duration end = worker.cpuTime().plus(limit);
-    for (long first = 1; first <= maxSeeds && worker.cpuTime().compareTo(end) < 0; first += SEEDS_AT_ONCE) {
+    for (long first = 1;
+        first <= maxSeeds && worker.cpuTime().compareTo(end) < 0;
+        first += SEEDS_AT_ONCE) {
       String answer =
-          worker.search(profile(), first, Math.min(maxSeeds, first + SEEDS_AT_ONCE - 1), toString(), PATIENCE);
+          worker.search(
+              profile(),
+              first,
+              Math.min(maxSeeds, first + SEEDS_AT_ONCE - 1),
+              toString(),
+              PATIENCE);
       if (answer == null || answer.equals(SearchProcess.REFUSED)) {
-        throw new IllegalStateException("the search for bug " + this + " did not end; does its patch still apply?");
+        throw new IllegalStateException(
+            "the search for bug " + this + " did not end; does its patch still apply?");
       }
       int space = answer.indexOf(' ');
       if (space > 0) {

@@ -14,7 +14,10 @@ import java.util.TreeSet;
 import java.util.jar.JarEntry;
 import java.util.stream.Stream;
 
-/** Finds classes by the names that people type: {@code raft.log}, {@code raft.Leader}, {@code workflow.engine.replica}. */
+/**
+ * Finds classes by the names that people type: {@code raft.log}, {@code raft.Leader}, {@code
+ * workflow.engine.replica}.
+ */
 final class ProductionClasses {
   private static final String OWN = "io.raftoral.";
 
@@ -38,10 +41,11 @@ final class ProductionClasses {
     try {
       (asClass != null ? siblings(asClass) : files(asPackage))
           .stream()
-          .filter(file -> file.endsWith(".class") && !file.equals("package-info.class"))
-          .map(file -> packageName + "." + file.substring(0, file.length() - ".class".length()))
-          .filter(found -> asClass == null || found.equals(full) || found.startsWith(full + "$"))
-          .forEach(names::add);
+              .filter(file -> file.endsWith(".class") && !file.equals("package-info.class"))
+              .map(file -> packageName + "." + file.substring(0, file.length() - ".class".length()))
+              .filter(
+                  found -> asClass == null || found.equals(full) || found.startsWith(full + "$"))
+              .forEach(names::add);
     } catch (IOException e) {
       throw new UncheckedIOException("cannot list the classes of " + packageName, e);
     }
@@ -70,7 +74,8 @@ final class ProductionClasses {
 
   /** A class as it was built. */
   static byte[] bytes(String className) {
-    try (InputStream in = ProductionClasses.class.getResourceAsStream("/" + className.replace('.', '/') + ".class")) {
+    try (InputStream in =
+        ProductionClasses.class.getResourceAsStream("/" + className.replace('.', '/') + ".class")) {
       return Objects.requireNonNull(in, className).readAllBytes();
     } catch (IOException e) {
       throw new UncheckedIOException("cannot read class " + className, e);

@@ -19,14 +19,17 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The other JVM, behind {@link WorkerJvm}: production classes are changed in place, and back again, so that everything else
- * stays compiled, and seeds look for each change.
+ * The other JVM, behind {@link WorkerJvm}: production classes are changed in place, and back again,
+ * so that everything else stays compiled, and seeds look for each change.
  */
 public final class SearchProcess {
   /** The answer if no seed notices the change. */
   static final String UNNOTICED = "-";
 
-  /** The JVM does not take the changed class: a method that has lost its only jump may keep frames for it. */
+  /**
+   * The JVM does not take the changed class: a method that has lost its only jump may keep frames
+   * for it.
+   */
   static final String REFUSED = "refused";
 
   static final String READY = "ready";
@@ -51,8 +54,11 @@ public final class SearchProcess {
       }
     }
     answers.println(READY);
-    BufferedReader questions = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
-    for (String question = questions.readLine(); question != null; question = questions.readLine()) {
+    BufferedReader questions =
+        new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
+    for (String question = questions.readLine();
+        question != null;
+        question = questions.readLine()) {
       answers.println(answer(question.split("\t", 4)));
     }
   }
@@ -60,8 +66,10 @@ public final class SearchProcess {
   private static String answer(String[] question) {
     Map<String, UnaryOperator<byte[]>> changes = changes(question[3]);
     try {
-      changes.forEach((name, change) -> redefine(name, change.apply(ProductionClasses.bytes(name))));
-      return search(Profile.parse(question[0]), Long.parseLong(question[1]), Long.parseLong(question[2]));
+      changes.forEach(
+          (name, change) -> redefine(name, change.apply(ProductionClasses.bytes(name))));
+      return search(
+          Profile.parse(question[0]), Long.parseLong(question[1]), Long.parseLong(question[2]));
     } catch (IllegalArgumentException refused) {
       return REFUSED;
     } finally {
@@ -77,18 +85,23 @@ public final class SearchProcess {
       changes.put(mutant.className(), original -> Mutations.apply(original, mutant));
     } else if (!change.isEmpty()) {
       for (Patch patch : PlantedBug.parse(change).patches()) {
-        changes.merge(patch.className(), patch::apply, (one, other) -> bytes -> other.apply(one.apply(bytes)));
+        changes.merge(
+            patch.className(),
+            patch::apply,
+            (one, other) -> bytes -> other.apply(one.apply(bytes)));
       }
     }
     return changes;
   }
 
   private static void redefine(String className, byte[] bytes) {
-    Instrumentation redefines = Objects.requireNonNull(instrumentation, "this JVM was started without its agent");
+    Instrumentation redefines =
+        Objects.requireNonNull(instrumentation, "this JVM was started without its agent");
     try {
       redefines.redefineClasses(new ClassDefinition(Class.forName(className), bytes));
     } catch (ClassNotFoundException | UnmodifiableClassException | LinkageError e) {
-      throw new IllegalArgumentException("class " + className + " cannot be changed in this way: " + e, e);
+      throw new IllegalArgumentException(
+          "class " + className + " cannot be changed in this way: " + e, e);
     }
   }
 

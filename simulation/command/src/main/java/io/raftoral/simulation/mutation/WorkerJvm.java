@@ -23,13 +23,13 @@ import java.util.jar.Manifest;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Another JVM like this one, in which changes of production classes come and go while seeds look for them. Changed code may
- * run in circles for ever: then the JVM is ended, and the next search starts another.
+ * Another JVM like this one, in which changes of production classes come and go while seeds look
+ * for them. Changed code may run in circles for ever: then the JVM is ended, and the next search
+ * starts another.
  */
 public final class WorkerJvm implements AutoCloseable {
   /** Far more than the start of a JVM and its first seeds take. */
   private static final Duration READY_WITHIN = Duration.ofMinutes(5);
-
 
   private final List<Profile> profiles;
   private final Path agent;
@@ -62,15 +62,19 @@ public final class WorkerJvm implements AutoCloseable {
    * Lets seeds look for a change.
    *
    * @param change a planted bug by its name, a mutant as it is encoded, or nothing
-   * @return the first seed that notices it and the invariant that is violated, {@link SearchProcess#UNNOTICED} or {@link
-   *     SearchProcess#REFUSED}; null if nothing came within {@code patience}
+   * @return the first seed that notices it and the invariant that is violated, {@link
+   *     SearchProcess#UNNOTICED} or {@link SearchProcess#REFUSED}; null if nothing came within
+   *     {@code patience}
    * @throws UncheckedIOException if no JVM can be started
    */
-  @Nullable String search(Profile profile, long first, long last, String change, Duration patience) {
+  @Nullable String search(
+      Profile profile, long first, long last, String change, Duration patience) {
     try {
       Running asked = running == null ? launch() : running;
       running = asked;
-      asked.questions().println(String.join("\t", profile.toString(), "" + first, "" + last, change));
+      asked
+          .questions()
+          .println(String.join("\t", profile.toString(), "" + first, "" + last, change));
       String answer = answer(asked, patience);
       if (answer == null) {
         end();
@@ -84,7 +88,9 @@ public final class WorkerJvm implements AutoCloseable {
   /** How much time of a core the present JVM has taken; nothing if none runs. */
   public Duration cpuTime() {
     Running present = running;
-    return present == null ? Duration.ZERO : present.process().info().totalCpuDuration().orElse(Duration.ZERO);
+    return present == null
+        ? Duration.ZERO
+        : present.process().info().totalCpuDuration().orElse(Duration.ZERO);
   }
 
   /** Starts the JVM now, which the first search would do otherwise, and count its time. */
@@ -100,14 +106,17 @@ public final class WorkerJvm implements AutoCloseable {
         .filter(argument -> !argument.startsWith("-javaagent:"))
         .forEach(command::add);
     command.add("-javaagent:" + agent);
-    command.addAll(List.of("-cp", System.getProperty("java.class.path"), SearchProcess.class.getName()));
+    command.addAll(
+        List.of("-cp", System.getProperty("java.class.path"), SearchProcess.class.getName()));
     profiles.forEach(profile -> command.add(profile.toString()));
-    Process process = new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.DISCARD).start();
+    Process process =
+        new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.DISCARD).start();
     Running started =
         new Running(
             process,
             new PrintWriter(process.outputWriter(StandardCharsets.UTF_8), true),
-            new BufferedReader(new InputStreamReader(process.getInputStream(), StandardCharsets.UTF_8)));
+            new BufferedReader(
+                new InputStreamReader(process.getInputStream(), StandardCharsets.UTF_8)));
     if (!SearchProcess.READY.equals(answer(started, READY_WITHIN))) {
       process.destroyForcibly();
       throw new IOException("it did not get ready; does the code fail as it is?");
@@ -117,13 +126,15 @@ public final class WorkerJvm implements AutoCloseable {
 
   /** The next line; null if none comes in time, or none at all. */
   private static @Nullable String answer(Running asked, Duration within) {
-    CompletableFuture<@Nullable String> line = CompletableFuture.supplyAsync(() -> {
-      try {
-        return asked.answers().readLine();
-      } catch (IOException e) {
-        return null;
-      }
-    });
+    CompletableFuture<@Nullable String> line =
+        CompletableFuture.supplyAsync(
+            () -> {
+              try {
+                return asked.answers().readLine();
+              } catch (IOException e) {
+                return null;
+              }
+            });
     try {
       return line.get(within.toMillis(), TimeUnit.MILLISECONDS);
     } catch (TimeoutException | ExecutionException e) {

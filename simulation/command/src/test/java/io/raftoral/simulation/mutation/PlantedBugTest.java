@@ -23,7 +23,8 @@ class PlantedBugTest {
   @Test
   void patchThatChangesNothingIsAnError() {
     Patch patch = new Patch.Returns("io.raftoral.raft.log.RaftLog", "noSuchMethod", 0);
-    assertThatThrownBy(() -> patch.apply(ProductionClasses.bytes(patch.className()))).hasMessageContaining("no longer applies");
+    assertThatThrownBy(() -> patch.apply(ProductionClasses.bytes(patch.className())))
+        .hasMessageContaining("no longer applies");
   }
 
   @Test
@@ -47,7 +48,8 @@ class PlantedBugTest {
           .isNotNull()
           .extracting(PlantedBug.Found::invariant)
           .isEqualTo("I7_DURABLE_FIRST");
-      assertThat(worker.search(Profile.SWARM, 1, 1, "", Duration.ofMinutes(5))).isEqualTo(SearchProcess.UNNOTICED);
+      assertThat(worker.search(Profile.SWARM, 1, 1, "", Duration.ofMinutes(5)))
+          .isEqualTo(SearchProcess.UNNOTICED);
     }
   }
 }

@@ -17,15 +17,23 @@ import java.util.List;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 
-/** Everything that travels between a node and a worker is encrypted. Random plans have no codec, so the bug is planted here. */
+/**
+ * Everything that travels between a node and a worker is encrypted. Random plans have no codec, so
+ * the bug is planted here.
+ */
 class SealedTasksTest {
   private static final Patch PLAIN_INPUT =
-      new Patch.CallAnswers("io.raftoral.workflow.engine.operation.RemoteBody", "sealInput", "areSecret", 0);
+      new Patch.CallAnswers(
+          "io.raftoral.workflow.engine.operation.RemoteBody", "sealInput", "areSecret", 0);
 
-  /** Runs a task that reports progress, fails and succeeds. Returns what was decrypted, with the side that did it. */
+  /**
+   * Runs a task that reports progress, fails and succeeds. Returns what was decrypted, with the
+   * side that did it.
+   */
   public static final class Scenario implements Supplier<List<String>> {
     private static final TaskType<String, String> TASK =
-        TaskType.of("task", String.class, String.class).withRetry(RetryPolicy.exponential(2, Duration.ZERO));
+        TaskType.of("task", String.class, String.class)
+            .withRetry(RetryPolicy.exponential(2, Duration.ZERO));
 
     @Override
     public List<String> get() {
@@ -41,13 +49,19 @@ class SealedTasksTest {
             @Override
             public byte[] decode(Encoded value) {
               byte[] plain = aes.decode(value);
-              String side = isCalledBy("TaskRunner") ? "worker " : isCalledBy("RemoteBody") ? "node " : "";
+              String side =
+                  isCalledBy("TaskRunner") ? "worker " : isCalledBy("RemoteBody") ? "node " : "";
               decrypted.add(side + new String(plain, StandardCharsets.UTF_8));
               return plain;
             }
           };
       WorkflowType<String, String> type =
-          WorkflowType.of("secret", 1, String.class, String.class, (context, input) -> context.task(TASK, "input").call());
+          WorkflowType.of(
+              "secret",
+              1,
+              String.class,
+              String.class,
+              (context, input) -> context.task(TASK, "input").call());
       try (VirtualCluster cluster =
           VirtualCluster.of(1)
               .register(type)
@@ -70,7 +84,8 @@ class SealedTasksTest {
     }
 
     private static boolean isCalledBy(String simpleName) {
-      return StackWalker.getInstance().walk(frames -> frames.anyMatch(frame -> frame.getClassName().endsWith(simpleName)));
+      return StackWalker.getInstance()
+          .walk(frames -> frames.anyMatch(frame -> frame.getClassName().endsWith(simpleName)));
     }
   }
 
@@ -82,7 +97,8 @@ class SealedTasksTest {
 
     @Override
     protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
-      if (!name.startsWith("io.raftoral.workflow.") && !name.startsWith("io.raftoral.simulation.")) {
+      if (!name.startsWith("io.raftoral.workflow.")
+          && !name.startsWith("io.raftoral.simulation.")) {
         return super.loadClass(name, resolve);
       }
       synchronized (getClassLoadingLock(name)) {
@@ -91,7 +107,8 @@ class SealedTasksTest {
           return loaded;
         }
         byte[] original = ProductionClasses.bytes(name);
-        byte[] bytes = name.equals(PLAIN_INPUT.className()) ? PLAIN_INPUT.apply(original) : original;
+        byte[] bytes =
+            name.equals(PLAIN_INPUT.className()) ? PLAIN_INPUT.apply(original) : original;
         return defineClass(name, bytes, 0, bytes.length);
       }
     }
@@ -100,13 +117,21 @@ class SealedTasksTest {
   @Test
   void inputsProgressFailuresAndResultsArriveEncrypted() {
     assertThat(new Scenario().get())
-        .contains("worker \"input\"", "node \"progress\"", "node failure", "worker \"progress\"", "node \"result\"");
+        .contains(
+            "worker \"input\"",
+            "node \"progress\"",
+            "node failure",
+            "worker \"progress\"",
+            "node \"result\"");
   }
 
   @Test
   @SuppressWarnings("unchecked")
   void aPlainInputIsNoticed() throws ReflectiveOperationException {
-    Object scenario = new PatchingLoader().loadClass(Scenario.class.getName()).getConstructor().newInstance();
-    assertThat(((Supplier<List<String>>) scenario).get()).contains("node \"result\"").doesNotContain("worker \"input\"");
+    Object scenario =
+        new PatchingLoader().loadClass(Scenario.class.getName()).getConstructor().newInstance();
+    assertThat(((Supplier<List<String>>) scenario).get())
+        .contains("node \"result\"")
+        .doesNotContain("worker \"input\"");
   }
 }

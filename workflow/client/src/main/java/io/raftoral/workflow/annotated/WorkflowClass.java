@@ -13,7 +13,9 @@ import java.lang.reflect.Method;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** A class with {@code @DistributedWorkflow}, checked: what nodes and clients need to know of it. */
+/**
+ * A class with {@code @DistributedWorkflow}, checked: what nodes and clients need to know of it.
+ */
 final class WorkflowClass {
   private static final ClassValue<WorkflowClass> KNOWN =
       new ClassValue<>() {
@@ -34,14 +36,19 @@ final class WorkflowClass {
     this.type = type;
     WorkflowShape read = JavaRelease.RUNS_NODES ? ShapeReader.ofLoaded(type) : LoadedShape.of(type);
     if (read == null) {
-      throw new ConfigurationException("the class file of " + type.getName() + " is not on the class path");
+      throw new ConfigurationException(
+          "the class file of " + type.getName() + " is not on the class path");
     }
     shape = read;
     WorkflowShape.Method found = shape.entry();
     if (!shape.problems().isEmpty() || found == null) {
       throw new ConfigurationException(
-          "workflow class " + type.getName() + " cannot be registered:\n"
-              + shape.problems().stream().map(each -> "  - " + each).collect(Collectors.joining("\n")));
+          "workflow class "
+              + type.getName()
+              + " cannot be registered:\n"
+              + shape.problems().stream()
+                  .map(each -> "  - " + each)
+                  .collect(Collectors.joining("\n")));
     }
     entry = method(type, found);
     arguments = new Arguments(type, entry);
@@ -110,12 +117,16 @@ final class WorkflowClass {
       }
     }
     throw new ConfigurationException(
-        "workflow class " + in.getName() + " was loaded from another file than the one on the class path: "
-            + wanted.name() + " is missing");
+        "workflow class "
+            + in.getName()
+            + " was loaded from another file than the one on the class path: "
+            + wanted.name()
+            + " is missing");
   }
 
   /** Parameters and result, as class files have them. */
   static String descriptor(Method method) {
-    return MethodType.methodType(method.getReturnType(), method.getParameterTypes()).toMethodDescriptorString();
+    return MethodType.methodType(method.getReturnType(), method.getParameterTypes())
+        .toMethodDescriptorString();
   }
 }

@@ -17,11 +17,18 @@ public final class ApplicationFrames {
 
   private ApplicationFrames() {}
 
-  /** The innermost line of the application on the calling thread, under the name that its author knows; empty if there is none. */
+  /**
+   * The innermost line of the application on the calling thread, under the name that its author
+   * knows; empty if there is none.
+   */
   public static String line() {
     List<StackFrame> own =
         StackWalker.getInstance()
-            .walk(frames -> frames.filter(frame -> !LIBRARY.matcher(frame.getClassName()).matches()).toList());
+            .walk(
+                frames ->
+                    frames
+                        .filter(frame -> !LIBRARY.matcher(frame.getClassName()).matches())
+                        .toList());
     // What a compiler or the weaver has added has no line.
     return own.stream()
         .filter(frame -> frame.getLineNumber() > 0)

@@ -5,8 +5,8 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Remembers where a lambda was first passed to the library. Reflection does not reveal which method implements a
- * lambda, but the bytecode before that call does. Thread-safe.
+ * Remembers where a lambda was first passed to the library. Reflection does not reveal which method
+ * implements a lambda, but the bytecode before that call does. Thread-safe.
  */
 public final class LambdaSites {
   private static final String LAMBDA_SUFFIX = "$$Lambda";
@@ -40,7 +40,12 @@ public final class LambdaSites {
                     frames
                         .limit(MAX_FRAMES)
                         .filter(frame -> frame.getClassName().equals(host))
-                        .map(frame -> new Call(frame.getMethodName(), frame.getDescriptor(), frame.getByteCodeIndex()))
+                        .map(
+                            frame ->
+                                new Call(
+                                    frame.getMethodName(),
+                                    frame.getDescriptor(),
+                                    frame.getByteCodeIndex()))
                         .toList());
     CALLS.get(code.getClass()).compareAndSet(null, calls);
   }

@@ -13,15 +13,22 @@ import java.util.TreeSet;
 import java.util.zip.CRC32C;
 
 /**
- * A hash of code: of a class's file, and of those of all classes that it refers to, directly or through others, as far as their packages
- * begin with the same two names. Nodes with the same hash run the same release of an application's own code, so that a difference in
- * what they do is none between releases.
+ * A hash of code: of a class's file, and of those of all classes that it refers to, directly or
+ * through others, as far as their packages begin with the same two names. Nodes with the same hash
+ * run the same release of an application's own code, so that a difference in what they do is none
+ * between releases.
  */
 public final class CodePrint {
-  /** How many class files are read, the nearest first; further ones have no part in it. That takes some 10 ms. */
+  /**
+   * How many class files are read, the nearest first; further ones have no part in it. That takes
+   * some 10 ms.
+   */
   private static final int MAX_CLASSES = 200;
 
-  /** How many names of a package an application's own code has in common, such as {@code com.example}. */
+  /**
+   * How many names of a package an application's own code has in common, such as {@code
+   * com.example}.
+   */
   private static final int COMMON_NAMES = 2;
 
   private static final ClassValue<Integer> KNOWN =
@@ -40,7 +47,10 @@ public final class CodePrint {
     Class<?> type();
   }
 
-  /** The hash of the code that an object runs. Reads the class files when it is asked for the first time. */
+  /**
+   * The hash of the code that an object runs. Reads the class files when it is asked for the first
+   * time.
+   */
   public static int of(Object code) {
     return KNOWN.get(code instanceof Written written ? written.type() : code.getClass());
   }
@@ -84,7 +94,8 @@ public final class CodePrint {
         }
       }
     } catch (RuntimeException unreadable) {
-      // The jar may have been replaced since this process began, whose workflows go on: they are just not compared.
+      // The jar may have been replaced since this process began, whose workflows go on: they are
+      // just not compared.
       hash.update(name.length());
     }
     return names;

@@ -31,20 +31,26 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the version markers of a workflow: the calls of {@code changed} and {@code version} with constant arguments.
+ * Finds the version markers of a workflow: the calls of {@code changed} and {@code version} with
+ * constant arguments.
  *
- * <p>The scan follows calls method by method, because a marker that another workflow already has must not count as
- * deployed for this one. It stays within the application's packages, as {@link CodePrint} does, and includes every
- * method of a class that the code instantiates. It cannot see an implementation that is injected behind an interface.
+ * <p>The scan follows calls method by method, because a marker that another workflow already has
+ * must not count as deployed for this one. It stays within the application's packages, as {@link
+ * CodePrint} does, and includes every method of a class that the code instantiates. It cannot see
+ * an implementation that is injected behind an interface.
  */
 public final class MarkerScanner {
-  /** The number of markers that a workflow type announces. Further ones are treated like computed IDs. */
+  /**
+   * The number of markers that a workflow type announces. Further ones are treated like computed
+   * IDs.
+   */
   static final int MAX_MARKERS = 256;
 
   private static final int MAX_CLASSES = 500;
   private static final int MAX_ID_CHARS = 128;
   private static final String WORKFLOW_CODE = "Lio/raftoral/workflow/WorkflowCode;";
-  private static final String WORKFLOW_ANNOTATION = "Lio/raftoral/workflow/annotation/DistributedWorkflow;";
+  private static final String WORKFLOW_ANNOTATION =
+      "Lio/raftoral/workflow/annotation/DistributedWorkflow;";
   private static final Set<String> MARKER_OWNERS =
       Set.of("io/raftoral/workflow/Workflow", "io/raftoral/workflow/WorkflowContext");
 
@@ -70,7 +76,10 @@ public final class MarkerScanner {
     applicationPrefix = CodePrint.common(root);
   }
 
-  /** Returns the newest version of each change ID in a workflow's code. Reads the class files on the first call. */
+  /**
+   * Returns the newest version of each change ID in a workflow's code. Reads the class files on the
+   * first call.
+   */
   public static SortedMap<String, Integer> markers(Object code) {
     return KNOWN.get(code instanceof CodePrint.Written written ? written.type() : code.getClass());
   }
@@ -87,13 +96,18 @@ public final class MarkerScanner {
     return Collections.unmodifiableSortedMap(markers);
   }
 
-  /** The instruction that created the lambda or, if that is unknown, all in its class that create workflow code. */
+  /**
+   * The instruction that created the lambda or, if that is unknown, all in its class that create
+   * workflow code.
+   */
   private static List<InvokeDynamicInstruction> lambdaCandidates(ClassModel host, Class<?> lambda) {
     for (LambdaSites.Call call : LambdaSites.calls(lambda)) {
       for (MethodModel method : host.methods()) {
         boolean isCaller =
-            method.methodName().equalsString(call.method()) && method.methodType().equalsString(call.descriptor());
-        InvokeDynamicInstruction argument = isCaller ? lambdaArgument(method, call.bytecodeIndex()) : null;
+            method.methodName().equalsString(call.method())
+                && method.methodType().equalsString(call.descriptor());
+        InvokeDynamicInstruction argument =
+            isCaller ? lambdaArgument(method, call.bytecodeIndex()) : null;
         if (argument != null) {
           return List.of(argument);
         }
@@ -106,8 +120,12 @@ public final class MarkerScanner {
         .toList();
   }
 
-  /** The lambda that is written directly among the arguments of the call at {@code callIndex}, or null. */
-  private static @Nullable InvokeDynamicInstruction lambdaArgument(MethodModel method, int callIndex) {
+  /**
+   * The lambda that is written directly among the arguments of the call at {@code callIndex}, or
+   * null.
+   */
+  private static @Nullable InvokeDynamicInstruction lambdaArgument(
+      MethodModel method, int callIndex) {
     InvokeDynamicInstruction last = null;
     int index = 0;
     for (Instruction instruction : instructions(method)) {
@@ -131,11 +149,13 @@ public final class MarkerScanner {
   }
 
   private static boolean createsWorkflowCode(Instruction instruction) {
-    return instruction instanceof InvokeDynamicInstruction site && site.type().stringValue().endsWith(WORKFLOW_CODE);
+    return instruction instanceof InvokeDynamicInstruction site
+        && site.type().stringValue().endsWith(WORKFLOW_CODE);
   }
 
   private static boolean acceptsWorkflowCode(Instruction instruction) {
-    return instruction instanceof InvokeInstruction call && call.type().stringValue().contains(WORKFLOW_CODE);
+    return instruction instanceof InvokeInstruction call
+        && call.type().stringValue().contains(WORKFLOW_CODE);
   }
 
   private static List<Instruction> instructions(MethodModel method) {
@@ -150,17 +170,22 @@ public final class MarkerScanner {
     Object last = null;
     Object beforeLast = null;
     for (Instruction instruction : instructions(method)) {
-      if (instruction instanceof InvokeInstruction call && MARKER_OWNERS.contains(call.owner().asInternalName())) {
+      if (instruction instanceof InvokeInstruction call
+          && MARKER_OWNERS.contains(call.owner().asInternalName())) {
         if (call.name().equalsString("changed") && last instanceof String id) {
           addMarker(id, 1);
-        } else if (call.name().equalsString("version") && beforeLast instanceof String id && last instanceof Integer n) {
+        } else if (call.name().equalsString("version")
+            && beforeLast instanceof String id
+            && last instanceof Integer n) {
           addMarker(id, n);
         }
       } else if (instruction instanceof InvokeInstruction call) {
-        visitMethod(call.owner().asInternalName(), call.name().stringValue(), call.type().stringValue());
+        visitMethod(
+            call.owner().asInternalName(), call.name().stringValue(), call.type().stringValue());
       } else if (instruction instanceof NewObjectInstruction created) {
         visitClass(created.className().asInternalName());
-      } else if (instruction instanceof InvokeDynamicInstruction site && !createsWorkflowCode(site)) {
+      } else if (instruction instanceof InvokeDynamicInstruction site
+          && !createsWorkflowCode(site)) {
         visitHandles(site);
       }
       beforeLast = last;
@@ -170,7 +195,10 @@ public final class MarkerScanner {
 
   private void addMarker(String id, int newest) {
     boolean valid =
-        newest > 0 && !id.isEmpty() && id.length() <= MAX_ID_CHARS && StandardCharsets.UTF_8.newEncoder().canEncode(id);
+        newest > 0
+            && !id.isEmpty()
+            && id.length() <= MAX_ID_CHARS
+            && StandardCharsets.UTF_8.newEncoder().canEncode(id);
     if (valid && (markers.size() < MAX_MARKERS || markers.containsKey(id))) {
       markers.merge(id, newest, Math::max);
     }
@@ -178,9 +206,11 @@ public final class MarkerScanner {
 
   private void visitHandles(InvokeDynamicInstruction site) {
     for (ConstantDesc argument : site.bootstrapArgs()) {
-      if (argument instanceof DirectMethodHandleDesc target && target.owner().isClassOrInterface()) {
+      if (argument instanceof DirectMethodHandleDesc target
+          && target.owner().isClassOrInterface()) {
         String owner = target.owner().descriptorString();
-        visitMethod(owner.substring(1, owner.length() - 1), target.methodName(), target.lookupDescriptor());
+        visitMethod(
+            owner.substring(1, owner.length() - 1), target.methodName(), target.lookupDescriptor());
       }
     }
   }
@@ -193,14 +223,20 @@ public final class MarkerScanner {
                 // Lambda bodies are reached through the methods that create them.
                 model.methods().stream()
                     .filter(method -> !method.methodName().stringValue().startsWith("lambda$"))
-                    .forEach(method -> visitMethod(name, method.methodName().stringValue(), method.methodType().stringValue()));
+                    .forEach(
+                        method ->
+                            visitMethod(
+                                name,
+                                method.methodName().stringValue(),
+                                method.methodType().stringValue()));
                 supertypes(model).forEach(this::visitClass);
               });
     }
   }
 
   private void visitMethod(String owner, String name, String descriptor) {
-    ClassModel model = visited.add(owner + "." + name + descriptor) ? load(owner).orElse(null) : null;
+    ClassModel model =
+        visited.add(owner + "." + name + descriptor) ? load(owner).orElse(null) : null;
     if (model == null) {
       return;
     }
@@ -220,7 +256,9 @@ public final class MarkerScanner {
   }
 
   private Optional<ClassModel> load(String name) {
-    if (!classes.containsKey(name) && name.startsWith(applicationPrefix) && classes.size() < MAX_CLASSES) {
+    if (!classes.containsKey(name)
+        && name.startsWith(applicationPrefix)
+        && classes.size() < MAX_CLASSES) {
       classes.put(name, parse(name).filter(model -> name.equals(root) || !isWorkflowClass(model)));
     }
     return classes.getOrDefault(name, Optional.empty());
@@ -235,7 +273,9 @@ public final class MarkerScanner {
     }
   }
 
-  /** A method reference that names a child workflow must not add the child's markers to its parent. */
+  /**
+   * A method reference that names a child workflow must not add the child's markers to its parent.
+   */
   private static boolean isWorkflowClass(ClassModel model) {
     return model.findAttribute(Attributes.runtimeVisibleAnnotations()).stream()
         .flatMap(attribute -> attribute.annotations().stream())

@@ -36,10 +36,12 @@ import org.jspecify.annotations.Nullable;
  * kind   := 1 the header, once and first | 2 a part of the state | 3 the end, once and last
  * </pre>
  *
- * <p>A part is what the engine's image of a state gives, whose version is its first byte. A file without its end is none:
- * it is written under another name and gets its own when it is complete and durable.
+ * <p>A part is what the engine's image of a state gives, whose version is its first byte. A file
+ * without its end is none: it is written under another name and gets its own when it is complete
+ * and durable.
  *
- * <p>An exported run has the same layout, but starts with {@code "raftoral-export"} so that it cannot be restored.
+ * <p>An exported run has the same layout, but starts with {@code "raftoral-export"} so that it
+ * cannot be restored.
  */
 public final class BackupFile {
   private static final byte[] MAGIC = "raftoral-backup".getBytes(StandardCharsets.US_ASCII);
@@ -60,7 +62,9 @@ public final class BackupFile {
 
   private BackupFile() {}
 
-  /** The header in bytes, as it stands in the file and travels from the node that takes the backup. */
+  /**
+   * The header in bytes, as it stands in the file and travels from the node that takes the backup.
+   */
   public static byte[] header(Backup backup) {
     return BackupProto.Header.newBuilder()
         .setId(backup.id())
@@ -93,8 +97,8 @@ public final class BackupFile {
    * Reads and checks a whole file.
    *
    * @param parts told each part of the state, in order
-   * @throws ConfigurationException if it cannot be read, is no backup, is damaged or of a newer version; parts may have
-   *     been told by then
+   * @throws ConfigurationException if it cannot be read, is no backup, is damaged or of a newer
+   *     version; parts may have been told by then
    */
   public static Backup read(Path file, Consumer<byte[]> parts) {
     return read(file, MAGIC, "is no backup of a cluster", parts);
@@ -106,7 +110,8 @@ public final class BackupFile {
   }
 
   private static Backup read(Path file, byte[] magic, String ifOtherKind, Consumer<byte[]> parts) {
-    try (DataInputStream in = new DataInputStream(new BufferedInputStream(Files.newInputStream(file), 1 << 16))) {
+    try (DataInputStream in =
+        new DataInputStream(new BufferedInputStream(Files.newInputStream(file), 1 << 16))) {
       if (!Arrays.equals(in.readNBytes(magic.length), magic)) {
         throw new ConfigurationException("file " + file + " " + ifOtherKind + "; check the path");
       }
@@ -120,11 +125,17 @@ public final class BackupFile {
     }
   }
 
-  private static Backup read(Path file, DataInputStream in, Consumer<byte[]> parts) throws IOException {
+  private static Backup read(Path file, DataInputStream in, Consumer<byte[]> parts)
+      throws IOException {
     int version = in.readUnsignedByte();
     if (version != VERSION) {
       throw new ConfigurationException(
-          "backup " + file + " has format version " + version + ", this release knows version " + VERSION
+          "backup "
+              + file
+              + " has format version "
+              + version
+              + ", this release knows version "
+              + VERSION
               + "; use the release that took it, or a newer one");
     }
     byte[] header = record(file, in, HEADER).body();
@@ -151,8 +162,13 @@ public final class BackupFile {
     in.readFully(prefix);
     byte kind = prefix[0];
     int length = ByteBuffer.wrap(prefix, 1, Integer.BYTES).getInt();
-    if (new String(allowed, StandardCharsets.ISO_8859_1).indexOf(kind) < 0 || length < 0 || length > MAX_RECORD_BYTES) {
-      throw damaged(file, "a record of kind " + kind + " and " + length + " bytes does not belong there", null);
+    if (new String(allowed, StandardCharsets.ISO_8859_1).indexOf(kind) < 0
+        || length < 0
+        || length > MAX_RECORD_BYTES) {
+      throw damaged(
+          file,
+          "a record of kind " + kind + " and " + length + " bytes does not belong there",
+          null);
     }
     byte[] body = new byte[length];
     in.readFully(body);
@@ -175,14 +191,16 @@ public final class BackupFile {
   }
 
   /**
-   * Fetches a backup from a cluster into a file, part by part. The parts of one backup come from one node, which holds its
-   * state still for it; if that node is gone, another one is asked for a backup of its own, from the start.
+   * Fetches a backup from a cluster into a file, part by part. The parts of one backup come from
+   * one node, which holds its state still for it; if that node is gone, another one is asked for a
+   * backup of its own, from the start.
    *
    * @param file does not exist yet
    * @param stale whether it may lack what was acknowledged lately
    * @param source asks the cluster for a part; throws what the caller is to see
    */
-  public static Backup fetch(Path file, boolean stale, Function<Request.TakeBackup, Answer.BackupPart> source) {
+  public static Backup fetch(
+      Path file, boolean stale, Function<Request.TakeBackup, Answer.BackupPart> source) {
     return fetch(file, MAGIC, stale, source);
   }
 
@@ -192,9 +210,13 @@ public final class BackupFile {
   }
 
   private static Backup fetch(
-      Path file, byte[] magic, boolean stale, Function<Request.TakeBackup, Answer.BackupPart> source) {
+      Path file,
+      byte[] magic,
+      boolean stale,
+      Function<Request.TakeBackup, Answer.BackupPart> source) {
     if (Files.exists(file)) {
-      throw new ConfigurationException("file " + file + " exists, and no backup is overwritten; choose another name");
+      throw new ConfigurationException(
+          "file " + file + " exists, and no backup is overwritten; choose another name");
     }
     try {
       for (int attempt = 1; attempt <= ATTEMPTS; attempt++) {
@@ -207,18 +229,27 @@ public final class BackupFile {
       }
     } catch (IOException e) {
       throw new ConfigurationException(
-          "backup " + file + " cannot be written"
-              + (e instanceof NoSuchFileException ? ", since its directory does not exist: create it" : ": " + e),
+          "backup "
+              + file
+              + " cannot be written"
+              + (e instanceof NoSuchFileException
+                  ? ", since its directory does not exist: create it"
+                  : ": " + e),
           e);
     }
     throw new RefusedException(
         RefusedException.Code.UNAVAILABLE,
-        "the node that a backup was taken from was lost " + ATTEMPTS + " times before it was complete; try again when the"
+        "the node that a backup was taken from was lost "
+            + ATTEMPTS
+            + " times before it was complete; try again when the"
             + " cluster is quiet");
   }
 
   private static boolean rest(
-      Answer.BackupPart first, boolean stale, Writer writer, Function<Request.TakeBackup, Answer.BackupPart> source)
+      Answer.BackupPart first,
+      boolean stale,
+      Writer writer,
+      Function<Request.TakeBackup, Answer.BackupPart> source)
       throws IOException {
     Answer.BackupPart part = first;
     while (!part.view().isEmpty()) {
@@ -251,7 +282,10 @@ public final class BackupFile {
       partial = file.resolveSibling(file.getFileName() + ".partial");
       out =
           FileChannel.open(
-              partial, StandardOpenOption.CREATE, StandardOpenOption.TRUNCATE_EXISTING, StandardOpenOption.WRITE);
+              partial,
+              StandardOpenOption.CREATE,
+              StandardOpenOption.TRUNCATE_EXISTING,
+              StandardOpenOption.WRITE);
       write(ByteBuffer.wrap(magic), ByteBuffer.wrap(new byte[] {VERSION}));
       record(HEADER, header);
     }
@@ -264,7 +298,8 @@ public final class BackupFile {
 
     /** Makes the file durable and gives it its name. */
     Backup complete() throws IOException {
-      record(END, BackupProto.End.newBuilder().setParts(parts).setBytes(bytes).build().toByteArray());
+      record(
+          END, BackupProto.End.newBuilder().setParts(parts).setBytes(bytes).build().toByteArray());
       out.force(true);
       out.close();
       Files.move(partial, file, StandardCopyOption.ATOMIC_MOVE);

@@ -46,13 +46,16 @@ final class BuildCodec {
   }
 
   private static BuildStatus.PendingMarker decode(ClientProto.BuildStatus.PendingMarker in) {
-    return new BuildStatus.PendingMarker(in.getType(), in.getVersion(), in.getChangeId(), in.getWaitingForList());
+    return new BuildStatus.PendingMarker(
+        in.getType(), in.getVersion(), in.getChangeId(), in.getWaitingForList());
   }
 
   static ClientProto.ReplayRuns encode(Request.ReplayRuns request) {
-    ClientProto.ReplayRuns.Builder out = ClientProto.ReplayRuns.newBuilder().setHolder(request.holder().encode());
+    ClientProto.ReplayRuns.Builder out =
+        ClientProto.ReplayRuns.newBuilder().setHolder(request.holder().encode());
     for (Request.ReplayRuns.Run run : request.runs()) {
-      out.addRuns(ClientProto.ReplayRuns.Run.newBuilder().setSlot(run.slot()).setNumber(run.number()));
+      out.addRuns(
+          ClientProto.ReplayRuns.Run.newBuilder().setSlot(run.slot()).setNumber(run.number()));
     }
     return out.build();
   }
@@ -60,7 +63,9 @@ final class BuildCodec {
   static Request.ReplayRuns decode(ClientProto.ReplayRuns in) {
     return new Request.ReplayRuns(
         Holder.decode(in.getHolder()),
-        in.getRunsList().stream().map(run -> new Request.ReplayRuns.Run(run.getSlot(), run.getNumber())).toList());
+        in.getRunsList().stream()
+            .map(run -> new Request.ReplayRuns.Run(run.getSlot(), run.getNumber()))
+            .toList());
   }
 
   static ClientProto.Replayed encode(Answer.Replayed response) {
@@ -73,6 +78,7 @@ final class BuildCodec {
   }
 
   static Answer.Replayed decode(ClientProto.Replayed in) {
-    return new Answer.Replayed(in.getGated(), in.getAccepted(), in.getReplayedList(), in.getFailedList());
+    return new Answer.Replayed(
+        in.getGated(), in.getAccepted(), in.getReplayedList(), in.getFailedList());
   }
 }

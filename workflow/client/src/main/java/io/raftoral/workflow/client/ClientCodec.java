@@ -15,14 +15,15 @@ import io.raftoral.workflow.wire.Holder;
 import io.raftoral.workflow.wire.QueueCodec;
 import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.Result;
-import java.util.BitSet;
 import io.raftoral.workflow.wire.UnknownCommandException;
 import io.raftoral.workflow.wire.WireCodec;
+import java.util.BitSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Between the records of the client protocol and their bytes ({@code client.proto}). What comes from outside is checked
- * here: whatever a decoder returns is a request or an answer that makes sense by itself.
+ * Between the records of the client protocol and their bytes ({@code client.proto}). What comes
+ * from outside is checked here: whatever a decoder returns is a request or an answer that makes
+ * sense by itself.
  */
 public final class ClientCodec {
   private ClientCodec() {}
@@ -31,7 +32,8 @@ public final class ClientCodec {
    * A request as it travels.
    *
    * @param forwarded whether a node sent it on: it is not forwarded again
-   * @param relayed whether a node sent it to the leader because it cannot reach the workflow's owner
+   * @param relayed whether a node sent it to the leader because it cannot reach the workflow's
+   *     owner
    */
   public record Call(Request request, boolean forwarded, boolean relayed) {
     /** A request that is not relayed. */
@@ -43,16 +45,19 @@ public final class ClientCodec {
   /**
    * An answer as it travels.
    *
-   * @param leaderAddress {@code host:port} of the leader as the answering node knows it, empty if it knows none
+   * @param leaderAddress {@code host:port} of the leader as the answering node knows it, empty if
+   *     it knows none
    */
   public record Reply(Answer answer, String leaderAddress) {}
 
   /** Bytes of a request. */
   public static byte[] encode(Call call) {
-    ClientProto.Request.Builder out = ClientProto.Request.newBuilder().setForwarded(call.forwarded()).setRelayed(call.relayed());
+    ClientProto.Request.Builder out =
+        ClientProto.Request.newBuilder().setForwarded(call.forwarded()).setRelayed(call.relayed());
     out.setStrict(call.request() instanceof Request.Strict);
     switch (call.request().plain()) {
-      case Request.Strict twice -> throw new IllegalArgumentException("a request that is strict twice: " + twice);
+      case Request.Strict twice ->
+          throw new IllegalArgumentException("a request that is strict twice: " + twice);
       case Request.Start start -> out.setStart(start(start));
       case Request.StartAgain again -> {
         ClientProto.StartAgain.Builder sent =
@@ -78,7 +83,8 @@ public final class ClientCodec {
                 .setUpdate(signal.update())
                 .setRun(signal.run())
                 .setBy(signal.by());
-        var ignored = signal.run() == Request.Command.ANY_RUN ? out.setSignal(sent) : out.setSignalRun(sent);
+        var ignored =
+            signal.run() == Request.Command.ANY_RUN ? out.setSignal(sent) : out.setSignalRun(sent);
       }
       case Request.Cancel cancel -> {
         ClientProto.Cancel.Builder sent =
@@ -89,7 +95,8 @@ public final class ClientCodec {
                 .setTerminate(cancel.terminate())
                 .setRun(cancel.run())
                 .setBy(cancel.by());
-        var ignored = cancel.run() == Request.Command.ANY_RUN ? out.setCancel(sent) : out.setCancelRun(sent);
+        var ignored =
+            cancel.run() == Request.Command.ANY_RUN ? out.setCancel(sent) : out.setCancelRun(sent);
       }
       case Request.Restart restart -> {
         ClientProto.Restart.Builder sent =
@@ -106,7 +113,10 @@ public final class ClientCodec {
       }
       case Request.Delete delete ->
           out.setDeleteRun(
-              WorkflowProto.DeleteRun.newBuilder().setWorkflowId(delete.workflowId()).setRun(delete.run()).setRequestId(delete.requestId()));
+              WorkflowProto.DeleteRun.newBuilder()
+                  .setWorkflowId(delete.workflowId())
+                  .setRun(delete.run())
+                  .setRequestId(delete.requestId()));
       case Request.Diverged diverged ->
           out.setDiverged(
               WorkflowProto.Diverged.newBuilder()
@@ -119,8 +129,10 @@ public final class ClientCodec {
       case Request.ChangeSchedule change -> out.setChangeSchedule(ClusterCodec.encode(change));
       case Request.PutQueue put -> out.setPutQueue(QueueCodec.encode(put));
       case Request.ChangeQueue change -> out.setChangeQueue(QueueCodec.encode(change));
-      case Request.AskQueues ask -> out.setAskQueues(ClientProto.AskQueues.newBuilder().setName(ask.name()));
-      case Request.AskSchedules ask -> out.setAskSchedules(ClientProto.AskSchedules.newBuilder().setId(ask.id()));
+      case Request.AskQueues ask ->
+          out.setAskQueues(ClientProto.AskQueues.newBuilder().setName(ask.name()));
+      case Request.AskSchedules ask ->
+          out.setAskSchedules(ClientProto.AskSchedules.newBuilder().setId(ask.id()));
       case Request.AwaitUpdate await ->
           out.setAwaitUpdate(
               ClientProto.AwaitUpdate.newBuilder()
@@ -133,9 +145,15 @@ public final class ClientCodec {
                   .setName(query.name())
                   .setArgumentJson(wrap(query.argumentJson())));
       case Request.AwaitEnd await ->
-          out.setAwaitEnd(ClientProto.AwaitEnd.newBuilder().setWorkflowId(await.workflowId()).setRun(await.run()));
+          out.setAwaitEnd(
+              ClientProto.AwaitEnd.newBuilder()
+                  .setWorkflowId(await.workflowId())
+                  .setRun(await.run()));
       case Request.Describe describe ->
-          out.setDescribe(ClientProto.Describe.newBuilder().setWorkflowId(describe.workflowId()).setRun(describe.run()));
+          out.setDescribe(
+              ClientProto.Describe.newBuilder()
+                  .setWorkflowId(describe.workflowId())
+                  .setRun(describe.run()));
       case Request.ListRuns list -> out.setListRuns(RunCodec.filter(list.filter()));
       case Request.History history ->
           out.setHistory(
@@ -163,13 +181,17 @@ public final class ClientCodec {
                   .setNode(change.node())
                   .setAddress(change.address())
                   .setVote(change.vote()));
-      case Request.AskMembers members -> out.setAskMembers(ClientProto.AskMembers.newBuilder().setNewest(members.newest()));
-      case Request.AskCluster cluster -> out.setAskCluster(ClientProto.AskCluster.newBuilder().setBrief(cluster.brief()));
-      case Request.AskNode node -> out.setAskNode(ClientProto.AskNode.newBuilder().setBrief(node.brief()));
+      case Request.AskMembers members ->
+          out.setAskMembers(ClientProto.AskMembers.newBuilder().setNewest(members.newest()));
+      case Request.AskCluster cluster ->
+          out.setAskCluster(ClientProto.AskCluster.newBuilder().setBrief(cluster.brief()));
+      case Request.AskNode node ->
+          out.setAskNode(ClientProto.AskNode.newBuilder().setBrief(node.brief()));
       case Request.OfWorker task -> out.setTask(TaskCodec.encode(task));
       case Request.AskTypes ignored -> out.setAskTypes(ClientProto.AskTypes.getDefaultInstance());
       case Request.Search search -> out.setSearch(RunCodec.encode(search.search()));
-      case Request.AskStatistics ask -> out.setAskStatistics(ClientProto.AskStatistics.newBuilder().setSeconds(ask.seconds()));
+      case Request.AskStatistics ask ->
+          out.setAskStatistics(ClientProto.AskStatistics.newBuilder().setSeconds(ask.seconds()));
       case Request.AskPermit ask ->
           out.setAskPermit(
               ClientProto.AskPermit.newBuilder()
@@ -182,7 +204,8 @@ public final class ClientCodec {
                   .setLongRunning(wrap(ask.longRunning().toByteArray()))
                   .addAllGone(ask.gone()));
       case Request.ReplayRuns replay -> out.setReplayRuns(BuildCodec.encode(replay));
-      case Request.AcceptBuild accept -> out.setAcceptBuild(ClientProto.AcceptBuild.newBuilder().setNode(accept.node()));
+      case Request.AcceptBuild accept ->
+          out.setAcceptBuild(ClientProto.AcceptBuild.newBuilder().setNode(accept.node()));
       case Request.Bundle bundle ->
           out.setBundle(
               ClientProto.Bundle.newBuilder()
@@ -203,7 +226,10 @@ public final class ClientCodec {
             .setInputJson(wrap(start.inputJson()))
             .addAllHeaders(WireCodec.encode(start.headers()))
             .setDelayMs(start.delayMs());
-    return (start.timeoutMs() == Request.Start.NO_TIMEOUT ? out : out.setTimeoutMs(start.timeoutMs())).build();
+    return (start.timeoutMs() == Request.Start.NO_TIMEOUT
+            ? out
+            : out.setTimeoutMs(start.timeoutMs()))
+        .build();
   }
 
   private static Request.Start start(ClientProto.Start in) throws InvalidProtocolBufferException {
@@ -217,7 +243,8 @@ public final class ClientCodec {
         in.getDelayMs());
   }
 
-  private static Request.StartAgain again(ClientProto.StartAgain in) throws InvalidProtocolBufferException {
+  private static Request.StartAgain again(ClientProto.StartAgain in)
+      throws InvalidProtocolBufferException {
     return new Request.StartAgain(
         start(in.getStart()),
         in.getRequestId(),
@@ -241,10 +268,17 @@ public final class ClientCodec {
   }
 
   private static Request.Cancel cancel(ClientProto.Cancel in) {
-    return new Request.Cancel(in.getWorkflowId(), in.getRequestId(), in.getReason(), in.getTerminate(), in.getRun(), in.getBy());
+    return new Request.Cancel(
+        in.getWorkflowId(),
+        in.getRequestId(),
+        in.getReason(),
+        in.getTerminate(),
+        in.getRun(),
+        in.getBy());
   }
 
-  private static Request.Restart restart(ClientProto.Restart in) throws InvalidProtocolBufferException {
+  private static Request.Restart restart(ClientProto.Restart in)
+      throws InvalidProtocolBufferException {
     return new Request.Restart(
         in.getWorkflowId(),
         in.getPosition(),
@@ -278,7 +312,11 @@ public final class ClientCodec {
           case CANCEL_RUN -> cancel(in.getCancelRun());
           case RESTART -> restart(in.getRestart());
           case RESTART_RUN -> restart(in.getRestartRun());
-          case DELETE_RUN -> new Request.Delete(in.getDeleteRun().getWorkflowId(), in.getDeleteRun().getRun(), in.getDeleteRun().getRequestId());
+          case DELETE_RUN ->
+              new Request.Delete(
+                  in.getDeleteRun().getWorkflowId(),
+                  in.getDeleteRun().getRun(),
+                  in.getDeleteRun().getRequestId());
           case DIVERGED ->
               new Request.Diverged(
                   in.getDiverged().getWorkflowId(),
@@ -293,17 +331,23 @@ public final class ClientCodec {
           case ASK_QUEUES -> new Request.AskQueues(in.getAskQueues().getName());
           case ASK_SCHEDULES -> new Request.AskSchedules(in.getAskSchedules().getId());
           case AWAIT_UPDATE ->
-              new Request.AwaitUpdate(in.getAwaitUpdate().getWorkflowId(), in.getAwaitUpdate().getRequestId());
+              new Request.AwaitUpdate(
+                  in.getAwaitUpdate().getWorkflowId(), in.getAwaitUpdate().getRequestId());
           case QUERY ->
               new Request.Query(
                   in.getQuery().getWorkflowId(),
                   in.getQuery().getName(),
                   in.getQuery().getArgumentJson().toByteArray());
-          case AWAIT_END -> new Request.AwaitEnd(in.getAwaitEnd().getWorkflowId(), in.getAwaitEnd().getRun());
-          case DESCRIBE -> new Request.Describe(in.getDescribe().getWorkflowId(), in.getDescribe().getRun());
+          case AWAIT_END ->
+              new Request.AwaitEnd(in.getAwaitEnd().getWorkflowId(), in.getAwaitEnd().getRun());
+          case DESCRIBE ->
+              new Request.Describe(in.getDescribe().getWorkflowId(), in.getDescribe().getRun());
           case LIST_RUNS -> new Request.ListRuns(RunCodec.filter(in.getListRuns()));
           case HISTORY ->
-              new Request.History(in.getHistory().getWorkflowId(), in.getHistory().getPageToken(), limit(in.getHistory().getLimit()));
+              new Request.History(
+                  in.getHistory().getWorkflowId(),
+                  in.getHistory().getPageToken(),
+                  limit(in.getHistory().getLimit()));
           case REPLICAS ->
               new Request.Replicas(
                   in.getReplicas().getWorkflowId(),
@@ -327,12 +371,19 @@ public final class ClientCodec {
           case TASK -> TaskCodec.decode(in.getTask());
           case ASK_TYPES -> new Request.AskTypes();
           case SEARCH -> new Request.Search(RunCodec.decode(in.getSearch()));
-          case ASK_STATISTICS -> new Request.AskStatistics(ClusterCodec.seconds(in.getAskStatistics()));
+          case ASK_STATISTICS ->
+              new Request.AskStatistics(ClusterCodec.seconds(in.getAskStatistics()));
           case ASK_PERMIT -> {
             ClientProto.AskPermit ask = in.getAskPermit();
             yield new Request.AskPermit(
-                Holder.decode(ask.getHolder()), ask.getLeaving(), ask.getClosing(), ask.getBusy(), ask.getUrgent(), ask.getAppliedIndex(),
-                BitSet.valueOf(ask.getLongRunning().toByteArray()), ask.getGoneList());
+                Holder.decode(ask.getHolder()),
+                ask.getLeaving(),
+                ask.getClosing(),
+                ask.getBusy(),
+                ask.getUrgent(),
+                ask.getAppliedIndex(),
+                BitSet.valueOf(ask.getLongRunning().toByteArray()),
+                ask.getGoneList());
           }
           case REPLAY_RUNS -> BuildCodec.decode(in.getReplayRuns());
           case ACCEPT_BUILD -> new Request.AcceptBuild(in.getAcceptBuild().getNode());
@@ -343,19 +394,25 @@ public final class ClientCodec {
                   in.getBundle().getNumber(),
                   in.getBundle().getCommandsList().stream().map(ByteString::toByteArray).toList());
           case BODY_NOT_SET ->
-              throw new InvalidProtocolBufferException("it asks for what only newer releases have: upgrade this node, or ask another one");
+              throw new InvalidProtocolBufferException(
+                  "it asks for what only newer releases have: upgrade this node, or ask another one");
         };
-    return new Call(in.getStrict() ? new Request.Strict(request) : request, in.getForwarded(), in.getRelayed());
+    return new Call(
+        in.getStrict() ? new Request.Strict(request) : request, in.getForwarded(), in.getRelayed());
   }
 
   /** Bytes of an answer. */
   public static byte[] encode(Reply reply) {
-    ClientProto.Answer.Builder out = ClientProto.Answer.newBuilder().setLeaderAddress(reply.leaderAddress());
+    ClientProto.Answer.Builder out =
+        ClientProto.Answer.newBuilder().setLeaderAddress(reply.leaderAddress());
     switch (reply.answer()) {
       case Answer.Refused refused ->
           out.setRefused(
-              ClientProto.Refused.newBuilder().setCode(code(refused.refusal())).setMessage(refused.message()));
-      case Answer.Started started -> out.setStarted(ClientProto.Started.newBuilder().setRun(started.run()));
+              ClientProto.Refused.newBuilder()
+                  .setCode(code(refused.refusal()))
+                  .setMessage(refused.message()));
+      case Answer.Started started ->
+          out.setStarted(ClientProto.Started.newBuilder().setRun(started.run()));
       case Answer.Completed completed ->
           out.setEnded(
               ClientProto.Ended.newBuilder()
@@ -365,8 +422,10 @@ public final class ClientCodec {
       case Answer.Accepted accepted -> out.setAccepted(ClientProto.Accepted.getDefaultInstance());
       case Answer.Answered answered ->
           out.setAnswered(ClientProto.Answered.newBuilder().setValueJson(wrap(answered.json())));
-      case Answer.StillRunning running -> out.setStillRunning(ClientProto.StillRunning.getDefaultInstance());
-      case Answer.Described described -> out.setDescription(RunCodec.encode(described.description()));
+      case Answer.StillRunning running ->
+          out.setStillRunning(ClientProto.StillRunning.getDefaultInstance());
+      case Answer.Described described ->
+          out.setDescription(RunCodec.encode(described.description()));
       case Answer.Listed listed -> out.setPage(RunCodec.encode(listed));
       case Answer.Told told -> out.setHistory(RunCodec.encode(told.page()));
       case Answer.Replicas replicas -> out.setReplicas(RunCodec.encode(replicas.replicas()));
@@ -386,7 +445,8 @@ public final class ClientCodec {
       case Answer.OpenTasks open -> out.setTaskStatus(TaskCodec.encode(open.status()));
       case Answer.Types types -> out.setTypes(ClusterCodec.encode(types.types()));
       case Answer.Matches matches -> out.setMatches(RunCodec.encode(matches));
-      case Answer.Statistics statistics -> out.setStatistics(ClusterCodec.encode(statistics.statistics()));
+      case Answer.Statistics statistics ->
+          out.setStatistics(ClusterCodec.encode(statistics.statistics()));
       case Answer.Permit permit -> {
         ClientProto.Permit.Builder granted =
             ClientProto.Permit.newBuilder()
@@ -400,7 +460,10 @@ public final class ClientCodec {
       }
       case Answer.Replayed replayed -> out.setReplayed(BuildCodec.encode(replayed));
       case Answer.Taken taken ->
-          out.setTaken(ClientProto.Taken.newBuilder().addAllIndexes(taken.indexes()).setRefusal(taken.refusal()));
+          out.setTaken(
+              ClientProto.Taken.newBuilder()
+                  .addAllIndexes(taken.indexes())
+                  .setRefusal(taken.refusal()));
     }
     return out.build().toByteArray();
   }
@@ -410,7 +473,8 @@ public final class ClientCodec {
     ClientProto.Answer in = ClientProto.Answer.parseFrom(bytes);
     Answer answer =
         switch (in.getBodyCase()) {
-          case REFUSED -> new Answer.Refused(refusal(in.getRefused().getCode()), in.getRefused().getMessage());
+          case REFUSED ->
+              new Answer.Refused(refusal(in.getRefused().getCode()), in.getRefused().getMessage());
           case STARTED -> new Answer.Started(in.getStarted().getRun());
           case ENDED -> ended(in.getEnded());
           case ACCEPTED -> new Answer.Accepted();
@@ -445,9 +509,11 @@ public final class ClientCodec {
                   in.getPermit().getOthersBusy(),
                   BitSet.valueOf(in.getPermit().getGrace().toByteArray()));
           case REPLAYED -> BuildCodec.decode(in.getReplayed());
-          case TAKEN -> new Answer.Taken(in.getTaken().getIndexesList(), in.getTaken().getRefusal());
+          case TAKEN ->
+              new Answer.Taken(in.getTaken().getIndexesList(), in.getTaken().getRefusal());
           case BODY_NOT_SET ->
-              throw new InvalidProtocolBufferException("it answers with what only newer releases know: upgrade this program");
+              throw new InvalidProtocolBufferException(
+                  "it answers with what only newer releases know: upgrade this program");
         };
     return new Reply(answer, in.getLeaderAddress());
   }
@@ -456,7 +522,10 @@ public final class ClientCodec {
     RunStatus status = failed.status();
     ClientProto.Ended.Builder out =
         ClientProto.Ended.newBuilder()
-            .setStatus(status == null ? ClientProto.RunStatus.RUN_STATUS_UNSPECIFIED : RunCodec.status(status))
+            .setStatus(
+                status == null
+                    ? ClientProto.RunStatus.RUN_STATUS_UNSPECIFIED
+                    : RunCodec.status(status))
             .setFailureType(failed.failureType())
             .setFailureMessage(failed.failureMessage());
     Result.Failure failure = failed.failure();
@@ -479,9 +548,9 @@ public final class ClientCodec {
     RunStatus status = RunCodec.status(in.getStatus());
     return switch (status) {
       case COMPLETED -> new Answer.Completed(in.getResultJson().toByteArray());
-      case FAILED, CANCELLED, TERMINATED, TIMED_OUT, CONTINUED_AS_NEW ->
-          failed(status, in);
-      case RUNNING -> throw new InvalidProtocolBufferException("an ended run that is still running");
+      case FAILED, CANCELLED, TERMINATED, TIMED_OUT, CONTINUED_AS_NEW -> failed(status, in);
+      case RUNNING ->
+          throw new InvalidProtocolBufferException("an ended run that is still running");
     };
   }
 
@@ -511,8 +580,10 @@ public final class ClientCodec {
       case REFUSAL_CODE_RUN_ENDED -> Refusal.RUN_ENDED;
       case REFUSAL_CODE_UNAVAILABLE -> Refusal.UNAVAILABLE;
       case REFUSAL_CODE_LIMIT_EXCEEDED -> Refusal.LIMIT_EXCEEDED;
-      // A code that a newer node has and this client has not: the one thing it can safely be taken for.
-      case REFUSAL_CODE_OUTCOME_UNKNOWN, REFUSAL_CODE_UNSPECIFIED, UNRECOGNIZED -> Refusal.OUTCOME_UNKNOWN;
+      // A code that a newer node has and this client has not: the one thing it can safely be taken
+      // for.
+      case REFUSAL_CODE_OUTCOME_UNKNOWN, REFUSAL_CODE_UNSPECIFIED, UNRECOGNIZED ->
+          Refusal.OUTCOME_UNKNOWN;
     };
   }
 
@@ -523,7 +594,8 @@ public final class ClientCodec {
 
   private static int nonNegative(String what, int value) throws InvalidProtocolBufferException {
     if (value < 0) {
-      throw new InvalidProtocolBufferException(what + " is out of range: " + Integer.toUnsignedString(value));
+      throw new InvalidProtocolBufferException(
+          what + " is out of range: " + Integer.toUnsignedString(value));
     }
     return value;
   }
@@ -541,12 +613,14 @@ public final class ClientCodec {
     };
   }
 
-  static Request.Replicas.Decision decision(ClientProto.Decision decision) throws InvalidProtocolBufferException {
+  static Request.Replicas.Decision decision(ClientProto.Decision decision)
+      throws InvalidProtocolBufferException {
     return switch (decision) {
       case DECISION_LOOK -> Request.Replicas.Decision.NONE;
       case DECISION_RETRY -> Request.Replicas.Decision.RETRY;
       case DECISION_SKIP -> Request.Replicas.Decision.SKIP;
-      case UNRECOGNIZED -> throw new InvalidProtocolBufferException("a decision that this version does not know");
+      case UNRECOGNIZED ->
+          throw new InvalidProtocolBufferException("a decision that this version does not know");
     };
   }
 }

@@ -24,7 +24,10 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** The rest of the client protocol's larger messages: members, nodes and what these can run, schedules, counts of runs. */
+/**
+ * The rest of the client protocol's larger messages: members, nodes and what these can run,
+ * schedules, counts of runs.
+ */
 final class ClusterCodec {
   private ClusterCodec() {}
 
@@ -36,18 +39,21 @@ final class ClusterCodec {
     };
   }
 
-  static Request.ChangeMember.Kind kind(ClientProto.MemberChange kind) throws InvalidProtocolBufferException {
+  static Request.ChangeMember.Kind kind(ClientProto.MemberChange kind)
+      throws InvalidProtocolBufferException {
     return switch (kind) {
       case MEMBER_CHANGE_ADD -> Request.ChangeMember.Kind.ADD;
       case MEMBER_CHANGE_PROMOTE -> Request.ChangeMember.Kind.PROMOTE;
       case MEMBER_CHANGE_REMOVE -> Request.ChangeMember.Kind.REMOVE;
       case MEMBER_CHANGE_UNSPECIFIED, UNRECOGNIZED ->
-          throw new InvalidProtocolBufferException("a change of members that this version does not know");
+          throw new InvalidProtocolBufferException(
+              "a change of members that this version does not know");
     };
   }
 
   static ClientProto.Members encode(Answer.Members members) {
-    ClientProto.Members.Builder out = ClientProto.Members.newBuilder().setRevision(members.roster().revision());
+    ClientProto.Members.Builder out =
+        ClientProto.Members.newBuilder().setRevision(members.roster().revision());
     for (Roster.Node node : members.roster().nodes()) {
       out.addNodes(
           ClientProto.Member.newBuilder()
@@ -56,13 +62,17 @@ final class ClusterCodec {
               .setAddress(node.address())
               .setStanding(node.standing().name()));
     }
-    return out.putAllFounders(new TreeMap<>(members.founders())).setOrigin(members.origin()).build();
+    return out.putAllFounders(new TreeMap<>(members.founders()))
+        .setOrigin(members.origin())
+        .build();
   }
 
   static Answer.Members decode(ClientProto.Members in) {
     List<Roster.Node> nodes = new ArrayList<>();
     for (ClientProto.Member node : in.getNodesList()) {
-      nodes.add(new Roster.Node(node.getId(), node.getName(), node.getAddress(), standing(node.getStanding())));
+      nodes.add(
+          new Roster.Node(
+              node.getId(), node.getName(), node.getAddress(), standing(node.getStanding())));
     }
     Map<String, Long> founders = new TreeMap<>(in.getFoundersMap());
     return new Answer.Members(new Roster(in.getRevision(), nodes), founders, in.getOrigin());
@@ -80,14 +90,16 @@ final class ClusterCodec {
             .setName(announce.name())
             .setRequestId(announce.requestId());
     for (TypeVersion type : announce.types()) {
-      out.addTypes(WorkflowProto.TypeVersion.newBuilder().setType(type.type()).setVersion(type.version()));
+      out.addTypes(
+          WorkflowProto.TypeVersion.newBuilder().setType(type.type()).setVersion(type.version()));
     }
     return out.build();
   }
 
   static Request.Announce decode(WorkflowProto.Announce in) {
     List<TypeVersion> types = new ArrayList<>();
-    in.getTypesList().forEach(type -> types.add(new TypeVersion(type.getType(), type.getVersion())));
+    in.getTypesList()
+        .forEach(type -> types.add(new TypeVersion(type.getType(), type.getVersion())));
     return new Request.Announce(in.getNode(), in.getName(), types, in.getRequestId());
   }
 
@@ -100,8 +112,10 @@ final class ClusterCodec {
         .build();
   }
 
-  static Request.CreateSchedule decode(WorkflowProto.CreateSchedule in) throws InvalidProtocolBufferException {
-    return new Request.CreateSchedule(schedule(in.getSchedule()), in.getRequestId(), in.getReplace(), in.getSeen());
+  static Request.CreateSchedule decode(WorkflowProto.CreateSchedule in)
+      throws InvalidProtocolBufferException {
+    return new Request.CreateSchedule(
+        schedule(in.getSchedule()), in.getRequestId(), in.getReplace(), in.getSeen());
   }
 
   static ClientProto.ChangeSchedule encode(ChangeSchedule change) {
@@ -115,9 +129,15 @@ final class ClusterCodec {
         .build();
   }
 
-  static ChangeSchedule decode(ClientProto.ChangeSchedule in) throws InvalidProtocolBufferException {
+  static ChangeSchedule decode(ClientProto.ChangeSchedule in)
+      throws InvalidProtocolBufferException {
     return new ChangeSchedule(
-        in.getId(), kind(in.getKind()), in.getFromMs(), in.getToMs(), in.getRequestId(), in.getSeen());
+        in.getId(),
+        kind(in.getKind()),
+        in.getFromMs(),
+        in.getToMs(),
+        in.getRequestId(),
+        in.getSeen());
   }
 
   private static ClientProto.ChangeSchedule.Kind kind(ChangeSchedule.Kind kind) {
@@ -130,7 +150,8 @@ final class ClusterCodec {
     };
   }
 
-  private static ChangeSchedule.Kind kind(ClientProto.ChangeSchedule.Kind kind) throws InvalidProtocolBufferException {
+  private static ChangeSchedule.Kind kind(ClientProto.ChangeSchedule.Kind kind)
+      throws InvalidProtocolBufferException {
     return switch (kind) {
       case KIND_PAUSE -> ChangeSchedule.Kind.PAUSE;
       case KIND_RESUME -> ChangeSchedule.Kind.RESUME;
@@ -138,7 +159,8 @@ final class ClusterCodec {
       case KIND_BACKFILL -> ChangeSchedule.Kind.BACKFILL;
       case KIND_TRIGGER -> ChangeSchedule.Kind.TRIGGER;
       case UNRECOGNIZED ->
-          throw new InvalidProtocolBufferException("a change of a schedule that this version does not know");
+          throw new InvalidProtocolBufferException(
+              "a change of a schedule that this version does not know");
     };
   }
 
@@ -151,14 +173,16 @@ final class ClusterCodec {
   static Answer.Schedules decode(ClientProto.Schedules in) throws InvalidProtocolBufferException {
     List<Schedule> schedules = new ArrayList<>();
     for (WorkflowProto.Schedule schedule : in.getSchedulesList()) {
-      // What only later releases know is shown as the default, and does not cost the client its whole answer.
+      // What only later releases know is shown as the default, and does not cost the client its
+      // whole answer.
       boolean known = schedule.getOverlap() != WorkflowProto.Overlap.UNRECOGNIZED;
       schedules.add(schedule(known ? schedule : schedule.toBuilder().clearOverlap().build()));
     }
     return new Answer.Schedules(schedules);
   }
 
-  private static Schedule schedule(WorkflowProto.Schedule in) throws InvalidProtocolBufferException {
+  private static Schedule schedule(WorkflowProto.Schedule in)
+      throws InvalidProtocolBufferException {
     try {
       return Schedule.decode(in);
     } catch (ConfigurationException | UnknownCommandException nonsense) {
@@ -232,19 +256,27 @@ final class ClusterCodec {
 
   static ClientProto.ClusterStatus encode(ClusterStatus status) {
     ClientProto.ClusterStatus.Builder out =
-        ClientProto.ClusterStatus.newBuilder().setCluster(status.cluster()).setClusterId(status.clusterId());
+        ClientProto.ClusterStatus.newBuilder()
+            .setCluster(status.cluster())
+            .setClusterId(status.clusterId());
     status.nodes().forEach(node -> out.addNodes(encode(node)));
     return out.build();
   }
 
   static ClusterStatus decode(ClientProto.ClusterStatus in) {
-    return new ClusterStatus(in.getCluster(), in.getNodesList().stream().map(ClusterCodec::decode).toList(), in.getClusterId());
+    return new ClusterStatus(
+        in.getCluster(),
+        in.getNodesList().stream().map(ClusterCodec::decode).toList(),
+        in.getClusterId());
   }
 
   static int seconds(ClientProto.AskStatistics in) throws InvalidProtocolBufferException {
     if (in.getSeconds() < 1 || in.getSeconds() > RunStatistics.MAX_SECONDS) {
       throw new InvalidProtocolBufferException(
-          "statistics are there for 1 to " + RunStatistics.MAX_SECONDS + " seconds, and not for " + in.getSeconds());
+          "statistics are there for 1 to "
+              + RunStatistics.MAX_SECONDS
+              + " seconds, and not for "
+              + in.getSeconds());
     }
     return in.getSeconds();
   }
@@ -261,7 +293,10 @@ final class ClusterCodec {
 
   static IndexState decode(ClientProto.IndexState in) {
     return new IndexState(
-        in.getComplete(), in.getRuns(), in.getOmitted(), in.getOmitted() == 0 ? null : Instant.ofEpochMilli(in.getCompleteSinceMs()));
+        in.getComplete(),
+        in.getRuns(),
+        in.getOmitted(),
+        in.getOmitted() == 0 ? null : Instant.ofEpochMilli(in.getCompleteSinceMs()));
   }
 
   static ClientProto.Statistics encode(RunStatistics statistics) {
@@ -274,7 +309,10 @@ final class ClusterCodec {
     statistics.workflows().forEach(count -> out.addWorkflows(encode(count)));
     out.setCountsWorkflows(true);
     for (RunStatistics.Second second : statistics.seconds()) {
-      out.addStarts(second.starts()).addEnds(second.ends()).addFailures(second.failures()).addEffects(second.effects());
+      out.addStarts(second.starts())
+          .addEnds(second.ends())
+          .addFailures(second.failures())
+          .addEffects(second.effects());
     }
     return out.build();
   }
@@ -287,22 +325,29 @@ final class ClusterCodec {
         .build();
   }
 
-  private static List<RunStatistics.Count> counts(List<ClientProto.RunCount> in) throws InvalidProtocolBufferException {
+  private static List<RunStatistics.Count> counts(List<ClientProto.RunCount> in)
+      throws InvalidProtocolBufferException {
     List<RunStatistics.Count> counts = new ArrayList<>();
     for (ClientProto.RunCount count : in) {
-      counts.add(new RunStatistics.Count(count.getType(), RunCodec.status(count.getStatus()), count.getRuns()));
+      counts.add(
+          new RunStatistics.Count(
+              count.getType(), RunCodec.status(count.getStatus()), count.getRuns()));
     }
     return counts;
   }
 
   static RunStatistics decode(ClientProto.Statistics in) throws InvalidProtocolBufferException {
     int seconds = in.getStartsCount();
-    if (in.getEndsCount() != seconds || in.getFailuresCount() != seconds || in.getEffectsCount() != seconds) {
+    if (in.getEndsCount() != seconds
+        || in.getFailuresCount() != seconds
+        || in.getEffectsCount() != seconds) {
       throw new InvalidProtocolBufferException("statistics whose columns differ in length");
     }
     List<RunStatistics.Second> found = new ArrayList<>(seconds);
     for (int i = 0; i < seconds; i++) {
-      found.add(new RunStatistics.Second(in.getStarts(i), in.getEnds(i), in.getFailures(i), in.getEffects(i)));
+      found.add(
+          new RunStatistics.Second(
+              in.getStarts(i), in.getEnds(i), in.getFailures(i), in.getEffects(i)));
     }
     return new RunStatistics(
         counts(in.getCountsList()),
@@ -352,6 +397,9 @@ final class ClusterCodec {
 
   /** The constant of that name, null if this release has none. */
   static <E extends Enum<E>> @Nullable E known(Class<E> type, String name) {
-    return Arrays.stream(type.getEnumConstants()).filter(constant -> constant.name().equals(name)).findFirst().orElse(null);
+    return Arrays.stream(type.getEnumConstants())
+        .filter(constant -> constant.name().equals(name))
+        .findFirst()
+        .orElse(null);
   }
 }

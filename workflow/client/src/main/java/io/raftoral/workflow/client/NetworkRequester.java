@@ -33,14 +33,16 @@ import org.slf4j.Logger;
 /**
  * Asks the nodes of a cluster, one after the other, until one answers.
  *
- * <p>Every request is idempotent, so it may be repeated even if it may have been executed; what is kept in mind is
- * whether it may have been, because then a time-out means "unknown" and not "refused". The node that answered last is
- * asked first, and the leader before it if its address is known: that saves a hop, and is no more than a hint.
+ * <p>Every request is idempotent, so it may be repeated even if it may have been executed; what is
+ * kept in mind is whether it may have been, because then a time-out means "unknown" and not
+ * "refused". The node that answered last is asked first, and the leader before it if its address is
+ * known: that saves a hop, and is no more than a hint.
  */
 final class NetworkRequester implements Requester {
   /**
-   * How long one node is given before the next one is asked. A node that hangs must not eat all the time there is; a
-   * wait for the end of a run is cut into slices of this length, which go to one node after the other.
+   * How long one node is given before the next one is asked. A node that hangs must not eat all the
+   * time there is; a wait for the end of a run is cut into slices of this length, which go to one
+   * node after the other.
    */
   static final long ATTEMPT_MS = 5_000;
 
@@ -69,7 +71,10 @@ final class NetworkRequester implements Requester {
   /** Counted down once, by {@link #close()}. */
   private final CountDownLatch closed = new CountDownLatch(1);
 
-  /** Which address is asked first: where the last answer came from, or where a leader was said to be. */
+  /**
+   * Which address is asked first: where the last answer came from, or where a leader was said to
+   * be.
+   */
   private volatile HostPort preferred;
 
   NetworkRequester(List<HostPort> addresses, Function<HostPort, RequestChannel> connector) {
@@ -90,7 +95,11 @@ final class NetworkRequester implements Requester {
     HostPort target = routes.choose(address);
     CompletableFuture<byte[]> reply;
     try {
-      reply = channel(target).request(ClientCodec.encode(new ClientCodec.Call(request, false)), Duration.ofMillis(timeoutMs));
+      reply =
+          channel(target)
+              .request(
+                  ClientCodec.encode(new ClientCodec.Call(request, false)),
+                  Duration.ofMillis(timeoutMs));
     } catch (TransportException forbidden) {
       reply = CompletableFuture.failedFuture(forbidden);
     }
@@ -118,7 +127,8 @@ final class NetworkRequester implements Requester {
   }
 
   private RequestChannel channel(HostPort address) {
-    RequestChannel channel = channels.computeIfAbsent(address, to -> new WatchedChannel(connector.apply(to)));
+    RequestChannel channel =
+        channels.computeIfAbsent(address, to -> new WatchedChannel(connector.apply(to)));
     if (closed.getCount() == 0) {
       // Opened while this was being closed, and not shared yet.
       channel.close();
@@ -189,7 +199,8 @@ final class NetworkRequester implements Requester {
           throw over("no answer in time");
         }
         target = next(target);
-        // Once around without a pause: a node that is down is noticed at once, and the next one may be fine.
+        // Once around without a pause: a node that is down is noticed at once, and the next one may
+        // be fine.
         if (asked % addresses.size() == 0) {
           pause();
         }
@@ -207,7 +218,8 @@ final class NetworkRequester implements Requester {
         return accept(target, ClientCodec.decodeReply(reply));
       } catch (ExecutionException e) {
         Throwable cause = e.getCause() == null ? e : e.getCause();
-        maybeExecuted |= !(cause instanceof RequestFailedException failure) || failure.maybeExecuted();
+        maybeExecuted |=
+            !(cause instanceof RequestFailedException failure) || failure.maybeExecuted();
         if (problem.equals(NOTHING_YET) || !saysNothingNew(cause)) {
           problem = at(target, cause);
         }
@@ -218,14 +230,16 @@ final class NetworkRequester implements Requester {
         }
       } catch (TimeoutException | CancellationException e) {
         maybeExecuted = true;
-        // An attempt that the deadline has cut short is the last one, and must not hide why those before it failed.
+        // An attempt that the deadline has cut short is the last one, and must not hide why those
+        // before it failed.
         boolean follows = timeoutMs < ATTEMPT_MS && !problem.equals(NOTHING_YET);
         problem = (follows ? problem + "; then " : "") + target + " did not answer";
       } catch (InvalidProtocolBufferException e) {
         maybeExecuted = true;
         problem = target + " answered what this client does not understand: " + e.getMessage();
       } catch (TransportException e) {
-        // A hint may lead to where this client must not go, such as to another machine without encryption.
+        // A hint may lead to where this client must not go, such as to another machine without
+        // encryption.
         problem = at(target, e);
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
@@ -286,19 +300,26 @@ final class NetworkRequester implements Requester {
       }
     }
 
-    /** What to throw when there will be no more attempts. Requests that ask or wait have changed nothing. */
+    /**
+     * What to throw when there will be no more attempts. Requests that ask or wait have changed
+     * nothing.
+     */
     private RaftoralException over(String why) {
       String before = refusal.isEmpty() || refusal.equals(problem) ? "" : "; before: " + refusal;
       String details = why + " (nodes " + addresses + "; last: " + problem + before + ")";
       return switch (request) {
         case Request.Command command when maybeExecuted ->
             new RequestOutcomeUnknownException(
-                command.shown() + ": " + details
+                command.shown()
+                    + ": "
+                    + details
                     + ". It may have been carried out; repeating it with the same ids is safe");
         case Request.AwaitEnd await ->
-            new RequestOutcomeUnknownException("result of \"" + await.workflowId() + "\": " + details);
+            new RequestOutcomeUnknownException(
+                "result of \"" + await.workflowId() + "\": " + details);
         case Request.AwaitUpdate update ->
-            new RequestOutcomeUnknownException("answer of an update of \"" + update.workflowId() + "\": " + details);
+            new RequestOutcomeUnknownException(
+                "answer of an update of \"" + update.workflowId() + "\": " + details);
         default ->
             refused != null && refused.refusal() != Refusal.OUTCOME_UNKNOWN
                 ? refused.refusal().toException(refused.message() + " (" + why + ")")

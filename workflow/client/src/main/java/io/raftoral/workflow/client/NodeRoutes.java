@@ -8,9 +8,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * Chooses where to send a request for a specific node. A client behind a load balancer or a port forward cannot reach
- * the addresses that nodes advertise. After a direct request has failed, requests therefore go for a while to one of
- * the configured addresses, whose node forwards them.
+ * Chooses where to send a request for a specific node. A client behind a load balancer or a port
+ * forward cannot reach the addresses that nodes advertise. After a direct request has failed,
+ * requests therefore go for a while to one of the configured addresses, whose node forwards them.
  */
 final class NodeRoutes {
   private static final long DETOUR_MS = 30_000;
@@ -28,11 +28,16 @@ final class NodeRoutes {
     gateway = ThreadLocalRandom.current().nextInt(configured.size());
   }
 
-  /** Returns where to send a request for the node with this advertised address, or for any node if it is empty. */
+  /**
+   * Returns where to send a request for the node with this advertised address, or for any node if
+   * it is empty.
+   */
   HostPort choose(String address) {
     detours.values().removeIf(Deadline::isOver);
     try {
-      return address.isEmpty() || detours.containsKey(address) ? configured.get(gateway) : HostPort.parse("node", address);
+      return address.isEmpty() || detours.containsKey(address)
+          ? configured.get(gateway)
+          : HostPort.parse("node", address);
     } catch (ConfigurationException malformed) {
       return configured.get(gateway);
     }

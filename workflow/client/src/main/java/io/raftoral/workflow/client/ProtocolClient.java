@@ -42,8 +42,8 @@ import io.raftoral.workflow.payload.Payloads;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.CompletionResponse;
 import io.raftoral.workflow.wire.CompletionToken;
-import io.raftoral.workflow.wire.Request.Replicas.Decision;
 import io.raftoral.workflow.wire.Request;
+import io.raftoral.workflow.wire.Request.Replicas.Decision;
 import io.raftoral.workflow.wire.SearchConditions;
 import io.raftoral.workflow.worker.WorkerBuilder;
 import java.lang.reflect.Type;
@@ -61,7 +61,10 @@ import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** The client API over the client protocol. The embedded and the remote client differ in their {@link Requester} alone. */
+/**
+ * The client API over the client protocol. The embedded and the remote client differ in their
+ * {@link Requester} alone.
+ */
 public final class ProtocolClient implements RaftoralClient {
   static final Payloads PAYLOADS = Payloads.ofRequests();
 
@@ -90,12 +93,16 @@ public final class ProtocolClient implements RaftoralClient {
   private final Tasks tasks;
 
   /**
-   * A client that asks {@code requester}, which it closes in the end; the first interceptor is the outermost.
+   * A client that asks {@code requester}, which it closes in the end; the first interceptor is the
+   * outermost.
    *
    * @param codec of the cluster's values, null if there is none
    */
   public ProtocolClient(
-      Requester requester, Duration timeout, List<ClientInterceptor> interceptors, @Nullable ValueCodec codec) {
+      Requester requester,
+      Duration timeout,
+      List<ClientInterceptor> interceptors,
+      @Nullable ValueCodec codec) {
     this(
         new SealingRequester(requester, Envelopes.of(codec)),
         timeout,
@@ -115,7 +122,13 @@ public final class ProtocolClient implements RaftoralClient {
   }
 
   private ProtocolClient(
-      Requester requester, Duration timeout, StartOptions options, boolean strict, long run, String by, List<ClientInterceptor> interceptors) {
+      Requester requester,
+      Duration timeout,
+      StartOptions options,
+      boolean strict,
+      long run,
+      String by,
+      List<ClientInterceptor> interceptors) {
     this.requester = requester;
     this.timeout = timeout;
     this.options = options;
@@ -151,7 +164,8 @@ public final class ProtocolClient implements RaftoralClient {
   }
 
   @Override
-  public WorkflowHandle<String> start(String type, String id, String inputJson, StartOptions options) {
+  public WorkflowHandle<String> start(
+      String type, String id, String inputJson, StartOptions options) {
     long run = start(type, 0, id, bytes(inputJson), options);
     return handle(id, run, json -> new String(json, StandardCharsets.UTF_8));
   }
@@ -184,7 +198,8 @@ public final class ProtocolClient implements RaftoralClient {
         throw new RefusedException(RefusedException.Code.BAD_REQUEST, what + " must not be null");
       }
     } catch (PayloadException malformed) {
-      throw new RefusedException(RefusedException.Code.BAD_REQUEST, String.valueOf(malformed.getMessage()));
+      throw new RefusedException(
+          RefusedException.Code.BAD_REQUEST, String.valueOf(malformed.getMessage()));
     }
     respond("complete", completion, CompletionResponse.ofResult(resultJson));
   }
@@ -197,22 +212,33 @@ public final class ProtocolClient implements RaftoralClient {
 
   private void respond(String operation, CompletionToken token, String json) {
     String id = token.workflowId();
-    Request signal = new Request.Signal(id, token.requestId(), token.signal(), bytes(json), false, run, false, by);
+    Request signal =
+        new Request.Signal(
+            id, token.requestId(), token.signal(), bytes(json), false, run, false, by);
     try {
-      var ignored = intercepted(0, call(operation, id, token.name()), () -> expected(Answer.Accepted.class, send(signal)));
+      var ignored =
+          intercepted(
+              0,
+              call(operation, id, token.name()),
+              () -> expected(Answer.Accepted.class, send(signal)));
     } catch (RefusedException refused) {
       if (refused.code() != RefusedException.Code.ID_IN_USE) {
         throw refused;
       }
       throw new RefusedException(
           refused.code(),
-          "completion " + token.name() + " of workflow \"" + id + "\" already has a different response; the first one counts");
+          "completion "
+              + token.name()
+              + " of workflow \""
+              + id
+              + "\" already has a different response; the first one counts");
     }
   }
 
   @Override
   public String update(String id, String update, String requestId, String json) {
-    Request.Signal request = new Request.Signal(id, requestId, update, bytes(json), true, run, false, by);
+    Request.Signal request =
+        new Request.Signal(id, requestId, update, bytes(json), true, run, false, by);
     return intercepted(request, () -> update(request));
   }
 
@@ -225,11 +251,20 @@ public final class ProtocolClient implements RaftoralClient {
       case Answer.Failed failed ->
           throw failed.explain(
               new UpdateFailedException(
-                  "update \"" + update.name() + "\" of workflow \"" + id + "\"", failed.failureType(), failed.failureMessage()));
+                  "update \"" + update.name() + "\" of workflow \"" + id + "\"",
+                  failed.failureType(),
+                  failed.failureMessage()));
       case Answer.StillRunning ignored ->
           throw new RequestOutcomeUnknownException(
-              "update \"" + update.name() + "\" of workflow \"" + id + "\" was accepted, and had no answer after " + timeout
-                  + "; repeat it with the request id " + update.requestId() + " to wait again, or see what the workflow does now (describe)"
+              "update \""
+                  + update.name()
+                  + "\" of workflow \""
+                  + id
+                  + "\" was accepted, and had no answer after "
+                  + timeout
+                  + "; repeat it with the request id "
+                  + update.requestId()
+                  + " to wait again, or see what the workflow does now (describe)"
                   + waitDiagnosis.reason(id, timeout));
       case Answer other -> throw unexpected(other);
     };
@@ -237,7 +272,9 @@ public final class ProtocolClient implements RaftoralClient {
 
   @Override
   public String query(String id, String query, String json) {
-    return new String(ask(new Request.Query(id, query, bytes(json)), Answer.Answered.class).json(), StandardCharsets.UTF_8);
+    return new String(
+        ask(new Request.Query(id, query, bytes(json)), Answer.Answered.class).json(),
+        StandardCharsets.UTF_8);
   }
 
   @Override
@@ -283,7 +320,9 @@ public final class ProtocolClient implements RaftoralClient {
   @Override
   public boolean delete(String id, long number) {
     if (number < 1) {
-      throw new RefusedException(RefusedException.Code.BAD_REQUEST, "nothing was deleted: run numbers start at 1, but this one is " + number);
+      throw new RefusedException(
+          RefusedException.Code.BAD_REQUEST,
+          "nothing was deleted: run numbers start at 1, but this one is " + number);
     }
     return deleteRun(id, number);
   }
@@ -298,10 +337,13 @@ public final class ProtocolClient implements RaftoralClient {
             return false;
           }
           if (!found.status().ended()) {
-            // If it continued as new before the request was applied, the caller would believe that the workflow is gone.
+            // If it continued as new before the request was applied, the caller would believe that
+            // the workflow is gone.
             throw Request.Delete.stillOpen(id);
           }
-          var ignored = expected(Answer.Accepted.class, send(new Request.Delete(id, found.run(), requestId())));
+          var ignored =
+              expected(
+                  Answer.Accepted.class, send(new Request.Delete(id, found.run(), requestId())));
           return true;
         });
   }
@@ -310,7 +352,10 @@ public final class ProtocolClient implements RaftoralClient {
   private @Nullable RunSummary find(String id, long number) {
     RunSummary found;
     try {
-      found = expected(Answer.Described.class, send(new Request.Describe(id, number))).description().summary();
+      found =
+          expected(Answer.Described.class, send(new Request.Describe(id, number)))
+              .description()
+              .summary();
     } catch (RefusedException refused) {
       if (refused.code() == RefusedException.Code.UNKNOWN_WORKFLOW) {
         return null;
@@ -329,7 +374,8 @@ public final class ProtocolClient implements RaftoralClient {
     if (parsed.port() == 0) {
       throw new ConfigurationException("address of " + name + ": port 0 is no port to connect to");
     }
-    accepted(new Request.ChangeMember(Request.ChangeMember.Kind.ADD, name, parsed.toString(), vote));
+    accepted(
+        new Request.ChangeMember(Request.ChangeMember.Kind.ADD, name, parsed.toString(), vote));
   }
 
   @Override
@@ -370,7 +416,8 @@ public final class ProtocolClient implements RaftoralClient {
   }
 
   @SuppressWarnings("TypeParameterUnusedInFormals") // the callers know it by the type
-  private <O extends @Nullable Object> WorkflowHandle<O> handleOf(String id, long run, Type resultType) {
+  private <O extends @Nullable Object> WorkflowHandle<O> handleOf(
+      String id, long run, Type resultType) {
     return handle(id, run, json -> ProtocolClient.<O>result(id, resultType, json));
   }
 
@@ -417,8 +464,8 @@ public final class ProtocolClient implements RaftoralClient {
   }
 
   /**
-   * Asks until the page is full or the list is over. A node looks at a bounded number of runs for each request, so that what it
-   * finds among many others may be little, or nothing yet.
+   * Asks until the page is full or the list is over. A node looks at a bounded number of runs for
+   * each request, so that what it finds among many others may be little, or nothing yet.
    *
    * @param time after which it is returned as it is
    */
@@ -427,7 +474,8 @@ public final class ProtocolClient implements RaftoralClient {
     List<RunSummary> runs = new ArrayList<>();
     String next = filter.pageToken();
     do {
-      RunPage page = ask.apply(filter.withPageSize(filter.pageSize() - runs.size()).withPageToken(next));
+      RunPage page =
+          ask.apply(filter.withPageSize(filter.pageSize() - runs.size()).withPageToken(next));
       runs.addAll(page.runs());
       next = page.nextPageToken();
     } while (!next.isEmpty() && runs.size() < filter.pageSize() && !deadline.isOver());
@@ -442,7 +490,8 @@ public final class ProtocolClient implements RaftoralClient {
 
   private static RefusedException older(String lacks) {
     return new RefusedException(
-        RefusedException.Code.UNAVAILABLE, "the node that answered has an older release, which " + lacks + ": upgrade it");
+        RefusedException.Code.UNAVAILABLE,
+        "the node that answered has an older release, which " + lacks + ": upgrade it");
   }
 
   @Override
@@ -472,7 +521,9 @@ public final class ProtocolClient implements RaftoralClient {
 
   @Override
   public List<RunThread> threads(String id) {
-    return replicas(new Request.Replicas(id, Decision.NONE, true)).stream().flatMap(replica -> replica.threads().stream()).toList();
+    return replicas(new Request.Replicas(id, Decision.NONE, true)).stream()
+        .flatMap(replica -> replica.threads().stream())
+        .toList();
   }
 
   @Override
@@ -528,12 +579,14 @@ public final class ProtocolClient implements RaftoralClient {
   }
 
   /**
-   * Passes the parts of a consistent image of the state to {@code parts}, as {@link #backup} would write them.
+   * Passes the parts of a consistent image of the state to {@code parts}, as {@link #backup} would
+   * write them.
    *
    * @throws RefusedException if the node that provides the image is lost before the last part
    */
   public void readState(Consumer<byte[]> parts) {
-    Answer.BackupPart part = ask(new Request.TakeBackup("", new byte[0], false), Answer.BackupPart.class);
+    Answer.BackupPart part =
+        ask(new Request.TakeBackup("", new byte[0], false), Answer.BackupPart.class);
     String view = part.view();
     while (!part.view().isEmpty()) {
       parts.accept(part.data());
@@ -542,7 +595,9 @@ public final class ProtocolClient implements RaftoralClient {
       }
       part = ask(new Request.TakeBackup(view, part.next(), false), Answer.BackupPart.class);
     }
-    throw new RefusedException(RefusedException.Code.UNAVAILABLE, "the node was lost before its whole state was read; try again");
+    throw new RefusedException(
+        RefusedException.Code.UNAVAILABLE,
+        "the node was lost before its whole state was read; try again");
   }
 
   @Override
@@ -563,16 +618,18 @@ public final class ProtocolClient implements RaftoralClient {
   /**
    * A handle on a run.
    *
-   * @param run the one that was started or found, as the id may have stood for another one before; {@link
-   *     Request.AwaitEnd#ANY} if that is not known
+   * @param run the one that was started or found, as the id may have stood for another one before;
+   *     {@link Request.AwaitEnd#ANY} if that is not known
    */
-  private <O extends @Nullable Object> WorkflowHandle<O> handle(String id, long run, Function<byte[], O> decoder) {
+  private <O extends @Nullable Object> WorkflowHandle<O> handle(
+      String id, long run, Function<byte[], O> decoder) {
     Request.AwaitEnd request = new Request.AwaitEnd(id, run);
     return new RunHandle<>(
         this, timeout, id, wait -> intercepted(request, () -> result(request, wait, decoder)));
   }
 
-  private <O extends @Nullable Object> O result(Request.AwaitEnd request, Duration wait, Function<byte[], O> decoder) {
+  private <O extends @Nullable Object> O result(
+      Request.AwaitEnd request, Duration wait, Function<byte[], O> decoder) {
     MissingText.check(request);
     String id = request.workflowId();
     return switch (requester.ask(request, Deadline.after(wait))) {
@@ -611,23 +668,34 @@ public final class ProtocolClient implements RaftoralClient {
         0,
         call,
         () -> {
-          Request.Start start = new Request.Start(type, version, id, inputJson, limitMs, call.headers(), delayMs);
-          return expected(Answer.Started.class, send(plain ? start : again(start, wanted, requestId))).run();
+          Request.Start start =
+              new Request.Start(type, version, id, inputJson, limitMs, call.headers(), delayMs);
+          return expected(
+                  Answer.Started.class, send(plain ? start : again(start, wanted, requestId)))
+              .run();
         });
   }
 
-  private static Request.StartAgain again(Request.Start start, StartOptions wanted, String requestId) {
+  private static Request.StartAgain again(
+      Request.Start start, StartOptions wanted, String requestId) {
     StartSignal signal = wanted.signal();
     if (signal == null) {
-      return new Request.StartAgain(start, requestId, wanted.idReuse(), "", new byte[0], false, wanted.queue());
+      return new Request.StartAgain(
+          start, requestId, wanted.idReuse(), "", new byte[0], false, wanted.queue());
     }
     String json =
-        signal.json() ? String.valueOf(signal.value()) : json("the value of signal " + signal.name(), signal.value());
-    return new Request.StartAgain(start, requestId, wanted.idReuse(), signal.name(), bytes(json), false, wanted.queue());
+        signal.json()
+            ? String.valueOf(signal.value())
+            : json("the value of signal " + signal.name(), signal.value());
+    return new Request.StartAgain(
+        start, requestId, wanted.idReuse(), signal.name(), bytes(json), false, wanted.queue());
   }
 
   static String json(String what, @Nullable Object value) {
-    Class<?> type = value == null ? Void.class : value instanceof Enum<?> constant ? constant.getDeclaringClass() : value.getClass();
+    Class<?> type =
+        value == null
+            ? Void.class
+            : value instanceof Enum<?> constant ? constant.getDeclaringClass() : value.getClass();
     return Payloads.text(PAYLOADS.encode(what, type, value));
   }
 
@@ -641,10 +709,15 @@ public final class ProtocolClient implements RaftoralClient {
 
   private Answer send(Request request) {
     MissingText.check(request);
-    return requester.ask(strict && request.holdsJson() ? new Request.Strict(request) : request, Deadline.after(timeout));
+    return requester.ask(
+        strict && request.holdsJson() ? new Request.Strict(request) : request,
+        Deadline.after(timeout));
   }
 
-  /** The answer as the kind that was asked for. If a node answers another question, it is unknown what it did. */
+  /**
+   * The answer as the kind that was asked for. If a node answers another question, it is unknown
+   * what it did.
+   */
   static <A extends Answer> A expected(Class<A> kind, Answer answer) {
     if (!kind.isInstance(answer)) {
       throw unexpected(answer);
@@ -654,7 +727,8 @@ public final class ProtocolClient implements RaftoralClient {
 
   private static RequestOutcomeUnknownException unexpected(Answer answer) {
     return new RequestOutcomeUnknownException(
-        "the node gave an answer of another kind than it was asked for: " + answer.getClass().getSimpleName());
+        "the node gave an answer of another kind than it was asked for: "
+            + answer.getClass().getSimpleName());
   }
 
   /** Carries out a request that is the whole of its call, inside the interceptors. */
@@ -672,9 +746,11 @@ public final class ProtocolClient implements RaftoralClient {
   /** What a client has called to make a request; null for what does not concern runs. */
   private static @Nullable ClientCall call(Request request) {
     return switch (request) {
-      case Request.Signal signal -> call(signal.update() ? "update" : "signal", signal.workflowId(), signal.name());
+      case Request.Signal signal ->
+          call(signal.update() ? "update" : "signal", signal.workflowId(), signal.name());
       case Request.Query query -> call("query", query.workflowId(), query.name());
-      case Request.Cancel cancel -> call(cancel.terminate() ? "terminate" : "cancel", cancel.workflowId(), "");
+      case Request.Cancel cancel ->
+          call(cancel.terminate() ? "terminate" : "cancel", cancel.workflowId(), "");
       case Request.Restart restart -> call("restart", restart.workflowId(), "");
       case Request.AwaitEnd await -> call("result", await.workflowId(), "");
       case Request.Describe describe -> call("describe", describe.workflowId(), "");

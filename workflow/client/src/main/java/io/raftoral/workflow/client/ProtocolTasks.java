@@ -40,7 +40,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Implements {@link Tasks} on the worker protocol. */
 final class ProtocolTasks implements Tasks {
-  /** The timeout of one request to one node. It exceeds the time for which a node holds a response. */
+  /**
+   * The timeout of one request to one node. It exceeds the time for which a node holds a response.
+   */
   private static final long REQUEST_MS = 2_500;
 
   private static final long MEMBERS_REFRESH_MS = 10_000;
@@ -58,10 +60,11 @@ final class ProtocolTasks implements Tasks {
   private final Duration timeout;
 
   /**
-   * The long polls in flight. A later take reuses them, because a node would wake an abandoned poll instead of one
-   * that a worker waits for.
+   * The long polls in flight. A later take reuses them, because a node would wake an abandoned poll
+   * instead of one that a worker waits for.
    */
-  private final Map<Request.AwaitTasks, CompletableFuture<Boolean>> polls = new ConcurrentHashMap<>();
+  private final Map<Request.AwaitTasks, CompletableFuture<Boolean>> polls =
+      new ConcurrentHashMap<>();
 
   private volatile @Nullable KnownNodes known;
 
@@ -78,13 +81,16 @@ final class ProtocolTasks implements Tasks {
     if (current == null || refresh || current.refreshAt().isOver()) {
       Answer answer = requester.ask(new Request.AskMembers(false), Deadline.after(timeout));
       current =
-          new KnownNodes(ProtocolClient.expected(Answer.Members.class, answer).addresses(), Deadline.afterMs(MEMBERS_REFRESH_MS));
+          new KnownNodes(
+              ProtocolClient.expected(Answer.Members.class, answer).addresses(),
+              Deadline.afterMs(MEMBERS_REFRESH_MS));
       known = current;
     }
     return current.addresses();
   }
 
-  // ----------------------------------------------------------------------------------------------- status
+  // -----------------------------------------------------------------------------------------------
+  // status
 
   @Override
   public TaskStatus status() {
@@ -97,8 +103,12 @@ final class ProtocolTasks implements Tasks {
     answers.forEach(
         (node, answer) -> {
           if (await(answer, deadline.leftMs()) instanceof Answer.OpenTasks open) {
-            open.status().tasks().forEach(task -> tasks.merge(task.name(), task, ProtocolTasks::merge));
-            open.status().workers().forEach(worker -> workers.merge(worker.name(), worker, ProtocolTasks::merge));
+            open.status()
+                .tasks()
+                .forEach(task -> tasks.merge(task.name(), task, ProtocolTasks::merge));
+            open.status()
+                .workers()
+                .forEach(worker -> workers.merge(worker.name(), worker, ProtocolTasks::merge));
           } else {
             unresponsive.add(node);
           }
@@ -106,7 +116,10 @@ final class ProtocolTasks implements Tasks {
     return new TaskStatus(List.copyOf(tasks.values()), List.copyOf(workers.values()), unresponsive);
   }
 
-  /** Asks twice, because a client that cannot reach the advertised address takes another route only after a failure. */
+  /**
+   * Asks twice, because a client that cannot reach the advertised address takes another route only
+   * after a failure.
+   */
   private CompletableFuture<Answer> askTasks(String node, String address) {
     Request request = new Request.AskTasks(node);
     return requester
@@ -115,7 +128,8 @@ final class ProtocolTasks implements Tasks {
   }
 
   private static TaskStatus.Demand merge(TaskStatus.Demand one, TaskStatus.Demand other) {
-    TaskStatus.Demand oldest = other.waiting() == 0 || one.oldestAge().compareTo(other.oldestAge()) > 0 ? one : other;
+    TaskStatus.Demand oldest =
+        other.waiting() == 0 || one.oldestAge().compareTo(other.oldestAge()) > 0 ? one : other;
     return new TaskStatus.Demand(
         one.name(),
         one.waiting() + other.waiting(),
@@ -126,7 +140,8 @@ final class ProtocolTasks implements Tasks {
         oldest.oldestWorkflowId());
   }
 
-  private static TaskStatus.ConnectedWorker merge(TaskStatus.ConnectedWorker one, TaskStatus.ConnectedWorker other) {
+  private static TaskStatus.ConnectedWorker merge(
+      TaskStatus.ConnectedWorker one, TaskStatus.ConnectedWorker other) {
     return new TaskStatus.ConnectedWorker(
         one.name(),
         Stream.concat(one.tasks().stream(), other.tasks().stream()).distinct().sorted().toList(),
@@ -134,24 +149,38 @@ final class ProtocolTasks implements Tasks {
         Collections.min(List.of(one.lastSeen(), other.lastSeen())));
   }
 
-  // ----------------------------------------------------------------------------------------------- taking
+  // -----------------------------------------------------------------------------------------------
+  // taking
 
   @Override
   public List<Execution> take(
-      String worker, List<String> names, int max, Duration lease, Duration wait, BooleanSupplier wanted) {
+      String worker,
+      List<String> names,
+      int max,
+      Duration lease,
+      Duration wait,
+      BooleanSupplier wanted) {
     Names.check("worker", worker);
     List<String> sorted = TaskProtocol.checkNames(names);
     long leaseMs = TaskProtocol.checkLease(lease);
     if (max < 1) {
-      throw new ConfigurationException("the number of tasks to take must be at least 1, but is " + max);
+      throw new ConfigurationException(
+          "the number of tasks to take must be at least 1, but is " + max);
     }
-    Deadline deadline = Deadline.after(Collections.max(List.of(wait, Duration.ofMillis(MIN_WAIT_MS))));
+    Deadline deadline =
+        Deadline.after(Collections.max(List.of(wait, Duration.ofMillis(MIN_WAIT_MS))));
     Map<String, CompletableFuture<Boolean>> open = new TreeMap<>();
     do {
       SortedMap<String, String> nodes = nodes(false);
       open.keySet().retainAll(nodes.keySet());
-      nodes.forEach((node, address) -> open.computeIfAbsent(node, key -> poll(address, new Request.AwaitTasks(node, worker, sorted))));
-      var ignored = await(CompletableFuture.anyOf(open.values().toArray(CompletableFuture<?>[]::new)), deadline.leftMs());
+      nodes.forEach(
+          (node, address) ->
+              open.computeIfAbsent(
+                  node, key -> poll(address, new Request.AwaitTasks(node, worker, sorted))));
+      var ignored =
+          await(
+              CompletableFuture.anyOf(open.values().toArray(CompletableFuture<?>[]::new)),
+              deadline.leftMs());
       // The nodes that responded first would otherwise always be served first.
       List<String> order = new ArrayList<>(nodes.keySet());
       Collections.shuffle(order);
@@ -167,7 +196,13 @@ final class ProtocolTasks implements Tasks {
         if (poll.join()) {
           Request.ExchangeTasks take =
               new Request.ExchangeTasks(
-                  node, worker, sorted, List.of(), ProtocolClient.requestId(), Math.min(max, TaskProtocol.MAX_BATCH), leaseMs);
+                  node,
+                  worker,
+                  sorted,
+                  List.of(),
+                  ProtocolClient.requestId(),
+                  Math.min(max, TaskProtocol.MAX_BATCH),
+                  leaseMs);
           if (exchange(take) instanceof Answer.TaskBatch batch && !batch.executions().isEmpty()) {
             return open(batch.executions(), lease);
           }
@@ -177,7 +212,10 @@ final class ProtocolTasks implements Tasks {
     return List.of();
   }
 
-  /** Returns a future that says whether a node has tasks. After an error it completes late, which paces retries. */
+  /**
+   * Returns a future that says whether a node has tasks. After an error it completes late, which
+   * paces retries.
+   */
   private CompletableFuture<Boolean> poll(String address, Request.AwaitTasks request) {
     CompletableFuture<Boolean> poll = new CompletableFuture<>();
     CompletableFuture<Boolean> existing = polls.putIfAbsent(request, poll);
@@ -198,7 +236,10 @@ final class ProtocolTasks implements Tasks {
     return poll;
   }
 
-  /** Decrypts executions. If that fails, all of them are released, so that a client without the key loses no task. */
+  /**
+   * Decrypts executions. If that fails, all of them are released, so that a client without the key
+   * loses no task.
+   */
   private List<Execution> open(List<TaskExecution> executions, Duration lease) {
     try {
       return executions.stream()
@@ -207,7 +248,10 @@ final class ProtocolTasks implements Tasks {
                   new Execution(
                       each.id(),
                       Payloads.text(envelopes.open("the input of a task", each.input())),
-                      each.progress().length == 0 ? null : Payloads.text(envelopes.open("the progress of a task", each.progress())),
+                      each.progress().length == 0
+                          ? null
+                          : Payloads.text(
+                              envelopes.open("the progress of a task", each.progress())),
                       each.effect(EffectProgress.NONE, EffectCounts.NONE),
                       lease))
           .toList();
@@ -217,11 +261,13 @@ final class ProtocolTasks implements Tasks {
     }
   }
 
-  // -------------------------------------------------------------------------------------------- reporting
+  // --------------------------------------------------------------------------------------------
+  // reporting
 
   @Override
   public Receipt heartbeat(String execution, @Nullable String progressJson) {
-    byte[] progress = progressJson == null ? null : envelopes.seal(ProtocolClient.bytes(progressJson));
+    byte[] progress =
+        progressJson == null ? null : envelopes.seal(ProtocolClient.bytes(progressJson));
     boolean fits = progress == null || progress.length <= TaskProtocol.MAX_BATCH_BYTES;
     return report(TaskReport.heartbeat(execution, fits ? progress : new byte[0]));
   }
@@ -233,11 +279,15 @@ final class ProtocolTasks implements Tasks {
     if (sealed.length <= TaskProtocol.MAX_BATCH_BYTES) {
       return report(TaskReport.of(execution, new Result.Value(sealed)));
     }
-    String message = "the result has " + json.length + " bytes as JSON, more than any payload may have";
+    String message =
+        "the result has " + json.length + " bytes as JSON, more than any payload may have";
     Result.Failure failure =
-        TaskProtocol.unrecordable(new Result.Failure(LimitExceededException.class.getName(), message, List.of()));
+        TaskProtocol.unrecordable(
+            new Result.Failure(LimitExceededException.class.getName(), message, List.of()));
     Receipt receipt = report(TaskReport.of(execution, failure));
-    return receipt.verdict() == Verdict.ACCEPTED ? new Receipt(Verdict.TOO_LARGE, failure.message()) : receipt;
+    return receipt.verdict() == Verdict.ACCEPTED
+        ? new Receipt(Verdict.TOO_LARGE, failure.message())
+        : receipt;
   }
 
   @Override
@@ -255,13 +305,19 @@ final class ProtocolTasks implements Tasks {
               "may be asked again in " + failure.retryAfter() + ": " + recorded.text(),
               List.of(RuntimeException.class.getName(), Exception.class.getName()),
               new Result.Origin(
-                  List.of(), recorded, List.of(), new TreeMap<>(Map.of("delayMs", Long.toString(failure.retryAfter().toMillis())))));
+                  List.of(),
+                  recorded,
+                  List.of(),
+                  new TreeMap<>(
+                      Map.of("delayMs", Long.toString(failure.retryAfter().toMillis())))));
     }
     TaskReport report = TaskReport.of(execution, SealedResults.seal(envelopes, recorded));
     if (report.maxBytes() > TaskProtocol.MAX_FAILURE_BYTES) {
       throw new RefusedException(
           RefusedException.Code.BAD_REQUEST,
-          "the failure has more than " + TaskProtocol.MAX_FAILURE_BYTES + " bytes: report it again with fewer fields");
+          "the failure has more than "
+              + TaskProtocol.MAX_FAILURE_BYTES
+              + " bytes: report it again with fewer fields");
     }
     return report(report);
   }
@@ -276,26 +332,38 @@ final class ProtocolTasks implements Tasks {
     if (node == null) {
       throw new RefusedException(
           RefusedException.Code.BAD_REQUEST,
-          "\"" + Texts.cut(report.execution(), 80) + "\" is not an execution ID: use the ID that came with the task");
+          "\""
+              + Texts.cut(report.execution(), 80)
+              + "\" is not an execution ID: use the ID that came with the task");
     }
     if (!nodes(false).containsKey(node) && !nodes(true).containsKey(node)) {
-      return new Receipt(Verdict.GONE, "execution " + report.execution() + " names node " + node + ", which is not a member");
+      return new Receipt(
+          Verdict.GONE,
+          "execution " + report.execution() + " names node " + node + ", which is not a member");
     }
     Answer answer =
-        exchange(new Request.ExchangeTasks(node, "", List.of(), List.of(report), "", 0, Worker.DEFAULT_LEASE.toMillis()));
+        exchange(
+            new Request.ExchangeTasks(
+                node, "", List.of(), List.of(report), "", 0, Worker.DEFAULT_LEASE.toMillis()));
     if (answer instanceof Answer.TaskBatch batch) {
       return batch.rejections().getOrDefault(report.execution(), ACCEPTED);
     }
     String why = answer instanceof Answer.Refused refused ? ": " + refused.message() : "";
     throw new RefusedException(
-        RefusedException.Code.UNAVAILABLE, "node " + node + " did not confirm the report" + why + "; send it again");
+        RefusedException.Code.UNAVAILABLE,
+        "node " + node + " did not confirm the report" + why + "; send it again");
   }
 
-  /** Sends an exchange, and repeats it once if there is no response. Returns null if there is still none. */
+  /**
+   * Sends an exchange, and repeats it once if there is no response. Returns null if there is still
+   * none.
+   */
   private @Nullable Answer exchange(Request.ExchangeTasks request) {
     String address = nodes(false).getOrDefault(request.node(), "");
     Answer answer = await(requester.askNode(address, request, REQUEST_MS), REQUEST_MS + PAUSE_MS);
-    return answer != null ? answer : await(requester.askNode(address, request, REQUEST_MS), REQUEST_MS + PAUSE_MS);
+    return answer != null
+        ? answer
+        : await(requester.askNode(address, request, REQUEST_MS), REQUEST_MS + PAUSE_MS);
   }
 
   /** Returns a future's value, or null if it fails or does not complete in time. */
@@ -306,7 +374,9 @@ final class ProtocolTasks implements Tasks {
       return null;
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
-      throw new RefusedException(RefusedException.Code.UNAVAILABLE, "the thread was interrupted while it waited for a node");
+      throw new RefusedException(
+          RefusedException.Code.UNAVAILABLE,
+          "the thread was interrupted while it waited for a node");
     }
   }
 }

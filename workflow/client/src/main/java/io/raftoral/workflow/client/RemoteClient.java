@@ -26,7 +26,11 @@ public final class RemoteClient implements ClientProvider {
   public RemoteClient() {}
 
   @Override
-  public RaftoralClient of(Supplier<RaftoralNode> node, Duration timeout, List<ClientInterceptor> interceptors, @Nullable ValueCodec codec) {
+  public RaftoralClient of(
+      Supplier<RaftoralNode> node,
+      Duration timeout,
+      List<ClientInterceptor> interceptors,
+      @Nullable ValueCodec codec) {
     return new ProtocolClient(new NodeRequester(node), timeout, interceptors, codec);
   }
 
@@ -34,30 +38,43 @@ public final class RemoteClient implements ClientProvider {
   public RaftoralClient connect(ClientOptions options) {
     Security security = Certificates.security(options.certificates(), options.insecure());
     return connect(
-        options, address -> NettyRequestChannel.connect(address.host(), address.port(), options.cluster(), security));
+        options,
+        address ->
+            NettyRequestChannel.connect(
+                address.host(), address.port(), options.cluster(), security));
   }
 
   /** Asks nodes without a client's semantics: for a node that wants to join. */
   public static Requester requester(List<HostPort> addresses, String cluster, Security security) {
     return new NetworkRequester(
-        addresses, address -> NettyRequestChannel.connect(address.host(), address.port(), cluster, security));
+        addresses,
+        address -> NettyRequestChannel.connect(address.host(), address.port(), cluster, security));
   }
 
   /** A client whose connections {@code connector} makes. */
-  public static RaftoralClient connect(ClientOptions options, Function<HostPort, RequestChannel> connector) {
+  public static RaftoralClient connect(
+      ClientOptions options, Function<HostPort, RequestChannel> connector) {
     List<HostPort> addresses =
-        options.addresses().stream().map(address -> checked(HostPort.parse("node address", address), options)).toList();
+        options.addresses().stream()
+            .map(address -> checked(HostPort.parse("node address", address), options))
+            .toList();
     return new ProtocolClient(
-        new NetworkRequester(addresses, connector), options.timeout(), options.interceptors(), options.valueCodec());
+        new NetworkRequester(addresses, connector),
+        options.timeout(),
+        options.interceptors(),
+        options.valueCodec());
   }
 
   private static HostPort checked(HostPort address, ClientOptions options) {
     if (address.port() == 0) {
-      throw new ConfigurationException("node address " + address + ": port 0 is no port to connect to");
+      throw new ConfigurationException(
+          "node address " + address + ": port 0 is no port to connect to");
     }
     if (options.certificates() == null && !options.insecure() && !address.isLoopback()) {
       throw new ConfigurationException(
-          "node address " + address + " is on another machine, and connections are not encrypted:"
+          "node address "
+              + address
+              + " is on another machine, and connections are not encrypted:"
               + " give a certificate with tls, allow it with insecure, or ask a node on loopback");
     }
     return address;
@@ -77,7 +94,8 @@ public final class RemoteClient implements ClientProvider {
 
     private Requester current() {
       if (!(node.get().client() instanceof ProtocolClient client)) {
-        throw new UnsupportedOperationException("only nodes that Raftoral has started can be asked");
+        throw new UnsupportedOperationException(
+            "only nodes that Raftoral has started can be asked");
       }
       return client.requester();
     }

@@ -25,15 +25,20 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Encodes and decodes the messages of the worker protocol. Decoding validates all names, counts and ranges. */
+/**
+ * Encodes and decodes the messages of the worker protocol. Decoding validates all names, counts and
+ * ranges.
+ */
 final class TaskCodec {
   private TaskCodec() {}
 
   static ClientProto.TaskRequest encode(Request.OfWorker request) {
-    ClientProto.TaskRequest.Builder out = ClientProto.TaskRequest.newBuilder().setNode(request.node());
+    ClientProto.TaskRequest.Builder out =
+        ClientProto.TaskRequest.newBuilder().setNode(request.node());
     return switch (request) {
       case Request.AskTasks ask -> out.setStatus(true).build();
-      case Request.AwaitTasks await -> out.setWorker(await.worker()).addAllNames(await.names()).setAwait(true).build();
+      case Request.AwaitTasks await ->
+          out.setWorker(await.worker()).addAllNames(await.names()).setAwait(true).build();
       case Request.ExchangeTasks exchange ->
           out.setWorker(exchange.worker())
               .addAllNames(exchange.names())
@@ -53,9 +58,14 @@ final class TaskCodec {
       return switch (in.getKindCase()) {
         case STATUS -> new Request.AskTasks(node);
         case AWAIT ->
-            new Request.AwaitTasks(node, Names.check("worker", in.getWorker()), TaskProtocol.checkNames(in.getNamesList()));
+            new Request.AwaitTasks(
+                node,
+                Names.check("worker", in.getWorker()),
+                TaskProtocol.checkNames(in.getNamesList()));
         case EXCHANGE -> exchange(node, in);
-        case KIND_NOT_SET -> throw new InvalidProtocolBufferException("a task request of a newer release: upgrade this node");
+        case KIND_NOT_SET ->
+            throw new InvalidProtocolBufferException(
+                "a task request of a newer release: upgrade this node");
       };
     } catch (ConfigurationException | UnknownCommandException invalid) {
       throw new InvalidProtocolBufferException(String.valueOf(invalid.getMessage()));
@@ -66,7 +76,8 @@ final class TaskCodec {
     ClientProto.TaskExchange exchange = in.getExchange();
     checkRange("the number of reports", exchange.getReportsCount(), TaskProtocol.MAX_BATCH);
     checkRange("the number of tasks to take", exchange.getMax(), TaskProtocol.MAX_BATCH);
-    checkRange("the length of the take ID", exchange.getTakeId().length(), TaskExecution.MAX_ID_LENGTH);
+    checkRange(
+        "the length of the take ID", exchange.getTakeId().length(), TaskExecution.MAX_ID_LENGTH);
     boolean anonymous = in.getWorker().isEmpty() && exchange.getTakeId().isEmpty();
     return new Request.ExchangeTasks(
         node,
@@ -80,7 +91,8 @@ final class TaskCodec {
 
   private static void checkRange(String what, int value, int max) {
     if (value < 0 || value > max) {
-      throw new ConfigurationException(what + " must be 0 to " + max + ", but is " + Integer.toUnsignedString(value));
+      throw new ConfigurationException(
+          what + " must be 0 to " + max + ", but is " + Integer.toUnsignedString(value));
     }
   }
 
@@ -99,7 +111,8 @@ final class TaskCodec {
   }
 
   private static TaskReport decode(ClientProto.TaskReport in) {
-    checkRange("the length of an execution ID", in.getExecution().length(), TaskExecution.MAX_ID_LENGTH);
+    checkRange(
+        "the length of an execution ID", in.getExecution().length(), TaskExecution.MAX_ID_LENGTH);
     checkRange("the number of counters", in.getCountsCount(), EffectCounts.MAX_NAMES);
     return new TaskReport(
         in.getExecution(),
@@ -112,7 +125,8 @@ final class TaskCodec {
   static ClientProto.TaskBatch encode(Answer.TaskBatch batch) {
     ClientProto.TaskBatch.Builder out = ClientProto.TaskBatch.newBuilder().setMore(batch.more());
     batch.executions().forEach(execution -> out.addExecutions(encode(execution)));
-    batch.rejections()
+    batch
+        .rejections()
         .forEach(
             (execution, receipt) ->
                 out.addRejections(
@@ -126,9 +140,11 @@ final class TaskCodec {
   static Answer.TaskBatch decode(ClientProto.TaskBatch in) {
     Map<String, Tasks.Receipt> rejections = new LinkedHashMap<>();
     for (ClientProto.TaskBatch.Rejection each : in.getRejectionsList()) {
-      rejections.put(each.getExecution(), new Tasks.Receipt(verdict(each.getVerdict()), each.getMessage()));
+      rejections.put(
+          each.getExecution(), new Tasks.Receipt(verdict(each.getVerdict()), each.getMessage()));
     }
-    return new Answer.TaskBatch(in.getExecutionsList().stream().map(TaskCodec::decode).toList(), rejections, in.getMore());
+    return new Answer.TaskBatch(
+        in.getExecutionsList().stream().map(TaskCodec::decode).toList(), rejections, in.getMore());
   }
 
   /** A verdict of a newer release also means that the execution has ended. */
@@ -223,7 +239,10 @@ final class TaskCodec {
     for (ClientProto.TaskStatus.Worker worker : in.getWorkersList()) {
       workers.add(
           new TaskStatus.ConnectedWorker(
-              worker.getName(), worker.getTasksList(), worker.getRunning(), Duration.ofMillis(worker.getLastSeenMs())));
+              worker.getName(),
+              worker.getTasksList(),
+              worker.getRunning(),
+              Duration.ofMillis(worker.getLastSeenMs())));
     }
     return new TaskStatus(tasks, workers, List.of());
   }

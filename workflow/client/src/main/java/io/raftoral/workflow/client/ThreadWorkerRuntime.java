@@ -14,18 +14,21 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs a worker on platform threads, so that CPU-bound tasks delay neither heartbeats nor the workflows of a node in
- * the same process. The timer thread keeps the JVM alive.
+ * Runs a worker on platform threads, so that CPU-bound tasks delay neither heartbeats nor the
+ * workflows of a node in the same process. The timer thread keeps the JVM alive.
  */
 final class ThreadWorkerRuntime implements WorkerRuntime {
   private final Requester requester;
   private final ScheduledThreadPoolExecutor timer =
       new ScheduledThreadPoolExecutor(
-          1, Thread.ofPlatform().daemon(false).name("raftoral-worker").factory(), new ThreadPoolExecutor.DiscardPolicy());
+          1,
+          Thread.ofPlatform().daemon(false).name("raftoral-worker").factory(),
+          new ThreadPoolExecutor.DiscardPolicy());
 
   /** The worker's concurrency bounds the number of threads. */
   private final ExecutorService threads =
-      Executors.newCachedThreadPool(Thread.ofPlatform().daemon().name("raftoral-task-", 1).factory());
+      Executors.newCachedThreadPool(
+          Thread.ofPlatform().daemon().name("raftoral-task-", 1).factory());
 
   ThreadWorkerRuntime(Requester requester) {
     this.requester = requester;
@@ -54,7 +57,9 @@ final class ThreadWorkerRuntime implements WorkerRuntime {
     return interruptible::interrupt;
   }
 
-  /** Delivers an interrupt to its task even before that starts, and never to the thread's next task. */
+  /**
+   * Delivers an interrupt to its task even before that starts, and never to the thread's next task.
+   */
   private static final class InterruptibleTask implements Runnable {
     private final Runnable task;
     private @Nullable Thread thread;

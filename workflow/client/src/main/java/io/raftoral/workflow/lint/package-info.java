@@ -1,6 +1,6 @@
 /**
- * What the determinism lint looks for, and what its findings do: settings, which a node and the compiler are given. The
- * search itself is in {@code lint.scan}.
+ * What the determinism lint looks for, and what its findings do: settings, which a node and the
+ * compiler are given. The search itself is in {@code lint.scan}.
  */
 @ApiStatus.Internal
 @NullMarked

@@ -10,8 +10,8 @@ import tools.jackson.core.JsonToken;
 import tools.jackson.databind.util.RawValue;
 
 /**
- * Converts JSON to maps, lists, strings and literals, and back. Unlike Jackson's tree model, it keeps the exact
- * spelling of numbers, so that comparing or copying a value loses nothing.
+ * Converts JSON to maps, lists, strings and literals, and back. Unlike Jackson's tree model, it
+ * keeps the exact spelling of numbers, so that comparing or copying a value loses nothing.
  */
 final class JsonTrees {
   static final RawValue NULL = new RawValue("null");
@@ -42,7 +42,9 @@ final class JsonTrees {
       }
       return elements;
     }
-    return parser.currentToken() == JsonToken.VALUE_STRING ? parser.getString() : new RawValue(parser.getString());
+    return parser.currentToken() == JsonToken.VALUE_STRING
+        ? parser.getString()
+        : new RawValue(parser.getString());
   }
 
   static byte[] write(Object tree) {

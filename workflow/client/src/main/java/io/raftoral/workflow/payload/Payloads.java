@@ -33,10 +33,11 @@ import tools.jackson.databind.exc.UnrecognizedPropertyException;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * Values as JSON, through Jackson: records, sealed types, {@code java.time}, {@code Optional}, collections.
+ * Values as JSON, through Jackson: records, sealed types, {@code java.time}, {@code Optional},
+ * collections.
  *
- * <p>The same value gives the same bytes on every replica, because replicas compare them. So a run keeps the spelling of
- * the format in which it began.
+ * <p>The same value gives the same bytes on every replica, because replicas compare them. So a run
+ * keeps the spelling of the format in which it began.
  */
 public final class Payloads {
   /** The format of release 0.1.0. */
@@ -46,7 +47,8 @@ public final class Payloads {
   private static final int MAX_PATH = 12;
 
   /**
-   * The type of several values that travel together, such as a method's arguments: {@code Object[]} here, an array in JSON.
+   * The type of several values that travel together, such as a method's arguments: {@code Object[]}
+   * here, an array in JSON.
    */
   public record Parts(List<Type> types) implements Type {
     /** Copies the list. */
@@ -107,14 +109,19 @@ public final class Payloads {
   /**
    * The JSON of a value whose bytes replicas compare.
    *
-   * @throws PayloadException also if it holds a set or map whose order cannot be made the same everywhere
+   * @throws PayloadException also if it holds a set or map whose order cannot be made the same
+   *     everywhere
    */
   public byte[] encodeStable(String what, Type type, @Nullable Object value) {
     return encode(stableWriter, stableWriters, what, type, value);
   }
 
   private byte[] encode(
-      ObjectWriter plain, Map<Type, ObjectWriter> byType, String what, Type type, @Nullable Object value) {
+      ObjectWriter plain,
+      Map<Type, ObjectWriter> byType,
+      String what,
+      Type type,
+      @Nullable Object value) {
     if (value instanceof String text && type == String.class) {
       byte[] json = plainJson(text);
       if (json != null) {
@@ -122,7 +129,8 @@ public final class Payloads {
       }
     }
     if (type instanceof Parts parts) {
-      return array(plain, byType, what, parts.types(), (@Nullable Object[]) Objects.requireNonNull(value));
+      return array(
+          plain, byType, what, parts.types(), (@Nullable Object[]) Objects.requireNonNull(value));
     }
     try {
       if (value instanceof BigDecimal decimal && this != FIRST && isAnything(type)) {
@@ -135,10 +143,12 @@ public final class Payloads {
       if (lost != null) {
         throw new PayloadException(what + " cannot be written as JSON: " + lost);
       }
-      // The root's declared type decides whether a sealed type is named in the JSON, as it does when reading.
+      // The root's declared type decides whether a sealed type is named in the JSON, as it does
+      // when reading.
       return byType.computeIfAbsent(type, known -> typed(plain, known)).writeValueAsBytes(value);
     } catch (JacksonException failed) {
-      throw new PayloadException(what + " cannot be written as JSON: " + explain(type, failed), failed);
+      throw new PayloadException(
+          what + " cannot be written as JSON: " + explain(type, failed), failed);
     }
   }
 
@@ -147,13 +157,22 @@ public final class Payloads {
     return plain.forType(known).withAttribute(RoundTripCheck.ROOT, known);
   }
 
-  /** Whether the type says so little that the value's own class has to say how it is written, as {@code Number} does. */
+  /**
+   * Whether the type says so little that the value's own class has to say how it is written, as
+   * {@code Number} does.
+   */
   private static boolean isAnything(Type type) {
-    return type instanceof Class<?> plain && plain != BigDecimal.class && plain.isAssignableFrom(BigDecimal.class);
+    return type instanceof Class<?> plain
+        && plain != BigDecimal.class
+        && plain.isAssignableFrom(BigDecimal.class);
   }
 
   private byte[] array(
-      ObjectWriter plain, Map<Type, ObjectWriter> byType, String what, List<Type> types, @Nullable Object[] values) {
+      ObjectWriter plain,
+      Map<Type, ObjectWriter> byType,
+      String what,
+      List<Type> types,
+      @Nullable Object[] values) {
     ByteArrayOutputStream array = new ByteArrayOutputStream();
     for (int i = 0; i < types.size(); i++) {
       array.write(i == 0 ? '[' : ',');
@@ -172,14 +191,17 @@ public final class Payloads {
     return decode(() -> what, type, json);
   }
 
-  /** Like {@link #decode(String, Type, byte[])}, for hot paths: the description is built only if it is needed. */
+  /**
+   * Like {@link #decode(String, Type, byte[])}, for hot paths: the description is built only if it
+   * is needed.
+   */
   public @Nullable Object decode(Supplier<String> what, Type type, byte[] json) {
     return decode(what, type, json, false);
   }
 
   /**
-   * Decodes a recorded result. Properties may have been added to its classes or removed from them, but not both: a
-   * renamed property, or an unrelated class, would silently be read as empty.
+   * Decodes a recorded result. Properties may have been added to its classes or removed from them,
+   * but not both: a renamed property, or an unrelated class, would silently be read as empty.
    *
    * @throws PayloadException if the value cannot be decoded, or has a renamed property
    */
@@ -194,7 +216,8 @@ public final class Payloads {
     Object value = decode(what, type, json, false);
     String rename = UnknownProperties.findRename(json, encode(what.get(), type, value));
     if (rename != null) {
-      throw new PayloadException(what.get() + " cannot be read from its JSON: " + type.getTypeName() + ": " + rename);
+      throw new PayloadException(
+          what.get() + " cannot be read from its JSON: " + type.getTypeName() + ": " + rename);
     }
     return value;
   }
@@ -232,7 +255,8 @@ public final class Payloads {
         return reader.readValue(parser);
       }
     } catch (JacksonException failed) {
-      throw new PayloadException(what.get() + " cannot be read from its JSON: " + explain(type, failed), failed);
+      throw new PayloadException(
+          what.get() + " cannot be read from its JSON: " + explain(type, failed), failed);
     }
   }
 
@@ -241,7 +265,8 @@ public final class Payloads {
   }
 
   private ObjectReader strictReader(Type type) {
-    return strictReaders.computeIfAbsent(type, known -> reader(known).with(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES));
+    return strictReaders.computeIfAbsent(
+        type, known -> reader(known).with(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES));
   }
 
   private JsonParser parser(byte[] json) {
@@ -253,12 +278,14 @@ public final class Payloads {
     @Nullable Object[] values = new @Nullable Object[types.size()];
     try (JsonParser parser = parser(json)) {
       if (parser.nextToken() != JsonToken.START_ARRAY) {
-        throw new PayloadException(what + " has to be a JSON array with one element for each parameter");
+        throw new PayloadException(
+            what + " has to be a JSON array with one element for each parameter");
       }
       int count = 0;
       while (parser.nextToken() != JsonToken.END_ARRAY) {
         if (count < values.length) {
-          ObjectReader reader = reader(types.get(count)).without(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
+          ObjectReader reader =
+              reader(types.get(count)).without(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
           values[count] = reader.readValue(parser);
         } else {
           parser.skipChildren();
@@ -273,7 +300,10 @@ public final class Payloads {
     return values;
   }
 
-  /** Why no value of a type could be read back, not even null, as far as the type tells; null if nothing speaks against it. */
+  /**
+   * Why no value of a type could be read back, not even null, as far as the type tells; null if
+   * nothing speaks against it.
+   */
   public @Nullable String unreadable(Type type) {
     return type == Void.class || type == String.class
         ? null
@@ -287,7 +317,9 @@ public final class Payloads {
     }
     try {
       JavaType known = mapper.constructType(type);
-      if (this != FIRST && known.isMapLikeType() && RoundTripCheck.isLostAsKey(known.getKeyType().getRawClass())) {
+      if (this != FIRST
+          && known.isMapLikeType()
+          && RoundTripCheck.isLostAsKey(known.getKeyType().getRawClass())) {
         return Optional.of(RoundTripCheck.lostKey(known.getKeyType().getRawClass()));
       }
       reader(type).readValue("null");
@@ -302,7 +334,8 @@ public final class Payloads {
   /**
    * Looks for fields that {@code type} does not have.
    *
-   * @throws PayloadException naming the first one, and those that there are; nothing else that may be wrong
+   * @throws PayloadException naming the first one, and those that there are; nothing else that may
+   *     be wrong
    */
   public void checkFields(String what, Type type, byte[] json) {
     if (type == Void.class || type == String.class) {
@@ -319,8 +352,13 @@ public final class Payloads {
       }
     } catch (UnrecognizedPropertyException unknown) {
       throw new PayloadException(
-          what + " has a field \"" + unknown.getPropertyName() + "\" that " + unknown.getReferringClass().getTypeName()
-              + " does not have; it has " + unknown.getKnownPropertyIds(),
+          what
+              + " has a field \""
+              + unknown.getPropertyName()
+              + "\" that "
+              + unknown.getReferringClass().getTypeName()
+              + " does not have; it has "
+              + unknown.getKnownPropertyIds(),
           unknown);
     } catch (JacksonException other) {
       // Reading it fails with that reason.
@@ -332,15 +370,21 @@ public final class Payloads {
     return EnumTexts.mayOccurIn(type);
   }
 
-  /** A run's JSON as clients of every release read it; the same bytes unless the type {@linkplain #differsForClients differs}. */
+  /**
+   * A run's JSON as clients of every release read it; the same bytes unless the type {@linkplain
+   * #differsForClients differs}.
+   */
   public static byte[] forClients(String what, Type type, byte[] json) {
     if (!differsForClients(type)) {
       return json;
     }
-    // A value that another build wrote is passed on unchanged, unless this build understands all of it.
+    // A value that another build wrote is passed on unchanged, unless this build understands all of
+    // it.
     try {
       Object value = PRESENT.decode(what, type, json);
-      return UnknownProperties.of(json, PRESENT.encode(what, type, value)).isEmpty() ? REQUESTS.encode(what, type, value) : json;
+      return UnknownProperties.of(json, PRESENT.encode(what, type, value)).isEmpty()
+          ? REQUESTS.encode(what, type, value)
+          : json;
     } catch (PayloadException otherBuild) {
       return json;
     }
@@ -367,8 +411,12 @@ public final class Payloads {
       byte[] again = stableWriter.forType(known).writeValueAsBytes(copy);
       List<String> lost = SampleValues.lost(sample, copy);
       return !lost.isEmpty()
-          ? "JSON does not keep " + String.join(", ", lost) + "; make it a record, or give it what Jackson needs"
-          : Arrays.equals(written, again) ? "" : text(written) + " comes back as " + text(again) + "; make it a record";
+          ? "JSON does not keep "
+              + String.join(", ", lost)
+              + "; make it a record, or give it what Jackson needs"
+          : Arrays.equals(written, again)
+              ? ""
+              : text(written) + " comes back as " + text(again) + "; make it a record";
     } catch (InvalidDefinitionException unusable) {
       return unusable.getOriginalMessage() + KotlinTypes.advice(unusable);
     } catch (JacksonException unclear) {
@@ -389,38 +437,68 @@ public final class Payloads {
   /** What Jackson says where something of another kind was written than is expected. */
   private static final Pattern OTHER_KIND =
       Pattern.compile(
-          "Cannot (?:construct instance|deserialize value) of (?:type )?`(?:[\\w.]+[.])?([^`]+)`.* from (\\w+) value.*", Pattern.DOTALL);
+          "Cannot (?:construct instance|deserialize value) of (?:type )?`(?:[\\w.]+[.])?([^`]+)`.* from (\\w+) value.*",
+          Pattern.DOTALL);
 
   private static final Map<String, String> KINDS =
-      Map.of("String", "a text", "Number", "a number", "Boolean", "a truth value", "Array", "a list", "Object", "an object");
+      Map.of(
+          "String",
+          "a text",
+          "Number",
+          "a number",
+          "Boolean",
+          "a truth value",
+          "Array",
+          "a list",
+          "Object",
+          "an object");
 
   private static String explain(Type type, JacksonException failed) {
     List<JacksonException.Reference> path = failed.getPath();
-    String field = path.stream().limit(MAX_PATH).map(Payloads::step).collect(Collectors.joining("."));
-    String rest = path.size() > MAX_PATH ? " and " + (path.size() - MAX_PATH) + " more below it" : "";
+    String field =
+        path.stream().limit(MAX_PATH).map(Payloads::step).collect(Collectors.joining("."));
+    String rest =
+        path.size() > MAX_PATH ? " and " + (path.size() - MAX_PATH) + " more below it" : "";
     // Jackson's own switches are none of the reader's.
     String reason =
         String.valueOf(failed.getOriginalMessage())
-            .replaceFirst("(incomparable type .*?), consider disabling .*", "$1; let it implement Comparable")
+            .replaceFirst(
+                "(incomparable type .*?), consider disabling .*", "$1; let it implement Comparable")
             .replaceFirst(" \\((?:to avoid exception, disable|use a converting) .*", "");
     Matcher other = OTHER_KIND.matcher(reason);
     if (other.matches()) {
       // Programs that write JSON twice make a text of it.
-      String twice = reason.matches("(?s).*value \\('\\s*[{\\[].*") ? ": it is JSON in quotation marks, which have to go" : "";
-      reason = KINDS.getOrDefault(other.group(2), other.group(2)) + " stands where " + other.group(1) + " belongs" + twice;
+      String twice =
+          reason.matches("(?s).*value \\('\\s*[{\\[].*")
+              ? ": it is JSON in quotation marks, which have to go"
+              : "";
+      reason =
+          KINDS.getOrDefault(other.group(2), other.group(2))
+              + " stands where "
+              + other.group(1)
+              + " belongs"
+              + twice;
     }
-    String advice = failed instanceof InvalidDefinitionException unusable ? KotlinTypes.advice(unusable) : "";
-    return type.getTypeName() + (field.isEmpty() ? "" : ", field " + field + rest) + ": " + reason + advice;
+    String advice =
+        failed instanceof InvalidDefinitionException unusable ? KotlinTypes.advice(unusable) : "";
+    return type.getTypeName()
+        + (field.isEmpty() ? "" : ", field " + field + rest)
+        + ": "
+        + reason
+        + advice;
   }
 
   private static String step(JacksonException.Reference step) {
     return step.getPropertyName() == null ? "[" + step.getIndex() + "]" : step.getPropertyName();
   }
 
-  // ------------------------------------------------------------------------------------------ plain texts
+  // ------------------------------------------------------------------------------------------
+  // plain texts
 
-  // Strings of printable ASCII, which most are, as JSON: their own bytes between quotes. Every replica writes every value it
-  // assigns and reads every outcome, and Jackson takes ten times as long for a string, as it looks at each character and
+  // Strings of printable ASCII, which most are, as JSON: their own bytes between quotes. Every
+  // replica writes every value it
+  // assigns and reads every outcome, and Jackson takes ten times as long for a string, as it looks
+  // at each character and
   // copies it three times.
 
   /** A one in each of eight bytes, and the highest bit of each. */
@@ -428,9 +506,13 @@ public final class Payloads {
 
   private static final long HIGHEST = ONES << 7;
 
-  private static final VarHandle EIGHT_BYTES = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.nativeOrder());
+  private static final VarHandle EIGHT_BYTES =
+      MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.nativeOrder());
 
-  /** What Jackson writes for the text; null if something in it may have to be escaped or is no ASCII. */
+  /**
+   * What Jackson writes for the text; null if something in it may have to be escaped or is no
+   * ASCII.
+   */
   static byte @Nullable [] plainJson(String text) {
     byte[] latin = text.getBytes(StandardCharsets.ISO_8859_1);
     if (!isPlain(latin, 0, latin.length)) {
@@ -443,7 +525,10 @@ public final class Payloads {
     return json;
   }
 
-  /** The text that Jackson reads; null if the JSON is anything but a string that {@link #plainJson} writes. */
+  /**
+   * The text that Jackson reads; null if the JSON is anything but a string that {@link #plainJson}
+   * writes.
+   */
   static @Nullable String plainText(byte[] json) {
     int last = json.length - 1;
     return last > 0 && json[0] == '"' && json[last] == '"' && isPlain(json, 1, last)
@@ -464,8 +549,8 @@ public final class Payloads {
   }
 
   /**
-   * Not zero if one of eight bytes is not ASCII, or a control character, a quote, a backslash or a question mark. The last
-   * is also what became of characters that Latin-1 lacks.
+   * Not zero if one of eight bytes is not ASCII, or a control character, a quote, a backslash or a
+   * question mark. The last is also what became of characters that Latin-1 lacks.
    */
   private static long odd(long eight) {
     return (eight
@@ -476,7 +561,9 @@ public final class Payloads {
         & HIGHEST;
   }
 
-  /** Has the highest bit of a byte set if one of the eight is less than {@code limit}, up to 128. */
+  /**
+   * Has the highest bit of a byte set if one of the eight is less than {@code limit}, up to 128.
+   */
   private static long below(long eight, int limit) {
     return eight - ONES * limit & ~eight;
   }

@@ -19,9 +19,10 @@ import tools.jackson.databind.JsonNode;
 /** A value that workflow code has computed, with the type and codec with which it was encoded. */
 public record TypedValue(Payloads payloads, Type type, @Nullable Object value) {
   /**
-   * Returns whether two encodings differ only in properties that were added to a record or bean, or removed from one.
-   * Shared properties, map keys and list lengths must be equal. An object that has both gained and lost properties
-   * counts as different, because that cannot be distinguished from a rename.
+   * Returns whether two encodings differ only in properties that were added to a record or bean, or
+   * removed from one. Shared properties, map keys and list lengths must be equal. An object that
+   * has both gained and lost properties counts as different, because that cannot be distinguished
+   * from a rename.
    *
    * @param json the encoding of this value
    * @param recorded the encoding that a possibly different build has written
@@ -30,14 +31,18 @@ public record TypedValue(Payloads payloads, Type type, @Nullable Object value) {
     try {
       Map<JsonPointer, Class<?>> beans = new HashMap<>();
       findBeans(JsonPointer.empty(), type, value, beans);
-      return isCompatible(JsonPointer.empty(), JsonTrees.parse(json), JsonTrees.parse(recorded), beans);
+      return isCompatible(
+          JsonPointer.empty(), JsonTrees.parse(json), JsonTrees.parse(recorded), beans);
     } catch (JacksonException unreadable) {
       return false;
     }
   }
 
-  private static boolean isCompatible(JsonPointer at, Object own, Object recorded, Map<JsonPointer, Class<?>> beans) {
-    if (own instanceof List<?> elements && recorded instanceof List<?> others && elements.size() == others.size()) {
+  private static boolean isCompatible(
+      JsonPointer at, Object own, Object recorded, Map<JsonPointer, Class<?>> beans) {
+    if (own instanceof List<?> elements
+        && recorded instanceof List<?> others
+        && elements.size() == others.size()) {
       for (int i = 0; i < elements.size(); i++) {
         if (!isCompatible(at.appendIndex(i), elements.get(i), others.get(i), beans)) {
           return false;
@@ -50,12 +55,15 @@ public record TypedValue(Payloads payloads, Type type, @Nullable Object value) {
     if (properties == null || others == null) {
       return own.equals(recorded);
     }
-    if (!properties.keySet().equals(others.keySet()) && !isEvolved(beans.get(at), properties.keySet(), others.keySet())) {
+    if (!properties.keySet().equals(others.keySet())
+        && !isEvolved(beans.get(at), properties.keySet(), others.keySet())) {
       return false;
     }
     for (Map.Entry<String, Object> property : properties.entrySet()) {
       Object other = others.get(property.getKey());
-      if (other != null && !isCompatible(at.appendProperty(property.getKey()), property.getValue(), other, beans)) {
+      if (other != null
+          && !isCompatible(
+              at.appendProperty(property.getKey()), property.getValue(), other, beans)) {
         return false;
       }
     }
@@ -68,18 +76,23 @@ public record TypedValue(Payloads payloads, Type type, @Nullable Object value) {
     }
     Set<String> missing = new TreeSet<>(recorded);
     missing.removeAll(own);
-    // A field that still exists was omitted because of its value, which therefore differs from the recorded one.
+    // A field that still exists was omitted because of its value, which therefore differs from the
+    // recorded one.
     return missing.isEmpty() || recorded.containsAll(own) && !declaresAny(bean, missing);
   }
 
   private static boolean declaresAny(@Nullable Class<?> bean, Set<String> names) {
     return bean != null
-        && (Arrays.stream(bean.getDeclaredFields()).anyMatch(field -> names.contains(field.getName()))
+        && (Arrays.stream(bean.getDeclaredFields())
+                .anyMatch(field -> names.contains(field.getName()))
             || declaresAny(bean.getSuperclass(), names));
   }
 
-  /** JSON spells beans and maps alike, so the value is encoded again to see which objects are beans. */
-  private void findBeans(JsonPointer root, Type declared, @Nullable Object part, Map<JsonPointer, Class<?>> beans) {
+  /**
+   * JSON spells beans and maps alike, so the value is encoded again to see which objects are beans.
+   */
+  private void findBeans(
+      JsonPointer root, Type declared, @Nullable Object part, Map<JsonPointer, Class<?>> beans) {
     if (declared instanceof Payloads.Parts parts) {
       @Nullable Object[] values = (@Nullable Object[]) Objects.requireNonNull(part);
       for (int i = 0; i < values.length; i++) {
@@ -105,7 +118,10 @@ public record TypedValue(Payloads payloads, Type type, @Nullable Object value) {
     @Override
     public JsonGenerator writeStartObject(@Nullable Object source) {
       delegate.writeStartObject(source);
-      if (source != null && !(source instanceof Map || source instanceof Map.Entry || source instanceof JsonNode)) {
+      if (source != null
+          && !(source instanceof Map
+              || source instanceof Map.Entry
+              || source instanceof JsonNode)) {
         beans.put(root.append(streamWriteContext().getParent().pathAsPointer()), source.getClass());
       }
       return this;

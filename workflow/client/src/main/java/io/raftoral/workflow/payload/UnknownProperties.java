@@ -11,8 +11,9 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 
 /**
- * The properties of a JSON value that this build's classes do not declare, and would drop by decoding and encoding
- * it. Another build may need them. Properties whose value is null hold no data and are not included.
+ * The properties of a JSON value that this build's classes do not declare, and would drop by
+ * decoding and encoding it. Another build may need them. Properties whose value is null hold no
+ * data and are not included.
  */
 public final class UnknownProperties {
   private static final UnknownProperties NONE = new UnknownProperties(Map.of());
@@ -43,7 +44,8 @@ public final class UnknownProperties {
     return new UnknownProperties(found);
   }
 
-  private static void collect(List<Object> path, Object original, @Nullable Object known, Map<List<Object>, Object> found) {
+  private static void collect(
+      List<Object> path, Object original, @Nullable Object known, Map<List<Object>, Object> found) {
     Map<String, Object> properties = JsonTrees.properties(original);
     Map<String, Object> knownProperties = JsonTrees.properties(known);
     if (known == null) {
@@ -51,7 +53,8 @@ public final class UnknownProperties {
         found.put(path, original);
       }
     } else if (properties != null && knownProperties != null) {
-      properties.forEach((name, value) -> collect(append(path, name), value, knownProperties.get(name), found));
+      properties.forEach(
+          (name, value) -> collect(append(path, name), value, knownProperties.get(name), found));
     } else if (properties != null && known.equals(JsonTrees.NULL)) {
       // The type takes no input in this build.
       properties.forEach((name, value) -> collect(append(path, name), value, null, found));
@@ -79,8 +82,9 @@ public final class UnknownProperties {
   }
 
   /**
-   * Returns the input for a continuation, with the unknown properties of the previous input at the same paths. A list
-   * element keeps its unknown properties only if the list is unchanged, because elements have no other identity.
+   * Returns the input for a continuation, with the unknown properties of the previous input at the
+   * same paths. A list element keeps its unknown properties only if the list is unchanged, because
+   * elements have no other identity.
    *
    * @param previous the input of the run that ends, which this build can decode as {@code type}
    * @param next the encoding of the input that the code has passed, as {@code type}
@@ -93,10 +97,16 @@ public final class UnknownProperties {
         return next;
       }
       Object merged = JsonTrees.parse(next);
-      merge(JsonTrees.parse(previous), JsonTrees.parse(known), merged, type instanceof Payloads.Parts);
+      merge(
+          JsonTrees.parse(previous),
+          JsonTrees.parse(known),
+          merged,
+          type instanceof Payloads.Parts);
       byte[] json = JsonTrees.write(merged);
       // An alias looks like an unknown property, but would overwrite the new value.
-      return Arrays.equals(payloads.reencode(type, json), payloads.reencode(type, next)) ? json : next;
+      return Arrays.equals(payloads.reencode(type, json), payloads.reencode(type, next))
+          ? json
+          : next;
     } catch (PayloadException | JacksonException notMergeable) {
       return next;
     }
@@ -107,15 +117,16 @@ public final class UnknownProperties {
     Map<String, Object> knownProperties = JsonTrees.properties(known);
     Map<String, Object> targets = JsonTrees.properties(target);
     if (properties != null && knownProperties != null && targets != null) {
-      properties.forEach((name, value) -> {
-        Object knownValue = knownProperties.get(name);
-        Object targetValue = targets.get(name);
-        if (knownValue == null && !value.equals(JsonTrees.NULL)) {
-          targets.putIfAbsent(name, value);
-        } else if (knownValue != null && targetValue != null) {
-          merge(value, knownValue, targetValue, false);
-        }
-      });
+      properties.forEach(
+          (name, value) -> {
+            Object knownValue = knownProperties.get(name);
+            Object targetValue = targets.get(name);
+            if (knownValue == null && !value.equals(JsonTrees.NULL)) {
+              targets.putIfAbsent(name, value);
+            } else if (knownValue != null && targetValue != null) {
+              merge(value, knownValue, targetValue, false);
+            }
+          });
     } else if (original instanceof List<?> elements
         && known instanceof List<?> knownElements
         && target instanceof List<?> targetElements
@@ -128,9 +139,14 @@ public final class UnknownProperties {
     }
   }
 
-  /** Returns a description of an object that has both lost and gained properties, or null if there is none. */
+  /**
+   * Returns a description of an object that has both lost and gained properties, or null if there
+   * is none.
+   */
   static @Nullable String findRename(byte[] original, byte[] reencoded) {
-    return Arrays.equals(original, reencoded) ? null : findRename(JsonTrees.parse(original), JsonTrees.parse(reencoded));
+    return Arrays.equals(original, reencoded)
+        ? null
+        : findRename(JsonTrees.parse(original), JsonTrees.parse(reencoded));
   }
 
   private static @Nullable String findRename(Object original, @Nullable Object known) {
@@ -138,13 +154,18 @@ public final class UnknownProperties {
     Map<String, Object> knownProperties = JsonTrees.properties(known);
     String found = null;
     if (properties != null && knownProperties != null) {
-      List<String> lost = properties.keySet().stream().filter(name -> !knownProperties.containsKey(name)).toList();
-      List<String> gained = knownProperties.keySet().stream().filter(name -> !properties.containsKey(name)).toList();
+      List<String> lost =
+          properties.keySet().stream().filter(name -> !knownProperties.containsKey(name)).toList();
+      List<String> gained =
+          knownProperties.keySet().stream().filter(name -> !properties.containsKey(name)).toList();
       if (!lost.isEmpty() && !gained.isEmpty()) {
         return "it has " + lost + " instead of " + gained;
       }
       for (Map.Entry<String, Object> property : properties.entrySet()) {
-        found = found != null ? found : findRename(property.getValue(), knownProperties.get(property.getKey()));
+        found =
+            found != null
+                ? found
+                : findRename(property.getValue(), knownProperties.get(property.getKey()));
       }
     } else if (original instanceof List<?> elements && known instanceof List<?> knownElements) {
       for (int i = 0; found == null && i < Math.min(elements.size(), knownElements.size()); i++) {

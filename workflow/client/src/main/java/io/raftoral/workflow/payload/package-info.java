@@ -1,5 +1,6 @@
 /**
- * Values as JSON: readable, and the same bytes for the same value on every replica. Depends on the public API alone.
+ * Values as JSON: readable, and the same bytes for the same value on every replica. Depends on the
+ * public API alone.
  */
 @ApiStatus.Internal
 @NullMarked

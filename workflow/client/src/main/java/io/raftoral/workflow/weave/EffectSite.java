@@ -35,7 +35,9 @@ import java.util.Map;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** A {@code @SideEffect} method: what its annotation says, and how to run it through the plain API. */
+/**
+ * A {@code @SideEffect} method: what its annotation says, and how to run it through the plain API.
+ */
 final class EffectSite {
   private final String name;
   private final String shown;
@@ -44,7 +46,9 @@ final class EffectSite {
   private final @Nullable MethodHandle noOp;
   private final boolean noOpTakesOutcome;
 
-  /** Like {@link #key}, it is called with the arguments of the effect, whichever of them it takes. */
+  /**
+   * Like {@link #key}, it is called with the arguments of the effect, whichever of them it takes.
+   */
   private final @Nullable MethodHandle verifier;
 
   private final @Nullable MethodHandle key;
@@ -103,10 +107,17 @@ final class EffectSite {
       Method standIn = annotation.noOp().isEmpty() ? null : standIn(owner, annotation.noOp());
       noOp = standIn == null ? null : spread(withReceiver(lookup, standIn));
       noOpTakesOutcome = standIn != null && standIn.getParameterCount() == 1;
-      verifier = annotation.verify().isEmpty() ? null : likeEffect(lookup, verifier(method, annotation.verify()), method);
-      key = annotation.limitKey().isEmpty() ? null : likeEffect(lookup, key(method, annotation.limitKey()), method);
+      verifier =
+          annotation.verify().isEmpty()
+              ? null
+              : likeEffect(lookup, verifier(method, annotation.verify()), method);
+      key =
+          annotation.limitKey().isEmpty()
+              ? null
+              : likeEffect(lookup, key(method, annotation.limitKey()), method);
     } catch (ReflectiveOperationException e) {
-      throw new ConfigurationException(shown + " cannot be called: its class was changed after weaving", e);
+      throw new ConfigurationException(
+          shown + " cannot be called: its class was changed after weaving", e);
     }
   }
 
@@ -119,7 +130,12 @@ final class EffectSite {
     if (queue.isEmpty()) {
       if (!keyMethod.isEmpty() || priority != QueueEntry.DEFAULT_PRIORITY) {
         String element = keyMethod.isEmpty() ? "limitPriority" : "limitKey";
-        throw new ConfigurationException(shown + " has a " + element + " and no queue: name one with limit, or remove " + element);
+        throw new ConfigurationException(
+            shown
+                + " has a "
+                + element
+                + " and no queue: name one with limit, or remove "
+                + element);
       }
       return null;
     }
@@ -143,22 +159,35 @@ final class EffectSite {
   }
 
   private static MethodHandle spread(MethodHandle handle) {
-    return handle.asType(handle.type().generic()).asSpreader(Object[].class, handle.type().parameterCount());
+    return handle
+        .asType(handle.type().generic())
+        .asSpreader(Object[].class, handle.type().parameterCount());
   }
 
-  /** A method that the annotation names, which takes the effect's object first if there is one, also if it is static. */
-  private MethodHandle withReceiver(MethodHandles.Lookup lookup, Method named) throws IllegalAccessException {
+  /**
+   * A method that the annotation names, which takes the effect's object first if there is one, also
+   * if it is static.
+   */
+  private MethodHandle withReceiver(MethodHandles.Lookup lookup, Method named)
+      throws IllegalAccessException {
     MethodHandle handle = lookup.unreflect(named).asFixedArity();
-    return hasReceiver && Modifier.isStatic(named.getModifiers()) ? MethodHandles.dropArguments(handle, 0, Object.class) : handle;
+    return hasReceiver && Modifier.isStatic(named.getModifiers())
+        ? MethodHandles.dropArguments(handle, 0, Object.class)
+        : handle;
   }
 
-  /** One with the effect's parameters or none, as a method that takes all that the effect is called with. */
-  private MethodHandle likeEffect(MethodHandles.Lookup lookup, Method named, Method effect) throws IllegalAccessException {
+  /**
+   * One with the effect's parameters or none, as a method that takes all that the effect is called
+   * with.
+   */
+  private MethodHandle likeEffect(MethodHandles.Lookup lookup, Method named, Method effect)
+      throws IllegalAccessException {
     MethodHandle handle = withReceiver(lookup, named);
     return spread(
         named.getParameterCount() > 0
             ? handle
-            : MethodHandles.dropArguments(handle, handle.type().parameterCount(), effect.getParameterTypes()));
+            : MethodHandles.dropArguments(
+                handle, handle.type().parameterCount(), effect.getParameterTypes()));
   }
 
   private Method standIn(Class<?> owner, String wanted) {
@@ -175,7 +204,10 @@ final class EffectSite {
         effect.getDeclaringClass(),
         "verify",
         wanted,
-        each -> each.getName().equals(wanted) && each.getReturnType() == Verified.class && takesSameOrNone(each, effect),
+        each ->
+            each.getName().equals(wanted)
+                && each.getReturnType() == Verified.class
+                && takesSameOrNone(each, effect),
         "it has to be one method that takes the same parameters or none, and returns a Verified of the outcome");
   }
 
@@ -193,18 +225,28 @@ final class EffectSite {
   }
 
   private static boolean takesSameOrNone(Method named, Method effect) {
-    return named.getParameterCount() == 0 || Arrays.equals(named.getParameterTypes(), effect.getParameterTypes());
+    return named.getParameterCount() == 0
+        || Arrays.equals(named.getParameterTypes(), effect.getParameterTypes());
   }
 
-  private Method named(Class<?> owner, String element, String wanted, Predicate<Method> fits, String wish) {
-    List<Method> found = Arrays.stream(owner.getDeclaredMethods())
-        .filter(each -> !each.isSynthetic() && fits.test(each))
-        .filter(each -> hasReceiver || Modifier.isStatic(each.getModifiers()))
-        .toList();
+  private Method named(
+      Class<?> owner, String element, String wanted, Predicate<Method> fits, String wish) {
+    List<Method> found =
+        Arrays.stream(owner.getDeclaredMethods())
+            .filter(each -> !each.isSynthetic() && fits.test(each))
+            .filter(each -> hasReceiver || Modifier.isStatic(each.getModifiers()))
+            .toList();
     if (found.size() != 1) {
       throw new ConfigurationException(
-          shown + ": " + element + " = \"" + wanted + "\" names " + (found.isEmpty() ? "no method" : "several methods")
-              + " of the class; " + wish);
+          shown
+              + ": "
+              + element
+              + " = \""
+              + wanted
+              + "\" names "
+              + (found.isEmpty() ? "no method" : "several methods")
+              + " of the class; "
+              + wish);
     }
     return found.getFirst();
   }
@@ -212,7 +254,8 @@ final class EffectSite {
   private RetryPolicy policy(Retry declared) {
     if (declared.attempts() <= 1) {
       if (declared.attempts() < 1) {
-        throw new ConfigurationException(shown + ": retry attempts must be at least 1, but are " + declared.attempts());
+        throw new ConfigurationException(
+            shown + ": retry attempts must be at least 1, but are " + declared.attempts());
       }
       return RetryPolicy.NONE;
     }
@@ -227,10 +270,15 @@ final class EffectSite {
                 required("retry maxBackoff", declared.maxBackoff()),
                 List.of(),
                 List.of());
-    return bounded.notOn(List.of(declared.notOn())).notExecutedOn(List.of(declared.notExecutedOn()));
+    return bounded
+        .notOn(List.of(declared.notOn()))
+        .notExecutedOn(List.of(declared.notExecutedOn()));
   }
 
-  /** Runs the effect as a durable operation if a workflow runs on this thread, and as an ordinary method if not. */
+  /**
+   * Runs the effect as a durable operation if a workflow runs on this thread, and as an ordinary
+   * method if not.
+   */
   @Nullable Object call(Object[] arguments) throws Throwable {
     if (Current.EFFECT.isBound()) {
       return run(arguments);
@@ -239,7 +287,10 @@ final class EffectSite {
       Journaled run = runOf(arguments);
       if (run != null && !run.hadEffects()) {
         throw new IllegalStateException(
-            shown + " was called on " + Thread.currentThread() + ", which is not the workflow's: there it would run on every node."
+            shown
+                + " was called on "
+                + Thread.currentThread()
+                + ", which is not the workflow's: there it would run on every node."
                 + " Call it in workflow code; side effects that are to run at once go into Workflow.all");
       }
       return run(arguments);
@@ -248,9 +299,12 @@ final class EffectSite {
     Type resolved = hasReceiver ? Generics.resolve(arguments[0].getClass(), type) : type;
     QueueEntry entry = limit == null || key == null ? limit : withKey(limit, key, arguments);
     try {
-      return durable(context, resolved instanceof Class<?> plain ? boxed(plain) : resolved, entry, arguments);
+      return durable(
+          context, resolved instanceof Class<?> plain ? boxed(plain) : resolved, entry, arguments);
     } catch (SideEffectFailedException failed) {
-      Throwable rebuilt = exceptions.rebuild(failed, context instanceof RunOfFormat run && run.format() >= Format.THIRD);
+      Throwable rebuilt =
+          exceptions.rebuild(
+              failed, context instanceof RunOfFormat run && run.format() >= Format.THIRD);
       if (context instanceof RunOfFormat run) {
         run.onFailureRebuilt(rebuilt);
       }
@@ -282,8 +336,12 @@ final class EffectSite {
     }
   }
 
-  /** Asks for the key on every replica, whether it will run the effect or not: so one that is refused is refused on all. */
-  private QueueEntry withKey(QueueEntry entry, MethodHandle keyOf, Object[] arguments) throws Throwable {
+  /**
+   * Asks for the key on every replica, whether it will run the effect or not: so one that is
+   * refused is refused on all.
+   */
+  private QueueEntry withKey(QueueEntry entry, MethodHandle keyOf, Object[] arguments)
+      throws Throwable {
     String said;
     try {
       said = (String) keyOf.invoke(arguments);
@@ -291,16 +349,20 @@ final class EffectSite {
       throw Traces.cleaned(thrown);
     }
     if (said == null) {
-      throw new ConfigurationException(shown + " did not run: its limitKey is null; return \"\" for a call that is nobody's");
+      throw new ConfigurationException(
+          shown + " did not run: its limitKey is null; return \"\" for a call that is nobody's");
     }
     try {
       return entry.withKey(said);
     } catch (ConfigurationException e) {
-      throw new ConfigurationException(shown + " did not run: " + e.getMessage() + "; let its limitKey return an id or a hash", e);
+      throw new ConfigurationException(
+          shown + " did not run: " + e.getMessage() + "; let its limitKey return an id or a hash",
+          e);
     }
   }
 
-  private @Nullable Object durable(WorkflowContext context, Type outcome, @Nullable QueueEntry entry, Object[] arguments) {
+  private @Nullable Object durable(
+      WorkflowContext context, Type outcome, @Nullable QueueEntry entry, Object[] arguments) {
     Effect<@Nullable Object> effect =
         context
             .<@Nullable Object>sideEffect(name, TypeRef.of(outcome), new Body(arguments))
@@ -308,10 +370,17 @@ final class EffectSite {
             .withRetry(retry);
     ArgumentPrints.Site compared = parameters;
     if (compared != null && effect instanceof ArgumentPrints.Recorder<@Nullable Object> recorder) {
-      effect = recorder.withArguments(code -> compared.of(code, Arrays.copyOfRange(arguments, hasReceiver ? 1 : 0, arguments.length)));
+      effect =
+          recorder.withArguments(
+              code ->
+                  compared.of(
+                      code, Arrays.copyOfRange(arguments, hasReceiver ? 1 : 0, arguments.length)));
     }
     if (recorded != null) {
-      effect = effect.withRecordedInput(input(recorded, Arrays.copyOfRange(arguments, hasReceiver ? 1 : 0, arguments.length)));
+      effect =
+          effect.withRecordedInput(
+              input(
+                  recorded, Arrays.copyOfRange(arguments, hasReceiver ? 1 : 0, arguments.length)));
     }
     if (timeout != null) {
       effect = effect.withTimeout(timeout);
@@ -344,7 +413,9 @@ final class EffectSite {
     }
     Map<String, @Nullable Object> named = new LinkedHashMap<>();
     for (int i = 0; i < arguments.length; i++) {
-      named.put(parameters[i].isNamePresent() ? parameters[i].getName() : String.valueOf(i + 1), arguments[i]);
+      named.put(
+          parameters[i].isNamePresent() ? parameters[i].getName() : String.valueOf(i + 1),
+          arguments[i]);
     }
     return named;
   }
@@ -377,13 +448,15 @@ final class EffectSite {
   }
 
   @SuppressWarnings("unchecked") // of what it is, was checked when the class was registered
-  private <T extends @Nullable Object> Verified<T> verified(MethodHandle verify, Object[] arguments) throws Exception {
+  private <T extends @Nullable Object> Verified<T> verified(MethodHandle verify, Object[] arguments)
+      throws Exception {
     try {
       return (Verified<T>) verify.invoke(arguments);
     } catch (Exception | Error e) {
       throw e;
     } catch (Throwable e) {
-      throw new IllegalStateException(shown + ": its verifier threw neither an exception nor an error: " + e, e);
+      throw new IllegalStateException(
+          shown + ": its verifier threw neither an exception nor an error: " + e, e);
     }
   }
 

@@ -3,8 +3,9 @@ package io.raftoral.workflow.weave;
 import io.raftoral.workflow.SideEffectFailedException;
 
 /**
- * Implemented by the body of a side effect whose recorded failures are rethrown as their original exceptions. It lets
- * the engine detect that a deployment has changed which exception the workflow code would see.
+ * Implemented by the body of a side effect whose recorded failures are rethrown as their original
+ * exceptions. It lets the engine detect that a deployment has changed which exception the workflow
+ * code would see.
  */
 public interface ExceptionRebuilder {
   /** Returns whether this build can recreate the original exception. */

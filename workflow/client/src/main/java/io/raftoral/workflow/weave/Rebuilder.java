@@ -15,9 +15,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes the exception that a side effect threw anew, from what the journal keeps of it: the names of its class and of those of its
- * causes, their messages, fields and lines. Runs of the first format keep no fields, and call a constructor that takes the message or
- * nothing. All replicas do this, the active one too, so that all see the same.
+ * Makes the exception that a side effect threw anew, from what the journal keeps of it: the names
+ * of its class and of those of its causes, their messages, fields and lines. Runs of the first
+ * format keep no fields, and call a constructor that takes the message or nothing. All replicas do
+ * this, the active one too, so that all see the same.
  */
 final class Rebuilder {
   private static final Logger LOG = LoggerFactory.getLogger(Rebuilder.class);
@@ -37,14 +38,20 @@ final class Rebuilder {
   /**
    * The exception; the recorded failure itself if it cannot be made.
    *
-   * @param causes whether its causes are those that it had, and its lines too; else its cause is the recorded failure
+   * @param causes whether its causes are those that it had, and its lines too; else its cause is
+   *     the recorded failure
    */
   Throwable rebuild(SideEffectFailedException failed, boolean causes) {
-    RecordedException recorded = failed.getCause() instanceof RecordedException known ? known : null;
+    RecordedException recorded =
+        failed.getCause() instanceof RecordedException known ? known : null;
     Throwable made =
         causes && recorded != null
             ? whole(recorded)
-            : made(failed.failureType(), failed.failureMessage(), recorded == null ? null : recorded.fields(), failed);
+            : made(
+                failed.failureType(),
+                failed.failureMessage(),
+                recorded == null ? null : recorded.fields(),
+                failed);
     if (made == null) {
       complain(failed.failureType());
       return failed;
@@ -52,14 +59,17 @@ final class Rebuilder {
     if (causes) {
       // Where it was thrown, and where the workflow called that.
       made.setStackTrace(
-          Stream.of(made.getStackTrace(), failed.getStackTrace()).flatMap(Stream::of).toArray(StackTraceElement[]::new));
+          Stream.of(made.getStackTrace(), failed.getStackTrace())
+              .flatMap(Stream::of)
+              .toArray(StackTraceElement[]::new));
     }
     return made;
   }
 
   /** Returns whether {@link #rebuild} would return the original exception. */
   boolean canRebuild(SideEffectFailedException failed) {
-    Map<String, String> fields = failed.getCause() instanceof RecordedException recorded ? recorded.fields() : null;
+    Map<String, String> fields =
+        failed.getCause() instanceof RecordedException recorded ? recorded.fields() : null;
     return made(failed.failureType(), failed.failureMessage(), fields, failed) != null;
   }
 
@@ -82,9 +92,13 @@ final class Rebuilder {
     }
   }
 
-  /** With lines, causes and suppressed ones; null if it cannot be made. Those below it that cannot are as they were recorded. */
+  /**
+   * With lines, causes and suppressed ones; null if it cannot be made. Those below it that cannot
+   * are as they were recorded.
+   */
   private @Nullable Throwable whole(RecordedException recorded) {
-    Throwable cause = recorded.getCause() instanceof RecordedException known ? wholeOrRecorded(known) : null;
+    Throwable cause =
+        recorded.getCause() instanceof RecordedException known ? wholeOrRecorded(known) : null;
     Throwable made = made(recorded.type(), recorded.getMessage(), recorded.fields(), cause);
     if (made != null) {
       made.setStackTrace(recorded.getStackTrace());
@@ -103,19 +117,28 @@ final class Rebuilder {
   private @Nullable Class<? extends Exception> exceptionClass(String name) {
     try {
       Class<?> type = Class.forName(name, true, loader);
-      return Exception.class.isAssignableFrom(type) && !Modifier.isAbstract(type.getModifiers()) ? type.asSubclass(Exception.class) : null;
+      return Exception.class.isAssignableFrom(type) && !Modifier.isAbstract(type.getModifiers())
+          ? type.asSubclass(Exception.class)
+          : null;
     } catch (ClassNotFoundException | LinkageError otherwise) {
       return null;
     }
   }
 
-  private @Nullable Throwable made(String name, @Nullable String message, @Nullable Map<String, String> fields, @Nullable Throwable cause) {
+  private @Nullable Throwable made(
+      String name,
+      @Nullable String message,
+      @Nullable Map<String, String> fields,
+      @Nullable Throwable cause) {
     Class<? extends Exception> type = exceptionClass(name);
     if (type == null) {
       return null;
     }
     try {
-      Throwable made = fields == null ? null : ExceptionFields.make(type, message == null ? "" : message, fields);
+      Throwable made =
+          fields == null
+              ? null
+              : ExceptionFields.make(type, message == null ? "" : message, fields);
       if (made == null) {
         made = make(type, new Class<?>[] {String.class}, message);
       }

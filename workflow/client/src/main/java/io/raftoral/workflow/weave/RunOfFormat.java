@@ -2,11 +2,17 @@ package io.raftoral.workflow.weave;
 
 import io.raftoral.workflow.WorkflowContext;
 
-/** The context of a run that knows in which format it began: what a run's code sees never changes while it is open. */
+/**
+ * The context of a run that knows in which format it began: what a run's code sees never changes
+ * while it is open.
+ */
 public interface RunOfFormat extends WorkflowContext {
   /** One of {@link io.raftoral.workflow.wire.Format}. */
   int format();
 
-  /** Called before the code receives an exception that was rebuilt from a side effect's recorded failure. */
+  /**
+   * Called before the code receives an exception that was rebuilt from a side effect's recorded
+   * failure.
+   */
   default void onFailureRebuilt(Throwable rebuilt) {}
 }

@@ -40,7 +40,10 @@ public sealed interface Answer {
   /** No workflow has this id. */
   static Answer unknown(String id) {
     return new Refused(
-        Refusal.UNKNOWN_WORKFLOW, "no workflow has the id \"" + id + "\": raftoral workflow list shows them; or start the workflow first");
+        Refusal.UNKNOWN_WORKFLOW,
+        "no workflow has the id \""
+            + id
+            + "\": raftoral workflow list shows them; or start the workflow first");
   }
 
   /** The answer of an update. */
@@ -48,20 +51,27 @@ public sealed interface Answer {
     return switch (result) {
       case Result.Value value -> new Answered(value.json());
       case Result.Failure failure -> Failed.of(null, failure);
-      case Result.Unknown ignored -> throw new IllegalStateException("an update has no unknown answer");
+      case Result.Unknown ignored ->
+          throw new IllegalStateException("an update has no unknown answer");
     };
   }
 
-  /** The request was not carried out, or its outcome is unknown: {@link Refusal#OUTCOME_UNKNOWN}. */
+  /**
+   * The request was not carried out, or its outcome is unknown: {@link Refusal#OUTCOME_UNKNOWN}.
+   */
   record Refused(Refusal refusal, String message) implements Answer {
     /** What a client is told of a failure. */
     public static Refused of(RaftoralException failure) {
       String message = failure.getMessage();
-      return new Refused(Refusal.of(failure), message == null ? failure.getClass().getSimpleName() : message);
+      return new Refused(
+          Refusal.of(failure), message == null ? failure.getClass().getSimpleName() : message);
     }
   }
 
-  /** Why a request got no proper answer: each is exactly one exception of the public API, in both directions. */
+  /**
+   * Why a request got no proper answer: each is exactly one exception of the public API, in both
+   * directions.
+   */
   enum Refusal {
     NO_LEADER,
     OVERLOADED,
@@ -73,14 +83,18 @@ public sealed interface Answer {
     UNAVAILABLE,
     /** A {@link LimitExceededException}. */
     LIMIT_EXCEEDED,
-    /** A {@link RequestOutcomeUnknownException}: the only one that does not mean "surely not carried out". */
+    /**
+     * A {@link RequestOutcomeUnknownException}: the only one that does not mean "surely not carried
+     * out".
+     */
     OUTCOME_UNKNOWN;
 
     /** Whether the same request may succeed a little later, or at another node. */
     public boolean retryable() {
       return switch (this) {
         case NO_LEADER, OVERLOADED, UNAVAILABLE, OUTCOME_UNKNOWN -> true;
-        case UNKNOWN_WORKFLOW, UNKNOWN_TYPE, ID_IN_USE, BAD_REQUEST, RUN_ENDED, LIMIT_EXCEEDED -> false;
+        case UNKNOWN_WORKFLOW, UNKNOWN_TYPE, ID_IN_USE, BAD_REQUEST, RUN_ENDED, LIMIT_EXCEEDED ->
+            false;
       };
     }
 
@@ -89,7 +103,8 @@ public sealed interface Answer {
       return switch (this) {
         case NO_LEADER -> new RefusedException(RefusedException.Code.NO_LEADER, message);
         case OVERLOADED -> new RefusedException(RefusedException.Code.OVERLOADED, message);
-        case UNKNOWN_WORKFLOW -> new RefusedException(RefusedException.Code.UNKNOWN_WORKFLOW, message);
+        case UNKNOWN_WORKFLOW ->
+            new RefusedException(RefusedException.Code.UNKNOWN_WORKFLOW, message);
         case UNKNOWN_TYPE -> new RefusedException(RefusedException.Code.UNKNOWN_TYPE, message);
         case ID_IN_USE -> new RefusedException(RefusedException.Code.ID_IN_USE, message);
         case BAD_REQUEST -> new RefusedException(RefusedException.Code.BAD_REQUEST, message);
@@ -148,7 +163,10 @@ public sealed interface Answer {
    * @param failure the same with its causes, null if these are not known
    */
   record Failed(
-      @Nullable RunStatus status, String failureType, String failureMessage, Result.@Nullable Failure failure)
+      @Nullable RunStatus status,
+      String failureType,
+      String failureMessage,
+      Result.@Nullable Failure failure)
       implements Answer {
     /** A failure whose causes are not known. */
     public Failed(@Nullable RunStatus status, String failureType, String failureMessage) {
@@ -216,7 +234,9 @@ public sealed interface Answer {
   /** Answers {@link Request.History}. */
   record Told(HistoryPage page) implements Answer {}
 
-  /** Answers {@link Request.Replicas}: by one node for itself if it was forwarded, otherwise by all. */
+  /**
+   * Answers {@link Request.Replicas}: by one node for itself if it was forwarded, otherwise by all.
+   */
   record Replicas(List<RunReplica> replicas) implements Answer {}
 
   /** Answers {@link Request.AskSchedules}. */
@@ -245,7 +265,10 @@ public sealed interface Answer {
    * @param origin the backup that the cluster was restored from, empty if none
    */
   record Members(Roster roster, Map<String, Long> founders, String origin) implements Answer {
-    /** Returns the members' addresses by name. An address is empty if the responding node's roster lacks it. */
+    /**
+     * Returns the members' addresses by name. An address is empty if the responding node's roster
+     * lacks it.
+     */
     public SortedMap<String, String> addresses() {
       SortedMap<String, String> addresses = new TreeMap<>();
       roster.members().forEach(member -> addresses.put(member.name(), member.address()));
@@ -262,7 +285,9 @@ public sealed interface Answer {
    * @param rejections the reports that were not accepted, by execution ID
    * @param more whether further tasks with the worker's names are waiting
    */
-  record TaskBatch(List<TaskExecution> executions, Map<String, Tasks.Receipt> rejections, boolean more) implements Answer {}
+  record TaskBatch(
+      List<TaskExecution> executions, Map<String, Tasks.Receipt> rejections, boolean more)
+      implements Answer {}
 
   /** Answers {@link Request.AskTasks}. */
   record OpenTasks(TaskStatus status) implements Answer {}
@@ -273,27 +298,34 @@ public sealed interface Answer {
    * @param version of the table of owners, which the process has to have applied
    * @param give how many slots it is to hand to {@code to}
    * @param to null if it is to give none
-   * @param of which ones it may give: of a type that {@code to} can run. If that is empty, any of workflow ids
+   * @param of which ones it may give: of a type that {@code to} can run. If that is empty, any of
+   *     workflow ids
    * @param othersBusy whether another process that closes still needs a quorum
-   * @param grace the slots in which its running effects may outlast the lease by the grace period; not to be changed
+   * @param grace the slots in which its running effects may outlast the lease by the grace period;
+   *     not to be changed
    */
-  record Permit(long version, int give, @Nullable Holder to, BitSet of, boolean othersBusy, BitSet grace) implements Answer {}
+  record Permit(
+      long version, int give, @Nullable Holder to, BitSet of, boolean othersBusy, BitSet grace)
+      implements Answer {}
 
   /**
    * Answers {@link Request.Bundle}.
    *
    * @param indexes where the first commands stand in the log
-   * @param refusal why the others do not: a constant's name of {@code ProposalResult.Reason}; empty if all do
+   * @param refusal why the others do not: a constant's name of {@code ProposalResult.Reason}; empty
+   *     if all do
    */
   record Taken(List<Long> indexes, String refusal) implements Answer {}
 
   /**
-   * Answers {@link Request.ReplayRuns} with run numbers. A run in neither list must be requested again.
+   * Answers {@link Request.ReplayRuns} with run numbers. A run in neither list must be requested
+   * again.
    *
    * @param gated whether the responding node takes no work; it then replays nothing
    * @param accepted whether an operator has accepted its build
    */
-  record Replayed(boolean gated, boolean accepted, List<Long> replayed, List<Long> failed) implements Answer {}
+  record Replayed(boolean gated, boolean accepted, List<Long> replayed, List<Long> failed)
+      implements Answer {}
 
   /** Answers {@link Request.AskNode}. */
   record Node(NodeStatus status) implements Answer {}

@@ -9,11 +9,13 @@ import java.util.regex.Pattern;
 import java.util.zip.CRC32;
 
 /**
- * The address of a completion. Its response is a signal whose name and request ID both contain {@code id}. The name
- * keeps the response away from every other completion, and the request ID makes the first response win.
+ * The address of a completion. Its response is a signal whose name and request ID both contain
+ * {@code id}. The name keeps the response away from every other completion, and the request ID
+ * makes the first response win.
  *
- * <p>The text form is URL-safe Base64 of a version byte, the UUID, the name's length, the name, the workflow ID and a
- * CRC-32. The checksum turns a truncated or mistyped token into an error, instead of a response that nothing awaits.
+ * <p>The text form is URL-safe Base64 of a version byte, the UUID, the name's length, the name, the
+ * workflow ID and a CRC-32. The checksum turns a truncated or mistyped token into an error, instead
+ * of a response that nothing awaits.
  */
 public record CompletionToken(String workflowId, String name, UUID id) {
   /** Keeps the signal name within its limit of 128 characters. */
@@ -34,7 +36,9 @@ public record CompletionToken(String workflowId, String name, UUID id) {
   public static void checkName(String name) {
     if (!NAME.matcher(name).matches()) {
       throw new IllegalArgumentException(
-          "completion name \"" + name + "\" must have 1 to 64 letters, digits, dots, underscores or dashes");
+          "completion name \""
+              + name
+              + "\" must have 1 to 64 letters, digits, dots, underscores or dashes");
     }
   }
 
@@ -53,7 +57,9 @@ public record CompletionToken(String workflowId, String name, UUID id) {
     return signal.startsWith(SIGNAL_PREFIX);
   }
 
-  /** Removes the UUID from a response's signal name, so that completions with one name share a key. */
+  /**
+   * Removes the UUID from a response's signal name, so that completions with one name share a key.
+   */
   public static String withoutId(String signal) {
     return isResponse(signal) ? signal.substring(0, signal.lastIndexOf(':') + 1) : signal;
   }
@@ -61,7 +67,8 @@ public record CompletionToken(String workflowId, String name, UUID id) {
   /** Returns the text form. */
   public String encode() {
     byte[] workflow = workflowId.getBytes(StandardCharsets.UTF_8);
-    ByteBuffer bytes = ByteBuffer.allocate(HEADER_BYTES + name.length() + workflow.length + Integer.BYTES);
+    ByteBuffer bytes =
+        ByteBuffer.allocate(HEADER_BYTES + name.length() + workflow.length + Integer.BYTES);
     bytes.put(VERSION).putLong(id.getMostSignificantBits()).putLong(id.getLeastSignificantBits());
     bytes.put((byte) name.length()).put(name.getBytes(StandardCharsets.US_ASCII)).put(workflow);
     bytes.putInt(checksum(bytes.array(), bytes.position()));
@@ -85,7 +92,9 @@ public record CompletionToken(String workflowId, String name, UUID id) {
     }
     ByteBuffer buffer = ByteBuffer.wrap(bytes);
     int end = bytes.length - Integer.BYTES;
-    if (end <= HEADER_BYTES || buffer.getInt(end) != checksum(bytes, end) || buffer.get() != VERSION) {
+    if (end <= HEADER_BYTES
+        || buffer.getInt(end) != checksum(bytes, end)
+        || buffer.get() != VERSION) {
       throw malformed();
     }
     UUID id = new UUID(buffer.getLong(), buffer.getLong());
@@ -93,11 +102,13 @@ public record CompletionToken(String workflowId, String name, UUID id) {
     if (nameEnd >= end) {
       throw malformed();
     }
-    String name = new String(bytes, HEADER_BYTES, nameEnd - HEADER_BYTES, StandardCharsets.US_ASCII);
+    String name =
+        new String(bytes, HEADER_BYTES, nameEnd - HEADER_BYTES, StandardCharsets.US_ASCII);
     if (!NAME.matcher(name).matches()) {
       throw malformed();
     }
-    return new CompletionToken(new String(bytes, nameEnd, end - nameEnd, StandardCharsets.UTF_8), name, id);
+    return new CompletionToken(
+        new String(bytes, nameEnd, end - nameEnd, StandardCharsets.UTF_8), name, id);
   }
 
   private static int checksum(byte[] bytes, int length) {

@@ -13,7 +13,10 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** What can be asked of a node. All of it may be asked again: a start is idempotent by its workflow id. */
+/**
+ * What can be asked of a node. All of it may be asked again: a start is idempotent by its workflow
+ * id.
+ */
 public sealed interface Request {
 
   /** Whether it holds JSON that may be written by hand, with fields that its type does not have. */
@@ -58,7 +61,12 @@ public sealed interface Request {
 
     /** A run that begins at once. */
     public Start(
-        String type, int version, String workflowId, byte[] inputJson, long timeoutMs, Map<String, String> headers) {
+        String type,
+        int version,
+        String workflowId,
+        byte[] inputJson,
+        long timeoutMs,
+        Map<String, String> headers) {
       this(type, version, workflowId, inputJson, timeoutMs, headers, 0);
     }
 
@@ -82,10 +90,17 @@ public sealed interface Request {
    * @param queue where the run waits for its turn; null if it begins at once
    */
   record StartAgain(
-      Start start, String requestId, IdReuse reuse, String signal, byte[] signalJson, boolean strict, @Nullable QueueEntry queue)
+      Start start,
+      String requestId,
+      IdReuse reuse,
+      String signal,
+      byte[] signalJson,
+      boolean strict,
+      @Nullable QueueEntry queue)
       implements Command {
     /** With a signal whose fields nobody checks, for a run that begins at once. */
-    public StartAgain(Start start, String requestId, IdReuse reuse, String signal, byte[] signalJson) {
+    public StartAgain(
+        Start start, String requestId, IdReuse reuse, String signal, byte[] signalJson) {
       this(start, requestId, reuse, signal, signalJson, false, null);
     }
 
@@ -101,7 +116,11 @@ public sealed interface Request {
 
     @Override
     public String shown() {
-      return start.shown() + (signal.isEmpty() ? "" : " with signal \"" + signal + "\"") + " (request id " + requestId + ")";
+      return start.shown()
+          + (signal.isEmpty() ? "" : " with signal \"" + signal + "\"")
+          + " (request id "
+          + requestId
+          + ")";
     }
   }
 
@@ -117,7 +136,10 @@ public sealed interface Request {
     return this instanceof Strict strict ? strict.asked() : this;
   }
 
-  /** What every node answers from what it has applied, once that is as new as everything that was acknowledged before. */
+  /**
+   * What every node answers from what it has applied, once that is as new as everything that was
+   * acknowledged before.
+   */
   sealed interface Read extends Request {}
 
   /** What is answered when something has happened to a run; any node can wait for it. */
@@ -131,20 +153,27 @@ public sealed interface Request {
     /** What it is about: the id of a workflow or a schedule, or a node's name. */
     String workflowId();
 
-    /** Whoever repeats a request gives it the same id again; empty for one that is known by what it is about. */
+    /**
+     * Whoever repeats a request gives it the same id again; empty for one that is known by what it
+     * is about.
+     */
     String requestId();
 
     /** What to call it in messages. */
     String shown();
 
-    /** The same, if it is {@link Strict}: what it holds is held against its type once more where that reads it. */
+    /**
+     * The same, if it is {@link Strict}: what it holds is held against its type once more where
+     * that reads it.
+     */
     default Command strictly() {
       return this;
     }
 
     /**
-     * Whether it is for the process that acts for the workflow, where workflows have owners: that one must have heard of a
-     * termination before it is acknowledged. All others are for the leader.
+     * Whether it is for the process that acts for the workflow, where workflows have owners: that
+     * one must have heard of a termination before it is acknowledged. All others are for the
+     * leader.
      */
     default boolean isForOwner() {
       return this instanceof Start
@@ -162,8 +191,8 @@ public sealed interface Request {
   }
 
   /**
-   * A long poll that assigns nothing. The response is {@link Answer.Accepted} as soon as tasks with one of the names
-   * are waiting, or {@link Answer.StillRunning} at the timeout.
+   * A long poll that assigns nothing. The response is {@link Answer.Accepted} as soon as tasks with
+   * one of the names are waiting, or {@link Answer.StillRunning} at the timeout.
    */
   record AwaitTasks(String node, String worker, List<String> names) implements OfWorker {}
 
@@ -176,7 +205,13 @@ public sealed interface Request {
    * @param leaseMs the lease of the tasks that are taken
    */
   record ExchangeTasks(
-      String node, String worker, List<String> names, List<TaskReport> reports, String takeId, int max, long leaseMs)
+      String node,
+      String worker,
+      List<String> names,
+      List<TaskReport> reports,
+      String takeId,
+      int max,
+      long leaseMs)
       implements OfWorker {}
 
   /** Asks for a node's open tasks and connected workers. */
@@ -194,16 +229,30 @@ public sealed interface Request {
    * @param leaving whether others are to have the process's workflows, if any can
    * @param closing whether it is about to end, and gives up also what nobody else can run
    * @param busy whether it closes, and still needs the others for the outcomes of its effects
-   * @param urgent whether it has to know at once: otherwise the answer waits for those of others, to share a round of heartbeats
+   * @param urgent whether it has to know at once: otherwise the answer waits for those of others,
+   *     to share a round of heartbeats
    * @param appliedIndex how far it has applied the log
    * @param longRunning its slots with long-running effects; not to be changed
    * @param gone the nodes whose processes appear to it to have ended
    */
   record AskPermit(
-      Holder holder, boolean leaving, boolean closing, boolean busy, boolean urgent, long appliedIndex, BitSet longRunning, List<Long> gone)
+      Holder holder,
+      boolean leaving,
+      boolean closing,
+      boolean busy,
+      boolean urgent,
+      long appliedIndex,
+      BitSet longRunning,
+      List<Long> gone)
       implements OfOwner {
     /** A request as release 0.3.0 sends it. */
-    public AskPermit(Holder holder, boolean leaving, boolean closing, boolean busy, boolean urgent, long appliedIndex) {
+    public AskPermit(
+        Holder holder,
+        boolean leaving,
+        boolean closing,
+        boolean busy,
+        boolean urgent,
+        long appliedIndex) {
       this(holder, leaving, closing, busy, urgent, appliedIndex, new BitSet(), List.of());
     }
   }
@@ -217,7 +266,10 @@ public sealed interface Request {
    */
   record Bundle(Holder holder, long term, long number, List<byte[]> commands) implements OfOwner {}
 
-  /** Asks a peer to replay runs that block on the sender. Unlike other owner requests, it may go to any member. */
+  /**
+   * Asks a peer to replay runs that block on the sender. Unlike other owner requests, it may go to
+   * any member.
+   */
   record ReplayRuns(Holder holder, List<Run> runs) implements OfOwner {
     /** The location of a run in the state. */
     public record Run(int slot, long number) {}
@@ -231,12 +283,21 @@ public sealed interface Request {
    *
    * @param json not to be changed
    * @param update whether the run is to answer
-   * @param run the one that is meant: refused if a restart or a new start has taken its place; {@link #ANY_RUN} for any
-   * @param strict whether the run ignores a value that has a field which its type does not have; travels as {@link Strict}
+   * @param run the one that is meant: refused if a restart or a new start has taken its place;
+   *     {@link #ANY_RUN} for any
+   * @param strict whether the run ignores a value that has a field which its type does not have;
+   *     travels as {@link Strict}
    * @param by who asks; empty if that is not to be kept
    */
   record Signal(
-      String workflowId, String requestId, String name, byte[] json, boolean update, long run, boolean strict, String by)
+      String workflowId,
+      String requestId,
+      String name,
+      byte[] json,
+      boolean update,
+      long run,
+      boolean strict,
+      String by)
       implements Command {
     /** For whichever run the id stands for. */
     public Signal(String workflowId, String requestId, String name, byte[] json, boolean update) {
@@ -244,7 +305,8 @@ public sealed interface Request {
     }
 
     /** For one run. */
-    public Signal(String workflowId, String requestId, String name, byte[] json, boolean update, long run) {
+    public Signal(
+        String workflowId, String requestId, String name, byte[] json, boolean update, long run) {
       this(workflowId, requestId, name, json, update, run, false, "");
     }
 
@@ -255,7 +317,13 @@ public sealed interface Request {
 
     @Override
     public String shown() {
-      return (update ? "the update \"" : "the signal \"") + name + "\" for \"" + workflowId + "\" (request id " + requestId + ")";
+      return (update ? "the update \"" : "the signal \"")
+          + name
+          + "\" for \""
+          + workflowId
+          + "\" (request id "
+          + requestId
+          + ")";
     }
   }
 
@@ -264,7 +332,9 @@ public sealed interface Request {
    *
    * @param run the one that is meant, as for a {@link Signal}
    */
-  record Cancel(String workflowId, String requestId, String reason, boolean terminate, long run, String by) implements Command {
+  record Cancel(
+      String workflowId, String requestId, String reason, boolean terminate, long run, String by)
+      implements Command {
     /** Of whichever run the id stands for. */
     public Cancel(String workflowId, String requestId, String reason, boolean terminate) {
       this(workflowId, requestId, reason, terminate, ANY_RUN);
@@ -277,7 +347,11 @@ public sealed interface Request {
 
     @Override
     public String shown() {
-      return (terminate ? "the termination of \"" : "the cancellation of \"") + workflowId + "\" (request id " + requestId + ")";
+      return (terminate ? "the termination of \"" : "the cancellation of \"")
+          + workflowId
+          + "\" (request id "
+          + requestId
+          + ")";
     }
   }
 
@@ -286,7 +360,8 @@ public sealed interface Request {
    *
    * @param node its id in the group
    */
-  record Announce(long node, String name, List<TypeVersion> types, String requestId) implements Command {
+  record Announce(long node, String name, List<TypeVersion> types, String requestId)
+      implements Command {
     @Override
     public String workflowId() {
       return name;
@@ -302,11 +377,18 @@ public sealed interface Request {
    * Lets a workflow go on from a position of its journal.
    *
    * @param version of the type; 0 for the same
-   * @param run the one that is meant, as for a {@link Signal}; positions but 0 are of its journal alone, and not of one that it has
-   *     continued as
+   * @param run the one that is meant, as for a {@link Signal}; positions but 0 are of its journal
+   *     alone, and not of one that it has continued as
    * @param dropsSignals whether what was received after the position is not delivered again
    */
-  record Restart(String workflowId, long position, int version, String requestId, long run, String by, boolean dropsSignals)
+  record Restart(
+      String workflowId,
+      long position,
+      int version,
+      String requestId,
+      long run,
+      String by,
+      boolean dropsSignals)
       implements Command {
     /** Of whichever run the id stands for. */
     public Restart(String workflowId, long position, int version, String requestId) {
@@ -324,7 +406,10 @@ public sealed interface Request {
     }
   }
 
-  /** Deletes one finished run. It names the run by number, so a repetition cannot delete a later run of the same ID. */
+  /**
+   * Deletes one finished run. It names the run by number, so a repetition cannot delete a later run
+   * of the same ID.
+   */
   record Delete(String workflowId, long run, String requestId) implements Command {
     @Override
     public String shown() {
@@ -335,12 +420,15 @@ public sealed interface Request {
     public static RefusedException stillOpen(String workflowId) {
       return new RefusedException(
           RefusedException.Code.BAD_REQUEST,
-          "the run of workflow \"" + workflowId + "\" was not deleted: it is still open; wait for it to finish, or cancel or terminate it first");
+          "the run of workflow \""
+              + workflowId
+              + "\" was not deleted: it is still open; wait for it to finish, or cancel or terminate it first");
     }
   }
 
   /** A node says that its replica of a run did something else than was recorded. */
-  record Diverged(String workflowId, long run, RunDivergence divergence, String requestId) implements Command {
+  record Diverged(String workflowId, long run, RunDivergence divergence, String requestId)
+      implements Command {
     @Override
     public String shown() {
       return "the divergence of \"" + workflowId + "\" on " + divergence.node();
@@ -353,7 +441,8 @@ public sealed interface Request {
    * @param replace whether another one of its id is changed, and not a reason to refuse
    * @param seen only if that one still has this {@linkplain Schedule#isAs revision}; empty for any
    */
-  record CreateSchedule(Schedule schedule, String requestId, boolean replace, String seen) implements Command {
+  record CreateSchedule(Schedule schedule, String requestId, boolean replace, String seen)
+      implements Command {
     /** Changes no other schedule. */
     public CreateSchedule(Schedule schedule, String requestId) {
       this(schedule, requestId, false, "");
@@ -373,12 +462,14 @@ public sealed interface Request {
   /**
    * Changes a schedule.
    *
-   * @param fromMs of a backfill: the first time that counts, in milliseconds since 1970; of a trigger: the time after which
-   *     the run is named, so that a trigger that is sent twice starts one
+   * @param fromMs of a backfill: the first time that counts, in milliseconds since 1970; of a
+   *     trigger: the time after which the run is named, so that a trigger that is sent twice starts
+   *     one
    * @param toMs of a backfill: the first time that does not count
    * @param seen only if it still has this {@linkplain Schedule#isAs revision}; empty for any
    */
-  record ChangeSchedule(String id, ChangeSchedule.Kind kind, long fromMs, long toMs, String requestId, String seen)
+  record ChangeSchedule(
+      String id, ChangeSchedule.Kind kind, long fromMs, long toMs, String requestId, String seen)
       implements Command {
     /** What is to happen. */
     public enum Kind {
@@ -407,15 +498,20 @@ public sealed interface Request {
     }
   }
 
-  /** Asks for a schedule, or for all if the id is empty; at least as new as everything acknowledged before. */
+  /**
+   * Asks for a schedule, or for all if the id is empty; at least as new as everything acknowledged
+   * before.
+   */
   record AskSchedules(String id) implements Read {}
 
   /**
    * Creates a queue, or gives the one of this name other limits.
    *
-   * @param declared whether that is what a program says whenever it starts: then it changes nothing unless it says something new
+   * @param declared whether that is what a program says whenever it starts: then it changes nothing
+   *     unless it says something new
    */
-  record PutQueue(String name, QueueLimits limits, boolean declared, String requestId, String seen) implements Command {
+  record PutQueue(String name, QueueLimits limits, boolean declared, String requestId, String seen)
+      implements Command {
     /** Whatever the queue is by now. */
     public PutQueue(String name, QueueLimits limits, boolean declared, String requestId) {
       this(name, limits, declared, requestId, "");
@@ -433,7 +529,8 @@ public sealed interface Request {
   }
 
   /** Changes a queue. */
-  record ChangeQueue(String name, ChangeQueue.Kind kind, String requestId, String seen) implements Command {
+  record ChangeQueue(String name, ChangeQueue.Kind kind, String requestId, String seen)
+      implements Command {
     /** Whatever the queue is by now. */
     public ChangeQueue(String name, ChangeQueue.Kind kind, String requestId) {
       this(name, kind, requestId, "");
@@ -461,7 +558,10 @@ public sealed interface Request {
     }
   }
 
-  /** Asks for a queue, or for all if the name is empty; at least as new as everything acknowledged before. */
+  /**
+   * Asks for a queue, or for all if the name is empty; at least as new as everything acknowledged
+   * before.
+   */
   record AskQueues(String name) implements Read {}
 
   /**
@@ -470,7 +570,8 @@ public sealed interface Request {
    * @param address of a node that is added, empty for others
    * @param vote whether a node that is added is to vote once it has caught up
    */
-  record ChangeMember(ChangeMember.Kind kind, String node, String address, boolean vote) implements Command {
+  record ChangeMember(ChangeMember.Kind kind, String node, String address, boolean vote)
+      implements Command {
     /** What becomes of the node. */
     public enum Kind {
       /** It is known from now on, and follows as soon as it is started. */
@@ -504,7 +605,8 @@ public sealed interface Request {
   /**
    * Who is a member, as the asked node knows it.
    *
-   * @param newest whether a leader has to confirm first that the node is up to date; without that none is needed
+   * @param newest whether a leader has to confirm first that the node is up to date; without that
+   *     none is needed
    */
   record AskMembers(boolean newest) implements Request {}
 
@@ -573,13 +675,14 @@ public sealed interface Request {
   }
 
   /**
-   * What nodes do about a run: the asked one asks the others. First {@code decision} is carried out, wherever the run
-   * cannot go on; that may be done twice.
+   * What nodes do about a run: the asked one asks the others. First {@code decision} is carried
+   * out, wherever the run cannot go on; that may be done twice.
    *
    * @param threads whether to show those of the active one
    * @param node that the decision is about; empty for all
    */
-  record Replicas(String workflowId, Decision decision, boolean threads, String node) implements Request {
+  record Replicas(String workflowId, Decision decision, boolean threads, String node)
+      implements Request {
     /** What is to be done about replicas that cannot go on. */
     public enum Decision {
       /** Nothing: they are looked at. */

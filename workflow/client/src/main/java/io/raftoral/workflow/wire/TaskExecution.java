@@ -9,15 +9,22 @@ import org.jspecify.annotations.Nullable;
 /**
  * One attempt of a task, as a node leases it to a worker.
  *
- * @param id the node's name, a random number of its process, and a counter; see {@link #id(String, long, long)}
+ * @param id the node's name, a random number of its process, and a counter; see {@link #id(String,
+ *     long, long)}
  * @param input JSON, sealed if values are encrypted
- * @param progress the latest progress of an earlier attempt, sealed like the input; empty if there is none
+ * @param progress the latest progress of an earlier attempt, sealed like the input; empty if there
+ *     is none
  * @param effect the attempt's keys and headers; its progress and counts are not sent
  * @param counts the run's counters before this attempt
  * @param maxPayloadBytes the node's limit for the JSON of a result or of progress
  */
 public record TaskExecution(
-    String id, byte[] input, byte[] progress, EffectContext effect, Map<String, Long> counts, int maxPayloadBytes) {
+    String id,
+    byte[] input,
+    byte[] progress,
+    EffectContext effect,
+    Map<String, Long> counts,
+    int maxPayloadBytes) {
   /** The maximum length of an ID. */
   public static final int MAX_ID_LENGTH = 200;
 
@@ -29,7 +36,9 @@ public record TaskExecution(
   /** Returns the name of the node that issued an ID, or null if the string is not an ID. */
   public static @Nullable String nodeOf(String id) {
     int end = id.lastIndexOf('.', id.lastIndexOf('.') - 1);
-    return id.length() <= MAX_ID_LENGTH && id.matches("[\\w.-]+\\.\\p{XDigit}+\\.\\d+") ? id.substring(0, end) : null;
+    return id.length() <= MAX_ID_LENGTH && id.matches("[\\w.-]+\\.\\p{XDigit}+\\.\\d+")
+        ? id.substring(0, end)
+        : null;
   }
 
   /** Returns a copy with another ID. */
@@ -56,7 +65,8 @@ public record TaskExecution(
 
   /** Returns an upper bound for the encoded size. */
   public long maxBytes() {
-    long chars = id.length() + effect.workflowId().length() + 2L * effect.idempotencyKey().length() + 512;
+    long chars =
+        id.length() + effect.workflowId().length() + 2L * effect.idempotencyKey().length() + 512;
     for (Map.Entry<String, String> header : effect.headers().entrySet()) {
       chars += header.getKey().length() + header.getValue().length() + 4;
     }

@@ -10,7 +10,9 @@ import java.util.List;
 
 /** The limits and conventions that nodes and workers share. */
 public final class TaskProtocol {
-  /** The size at which a request or response takes no further item. The transport's limit is 4 MiB. */
+  /**
+   * The size at which a request or response takes no further item. The transport's limit is 4 MiB.
+   */
   public static final int MAX_BATCH_BYTES = 3 << 20;
 
   /** The maximum number of executions in a response, and of reports in a request. */
@@ -33,23 +35,33 @@ public final class TaskProtocol {
 
   private TaskProtocol() {}
 
-  /** Returns a lease in milliseconds, or throws a {@link ConfigurationException} if it is out of range. */
+  /**
+   * Returns a lease in milliseconds, or throws a {@link ConfigurationException} if it is out of
+   * range.
+   */
   public static long checkLease(Duration lease) {
     if (lease.compareTo(MIN_LEASE) < 0 || lease.compareTo(MAX_LEASE) > 0) {
-      throw new ConfigurationException("the lease of a task must be 1 second to 10 minutes, but is " + lease);
+      throw new ConfigurationException(
+          "the lease of a task must be 1 second to 10 minutes, but is " + lease);
     }
     return lease.toMillis();
   }
 
-  /** Returns task names sorted and without duplicates, or throws a {@link ConfigurationException}. */
+  /**
+   * Returns task names sorted and without duplicates, or throws a {@link ConfigurationException}.
+   */
   public static List<String> checkNames(Collection<String> names) {
     if (names.isEmpty() || names.size() > MAX_NAMES) {
-      throw new ConfigurationException("a worker must handle 1 to " + MAX_NAMES + " tasks, but has " + names.size());
+      throw new ConfigurationException(
+          "a worker must handle 1 to " + MAX_NAMES + " tasks, but has " + names.size());
     }
     return names.stream().map(name -> Names.check("task", name)).distinct().sorted().toList();
   }
 
-  /** Returns how long a node may delay its response while the tasks that it has reserved prepare to start. */
+  /**
+   * Returns how long a node may delay its response while the tasks that it has reserved prepare to
+   * start.
+   */
   public static long holdMs(long leaseMs) {
     return Math.min(1_000, leaseMs / 10);
   }
@@ -65,8 +77,14 @@ public final class TaskProtocol {
   /** Returns the failure of a task whose result exceeds a size limit. */
   public static Result.Failure oversized(String task, long bytes, long maxBytes) {
     String message =
-        "the result of " + task + " has " + bytes + " bytes as JSON, more than the " + maxBytes
+        "the result of "
+            + task
+            + " has "
+            + bytes
+            + " bytes as JSON, more than the "
+            + maxBytes
             + " that a payload may have";
-    return unrecordable(new Result.Failure(LimitExceededException.class.getName(), message, List.of()));
+    return unrecordable(
+        new Result.Failure(LimitExceededException.class.getName(), message, List.of()));
   }
 }

@@ -6,14 +6,18 @@ import org.jspecify.annotations.Nullable;
 /**
  * A worker's report about one execution. A report without a result is a heartbeat.
  *
- * @param progress the latest progress as sealed JSON; empty if the task reported progress that cannot be stored, and
- *     null if it reported none
+ * @param progress the latest progress as sealed JSON; empty if the task reported progress that
+ *     cannot be stored, and null if it reported none
  * @param result the sealed result; {@link Result#UNKNOWN} if the worker interrupted the task
  * @param counts what the attempt has added to the run's counters; only read together with a result
  * @param released whether the worker returns the execution without having started it
  */
 public record TaskReport(
-    String execution, byte @Nullable [] progress, @Nullable Result result, Map<String, Long> counts, boolean released) {
+    String execution,
+    byte @Nullable [] progress,
+    @Nullable Result result,
+    Map<String, Long> counts,
+    boolean released) {
 
   /** Returns a heartbeat. */
   public static TaskReport heartbeat(String execution, byte @Nullable [] progress) {

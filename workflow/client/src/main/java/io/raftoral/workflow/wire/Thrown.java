@@ -16,8 +16,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Describes exceptions for the journal: bounded, and by names and texts alone, so that every replica can make the same of them.
- * An exception's own code says what its message and its cause are, and may fail as well.
+ * Describes exceptions for the journal: bounded, and by names and texts alone, so that every
+ * replica can make the same of them. An exception's own code says what its message and its cause
+ * are, and may fail as well.
  */
 final class Thrown {
   /** How many exceptions are kept of a chain of causes: the outermost and the root. */
@@ -37,7 +38,10 @@ final class Thrown {
   /** How much is kept beside the outermost exception's message and fields, in characters. */
   private static final int MAX_CHARS = 32_000;
 
-  /** A cause is worth so much when there is no more room: its class, and the beginning of its message. */
+  /**
+   * A cause is worth so much when there is no more room: its class, and the beginning of its
+   * message.
+   */
   private static final int LEAST_MESSAGE = 200;
 
   /** How far a chain of causes is followed: some have no end. */
@@ -84,11 +88,15 @@ final class Thrown {
     return one(outermost, made, first, first);
   }
 
-  /** It and its causes; of a long chain the first ones and the last, which is what people look for. */
+  /**
+   * It and its causes; of a long chain the first ones and the last, which is what people look for.
+   */
   private static List<Throwable> chain(Throwable outermost) {
     Set<Throwable> seen = Collections.newSetFromMap(new IdentityHashMap<>());
     List<Throwable> chain = new ArrayList<>();
-    for (Throwable each = outermost; each != null && seen.add(each) && seen.size() < MAX_DEPTH; each = cause(each)) {
+    for (Throwable each = outermost;
+        each != null && seen.add(each) && seen.size() < MAX_DEPTH;
+        each = cause(each)) {
       if (chain.size() == MAX_CAUSES) {
         chain.removeLast();
       }
@@ -97,7 +105,10 @@ final class Thrown {
     return chain;
   }
 
-  /** The next of the chain. What an effect threw is told with the exception that the workflow got for it, not twice. */
+  /**
+   * The next of the chain. What an effect threw is told with the exception that the workflow got
+   * for it, not twice.
+   */
   private static @Nullable Throwable cause(Throwable thrown) {
     try {
       RecordedException told = told(thrown);
@@ -107,12 +118,19 @@ final class Thrown {
     }
   }
 
-  /** What was recorded of the exception for which the engine has thrown this one; null if there is none. */
+  /**
+   * What was recorded of the exception for which the engine has thrown this one; null if there is
+   * none.
+   */
   private static @Nullable RecordedException told(Throwable thrown) {
-    return thrown instanceof RaftoralException && thrown.getCause() instanceof RecordedException recorded ? recorded : null;
+    return thrown instanceof RaftoralException
+            && thrown.getCause() instanceof RecordedException recorded
+        ? recorded
+        : null;
   }
 
-  private Result.Failure one(Throwable thrown, Result.@Nullable Failure cause, boolean withSuppressed, boolean whole) {
+  private Result.Failure one(
+      Throwable thrown, Result.@Nullable Failure cause, boolean withSuppressed, boolean whole) {
     List<String> supertypes = new ArrayList<>();
     if (!(thrown instanceof RecordedException)) {
       for (Class<?> type = thrown.getClass().getSuperclass();
@@ -139,8 +157,12 @@ final class Thrown {
         }
       }
     }
-    String type = thrown instanceof RecordedException recorded ? recorded.type() : thrown.getClass().getName();
-    int maxMessage = whole ? Result.Failure.MAX_MESSAGE : Math.clamp(left, LEAST_MESSAGE, MAX_CAUSE_MESSAGE);
+    String type =
+        thrown instanceof RecordedException recorded
+            ? recorded.type()
+            : thrown.getClass().getName();
+    int maxMessage =
+        whole ? Result.Failure.MAX_MESSAGE : Math.clamp(left, LEAST_MESSAGE, MAX_CAUSE_MESSAGE);
     String message = Texts.storable(Texts.cut(message(thrown), maxMessage));
     left -= whole ? 0 : message.length();
     return new Result.Failure(
@@ -148,12 +170,20 @@ final class Thrown {
         message,
         supertypes,
         new Result.Origin(
-            lines, cause, suppressed, whole ? fields(thrown) : withSuppressed ? affordable(fields(thrown)) : Collections.emptySortedMap()));
+            lines,
+            cause,
+            suppressed,
+            whole
+                ? fields(thrown)
+                : withSuppressed ? affordable(fields(thrown)) : Collections.emptySortedMap()));
   }
 
   /** The fields of a cause, if there is room for them. */
   private SortedMap<String, String> affordable(SortedMap<String, String> fields) {
-    int chars = fields.entrySet().stream().mapToInt(each -> each.getKey().length() + each.getValue().length()).sum();
+    int chars =
+        fields.entrySet().stream()
+            .mapToInt(each -> each.getKey().length() + each.getValue().length())
+            .sum();
     if (chars > left) {
       return Collections.emptySortedMap();
     }
@@ -168,10 +198,15 @@ final class Thrown {
     }
     return thrown instanceof RecordedException recorded
         ? new TreeMap<>(recorded.fields())
-        : thrown instanceof RaftoralException ? Collections.emptySortedMap() : ExceptionFields.of(thrown);
+        : thrown instanceof RaftoralException
+            ? Collections.emptySortedMap()
+            : ExceptionFields.of(thrown);
   }
 
-  /** Where the engine begins that has called the application: what has called the engine is a thread of whichever kind. */
+  /**
+   * Where the engine begins that has called the application: what has called the engine is a thread
+   * of whichever kind.
+   */
   private static int end(StackTraceElement[] trace) {
     for (int i = trace.length - 1; i > 0; i--) {
       if (isEngine(trace[i].getClassName())) {
@@ -182,7 +217,8 @@ final class Thrown {
   }
 
   private static boolean isEngine(String frame) {
-    return ENGINE.stream().anyMatch(frame::startsWith) || frame.startsWith("io.raftoral.workflow.worker.");
+    return ENGINE.stream().anyMatch(frame::startsWith)
+        || frame.startsWith("io.raftoral.workflow.worker.");
   }
 
   /** Adds the application's lines, or the first one if there are none. */
@@ -197,13 +233,18 @@ final class Thrown {
       String line = line(frame);
       // Lambdas have classes of their own, with numbers that differ from one process to the next.
       boolean machinery =
-          line.contains("$$Lambda") || isBridge(frame, lines) || isEngine(line) || MACHINERY.stream().anyMatch(line::startsWith);
+          line.contains("$$Lambda")
+              || isBridge(frame, lines)
+              || isEngine(line)
+              || MACHINERY.stream().anyMatch(line::startsWith);
       if (lines.size() < MAX_LINES && left > 0 && !machinery) {
         left -= line.length();
         lines.add(line);
       }
     }
-    if (lines.isEmpty() && trace.length > 0 && !trace[0].getClassName().startsWith("io.raftoral.workflow.engine.")) {
+    if (lines.isEmpty()
+        && trace.length > 0
+        && !trace[0].getClassName().startsWith("io.raftoral.workflow.engine.")) {
       lines.add(line(trace[0]));
     }
   }
@@ -218,7 +259,11 @@ final class Thrown {
   /** Without class loaders and modules: {@code class.method(File.java:12)}. */
   private static String line(StackTraceElement frame) {
     String plain =
-        new StackTraceElement(frame.getClassName(), frame.getMethodName(), frame.getFileName(), frame.getLineNumber())
+        new StackTraceElement(
+                frame.getClassName(),
+                frame.getMethodName(),
+                frame.getFileName(),
+                frame.getLineNumber())
             .toString();
     return Texts.storable(Texts.cut(plain, MAX_LINE));
   }
@@ -232,7 +277,8 @@ final class Thrown {
     }
   }
 
-  // ------------------------------------------------------------------------------------------- and back
+  // ------------------------------------------------------------------------------------------- and
+  // back
 
   /** The failure as an exception that prints like the one that was thrown. */
   static RecordedException recorded(Result.Failure failure) {
@@ -268,6 +314,9 @@ final class Thrown {
       }
     }
     return new StackTraceElement(
-        line.substring(0, dot), line.substring(dot + 1, open), colon < 0 ? place : place.substring(0, colon), number);
+        line.substring(0, dot),
+        line.substring(dot + 1, open),
+        colon < 0 ? place : place.substring(0, colon),
+        number);
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Records that clients and nodes exchange and that the state keeps as well: results and failures, schedules, members,
- * formats. Depends on the public API, on {@code payload} and on the schema.
+ * Records that clients and nodes exchange and that the state keeps as well: results and failures,
+ * schedules, members, formats. Depends on the public API, on {@code payload} and on the schema.
  */
 @ApiStatus.Internal
 @NullMarked

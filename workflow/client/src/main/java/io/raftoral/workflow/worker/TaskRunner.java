@@ -26,7 +26,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.MDC;
 
-/** Runs one execution on the calling thread: decodes its input, calls the handler, and encodes the result. */
+/**
+ * Runs one execution on the calling thread: decodes its input, calls the handler, and encodes the
+ * result.
+ */
 final class TaskRunner implements EffectProgress, EffectCounts {
   private static final Logger LOG = QueuedLog.of(TaskRunner.class);
   private static final Payloads PAYLOADS = Payloads.ofRequests();
@@ -34,7 +37,8 @@ final class TaskRunner implements EffectProgress, EffectCounts {
   private static final int MAX_COUNTER_NAME = 128;
 
   /** A task type with its code. */
-  record Handler<I extends @Nullable Object, O extends @Nullable Object>(TaskType<I, O> type, TaskBody<I, O> body) {
+  record Handler<I extends @Nullable Object, O extends @Nullable Object>(
+      TaskType<I, O> type, TaskBody<I, O> body) {
     @SuppressWarnings({"unchecked", "NullAway"}) // The input was decoded as the type's input type.
     @Nullable Object call(@Nullable Object input, EffectContext effect) throws Exception {
       return body.run((I) input, effect);
@@ -53,9 +57,15 @@ final class TaskRunner implements EffectProgress, EffectCounts {
   private volatile boolean dropLogged;
   private volatile Map<String, Long> counted = Map.of();
 
-  /** Creates a runner that passes progress to {@code onProgress}, in the form that a report carries. */
+  /**
+   * Creates a runner that passes progress to {@code onProgress}, in the form that a report carries.
+   */
   TaskRunner(
-      WorkerRuntime runtime, Envelopes envelopes, Handler<?, ?> handler, TaskExecution execution, Consumer<byte[]> onProgress) {
+      WorkerRuntime runtime,
+      Envelopes envelopes,
+      Handler<?, ?> handler,
+      TaskExecution execution,
+      Consumer<byte[]> onProgress) {
     this.runtime = runtime;
     this.envelopes = envelopes;
     this.handler = handler;
@@ -68,7 +78,8 @@ final class TaskRunner implements EffectProgress, EffectCounts {
    *
    * @param mayStart is checked immediately before the handler is called
    * @param stopped whether the worker has interrupted the task
-   * @return the sealed result, or null if the handler was never called and the task should be released
+   * @return the sealed result, or null if the handler was never called and the task should be
+   *     released
    */
   @Nullable Result run(BooleanSupplier mayStart, BooleanSupplier stopped) {
     Result result = null;
@@ -83,13 +94,19 @@ final class TaskRunner implements EffectProgress, EffectCounts {
     }
   }
 
-  private @Nullable Result call(BooleanSupplier mayStart, BooleanSupplier stopped) throws InterruptedException {
+  private @Nullable Result call(BooleanSupplier mayStart, BooleanSupplier stopped)
+      throws InterruptedException {
     TaskType<?, ?> type = handler.type();
     Object input;
     try {
       String what = "the input of " + type;
-      input = PAYLOADS.decode(what, type.inputType(), withCodec(() -> envelopes.open(what, execution.input()), stopped));
-      progress = withCodec(() -> envelopes.open("the progress of " + type, execution.progress()), stopped);
+      input =
+          PAYLOADS.decode(
+              what,
+              type.inputType(),
+              withCodec(() -> envelopes.open(what, execution.input()), stopped));
+      progress =
+          withCodec(() -> envelopes.open("the progress of " + type, execution.progress()), stopped);
     } catch (RuntimeException | Error unreadable) {
       return stopped.getAsBoolean() ? null : logged(Result.Failure.of(unreadable));
     }
@@ -105,7 +122,8 @@ final class TaskRunner implements EffectProgress, EffectCounts {
       MDC.put("attempt", Integer.toString(effect.attempt()));
       value = handler.call(input, effect);
     } catch (Throwable thrown) {
-      // After an interrupt the exception proves nothing: the remote service may still be processing the call.
+      // After an interrupt the exception proves nothing: the remote service may still be processing
+      // the call.
       return stopped.getAsBoolean() ? Result.UNKNOWN : logged(Result.Failure.of(thrown));
     } finally {
       MDC.clear();
@@ -114,13 +132,17 @@ final class TaskRunner implements EffectProgress, EffectCounts {
       byte[] json = PAYLOADS.encode("the result of " + type, type.resultType(), value);
       return json.length <= execution.maxPayloadBytes()
           ? new Result.Value(json)
-          : logged(TaskProtocol.oversized(type.toString(), json.length, execution.maxPayloadBytes()));
+          : logged(
+              TaskProtocol.oversized(type.toString(), json.length, execution.maxPayloadBytes()));
     } catch (RuntimeException | Error unwritable) {
       return logged(TaskProtocol.unrecordable(Result.Failure.of(unwritable)));
     }
   }
 
-  /** Retries while the codec is failing, so that an outage of a key service neither uses attempts nor loses results. */
+  /**
+   * Retries while the codec is failing, so that an outage of a key service neither uses attempts
+   * nor loses results.
+   */
   private <T> T withCodec(Supplier<T> call, BooleanSupplier stopped) throws InterruptedException {
     for (boolean first = true; ; first = false) {
       try {
@@ -130,7 +152,11 @@ final class TaskRunner implements EffectProgress, EffectCounts {
           throw failed;
         }
         if (first) {
-          LOG.warn("{} of {} waits for the value codec: {}", handler.type(), execution.effect().workflowId(), failed.getMessage());
+          LOG.warn(
+              "{} of {} waits for the value codec: {}",
+              handler.type(),
+              execution.effect().workflowId(),
+              failed.getMessage());
         }
         runtime.sleep(CODEC_RETRY_MS);
       }
@@ -151,18 +177,28 @@ final class TaskRunner implements EffectProgress, EffectCounts {
   public void report(Object value) {
     byte[] sealed = new byte[0];
     try {
-      byte[] json = PAYLOADS.encode("the progress of " + handler.type(), value == null ? Void.class : value.getClass(), value);
+      byte[] json =
+          PAYLOADS.encode(
+              "the progress of " + handler.type(),
+              value == null ? Void.class : value.getClass(),
+              value);
       if (json.length > execution.maxPayloadBytes()) {
-        throw new PayloadException("it has " + json.length + " bytes, and the limit is " + execution.maxPayloadBytes());
+        throw new PayloadException(
+            "it has " + json.length + " bytes, and the limit is " + execution.maxPayloadBytes());
       }
       sealed = envelopes.seal(json);
       progress = json;
     } catch (PayloadException dropped) {
-      // Throwing would abort the task in the middle of its work, and a retry would repeat that work.
+      // Throwing would abort the task in the middle of its work, and a retry would repeat that
+      // work.
       if (!dropLogged) {
         dropLogged = true;
-        String why = envelopes.areSecret() ? "it cannot be encoded or is too large" : dropped.getMessage();
-        LOG.warn("a progress report of {} is dropped, and a retry will see the previous one: {}", handler.type(), why);
+        String why =
+            envelopes.areSecret() ? "it cannot be encoded or is too large" : dropped.getMessage();
+        LOG.warn(
+            "a progress report of {} is dropped, and a retry will see the previous one: {}",
+            handler.type(),
+            why);
       }
     }
     onProgress.accept(sealed);
@@ -189,11 +225,13 @@ final class TaskRunner implements EffectProgress, EffectCounts {
   @Override
   public synchronized void add(String name, long amount) {
     if (name.isEmpty() || name.length() > MAX_COUNTER_NAME) {
-      throw new IllegalArgumentException("a counter name must have 1 to " + MAX_COUNTER_NAME + " characters");
+      throw new IllegalArgumentException(
+          "a counter name must have 1 to " + MAX_COUNTER_NAME + " characters");
     }
     Map<String, Long> all = sums();
     if (!all.containsKey(name) && all.size() >= MAX_NAMES) {
-      throw new IllegalStateException("a run counts at most " + MAX_NAMES + " names, and " + name + " would be one more");
+      throw new IllegalStateException(
+          "a run counts at most " + MAX_NAMES + " names, and " + name + " would be one more");
     }
     counted = sum(counted, Map.of(name, amount));
   }

@@ -35,8 +35,11 @@ public final class WorkerBuilder implements Worker.Builder {
   @Override
   public <I extends @Nullable Object, O extends @Nullable Object> Worker.Builder handle(
       TaskType<I, O> type, TaskBody<I, O> body) {
-    if (handlers.putIfAbsent(type.name(), new TaskRunner.Handler<>(type, Objects.requireNonNull(body, "body"))) != null) {
-      throw new ConfigurationException(type + " already has a handler on this worker: remove one of them");
+    if (handlers.putIfAbsent(
+            type.name(), new TaskRunner.Handler<>(type, Objects.requireNonNull(body, "body")))
+        != null) {
+      throw new ConfigurationException(
+          type + " already has a handler on this worker: remove one of them");
     }
     return this;
   }
@@ -44,7 +47,8 @@ public final class WorkerBuilder implements Worker.Builder {
   @Override
   public Worker.Builder concurrency(int tasks) {
     if (tasks < 1 || tasks > MAX_CONCURRENCY) {
-      throw new ConfigurationException("a worker's concurrency must be 1 to " + MAX_CONCURRENCY + ", but is " + tasks);
+      throw new ConfigurationException(
+          "a worker's concurrency must be 1 to " + MAX_CONCURRENCY + ", but is " + tasks);
     }
     concurrency = tasks;
     return this;
@@ -66,14 +70,17 @@ public final class WorkerBuilder implements Worker.Builder {
   public Worker start() {
     TaskProtocol.checkNames(handlers.keySet());
     WorkerRuntime runtime = runtimes.get();
-    String chosen = name == null ? host() + "-" + Long.toHexString(runtime.randomLong() >>> 40) : name;
-    WorkerLoop loop = new WorkerLoop(runtime, chosen, new TreeMap<>(handlers), envelopes, concurrency, leaseMs);
+    String chosen =
+        name == null ? host() + "-" + Long.toHexString(runtime.randomLong() >>> 40) : name;
+    WorkerLoop loop =
+        new WorkerLoop(runtime, chosen, new TreeMap<>(handlers), envelopes, concurrency, leaseMs);
     loop.start();
     return loop;
   }
 
   private static String host() {
-    String host = Objects.requireNonNullElse(System.getenv("HOSTNAME"), "").replaceAll("[^\\w.-]", "");
+    String host =
+        Objects.requireNonNullElse(System.getenv("HOSTNAME"), "").replaceAll("[^\\w.-]", "");
     return host.isEmpty() ? "worker" : host.substring(0, Math.min(host.length(), MAX_HOST_LENGTH));
   }
 }

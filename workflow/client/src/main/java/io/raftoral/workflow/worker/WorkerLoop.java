@@ -25,15 +25,16 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * The worker's side of the protocol: polls every node, takes tasks up to its free capacity, renews their leases and
- * delivers their results.
+ * The worker's side of the protocol: polls every node, takes tasks up to its free capacity, renews
+ * their leases and delivers their results.
  *
- * <p>Every event, such as a response, a timer or a finished task, changes the state under one lock. {@link #advance}
- * then derives the requests that are due, which are sent after the lock is released. Nothing here blocks.
+ * <p>Every event, such as a response, a timer or a finished task, changes the state under one lock.
+ * {@link #advance} then derives the requests that are due, which are sent after the lock is
+ * released. Nothing here blocks.
  *
- * <p>Rule <b>Lease</b>: the worker counts 85% of a lease from before it sent a request, and the node counts all of it
- * from when it received that request. Unless the worker is paused, it has therefore interrupted a task before the node
- * gives up on it.
+ * <p>Rule <b>Lease</b>: the worker counts 85% of a lease from before it sent a request, and the
+ * node counts all of it from when it received that request. Unless the worker is paused, it has
+ * therefore interrupted a task before the node gives up on it.
  */
 final class WorkerLoop implements Worker {
   private static final Logger LOG = QueuedLog.of(WorkerLoop.class);
@@ -138,7 +139,8 @@ final class WorkerLoop implements Worker {
 
     LeasedTask(TaskExecution execution) {
       id = execution.id();
-      description = "task " + execution.effect().effect() + " of " + execution.effect().workflowId();
+      description =
+          "task " + execution.effect().effect() + " of " + execution.effect().workflowId();
     }
   }
 
@@ -184,12 +186,16 @@ final class WorkerLoop implements Worker {
 
   @Override
   public void close(Duration timeout) {
-    long timeoutMs = timeout.compareTo(Duration.ofDays(365)) < 0 ? Math.max(0, timeout.toMillis()) : Duration.ofDays(365).toMillis();
+    long timeoutMs =
+        timeout.compareTo(Duration.ofDays(365)) < 0
+            ? Math.max(0, timeout.toMillis())
+            : Duration.ofDays(365).toMillis();
     update(() -> shutdownMs = Math.min(shutdownMs, runtime.nowMs() + timeoutMs));
     runtime.await(closed);
   }
 
-  // ---------------------------------------------------------------------------------------------- the loop
+  // ----------------------------------------------------------------------------------------------
+  // the loop
 
   private void update(Runnable event) {
     List<Runnable> due;
@@ -210,7 +216,8 @@ final class WorkerLoop implements Worker {
   private void advance(long nowMs) {
     links.values().forEach(link -> expireLeases(link, nowMs));
     links.values().removeIf(link -> !link.member && link.tasks.isEmpty() && link.exchanges == 0);
-    if (runtime.isDisconnected() || shutdownMs != NEVER && (isDrained() || nowMs >= shutdownMs + INTERRUPT_GRACE_MS)) {
+    if (runtime.isDisconnected()
+        || shutdownMs != NEVER && (isDrained() || nowMs >= shutdownMs + INTERRUPT_GRACE_MS)) {
       terminate();
       return;
     }
@@ -224,8 +231,10 @@ final class WorkerLoop implements Worker {
     for (NodeLink link : links.values()) {
       if (canSend(link, nowMs)) {
         boolean recovers = link.lostTake != null && !link.taking;
-        // A busy worker does not poll, and would otherwise disappear from the node's list of workers.
-        boolean overdue = link.member && !link.polling && nowMs - link.lastRequestMs >= TaskProtocol.POLL_MS;
+        // A busy worker does not poll, and would otherwise disappear from the node's list of
+        // workers.
+        boolean overdue =
+            link.member && !link.polling && nowMs - link.lastRequestMs >= TaskProtocol.POLL_MS;
         if (recovers || overdue || hasReportDue(link, nowMs)) {
           exchange(link, recovers, nowMs);
         }
@@ -239,7 +248,12 @@ final class WorkerLoop implements Worker {
 
   private boolean isDrained() {
     return running == 0
-        && links.values().stream().allMatch(link -> link.tasks.isEmpty() && !link.taking && (link.lostTake == null || link.failures > 2));
+        && links.values().stream()
+            .allMatch(
+                link ->
+                    link.tasks.isEmpty()
+                        && !link.taking
+                        && (link.lostTake == null || link.failures > 2));
   }
 
   private void terminate() {
@@ -255,8 +269,13 @@ final class WorkerLoop implements Worker {
 
   private void expireLeases(NodeLink link, long nowMs) {
     for (LeasedTask task : link.tasks.values()) {
-      if (task.outcome == null && !task.stopped && (nowMs >= task.leaseEndMs || nowMs >= shutdownMs)) {
-        String why = nowMs >= shutdownMs ? "its shutdown timeout has expired" : "it could not renew the lease on node " + link.node;
+      if (task.outcome == null
+          && !task.stopped
+          && (nowMs >= task.leaseEndMs || nowMs >= shutdownMs)) {
+        String why =
+            nowMs >= shutdownMs
+                ? "its shutdown timeout has expired"
+                : "it could not renew the lease on node " + link.node;
         LOG.warn("Worker {} interrupts {}: {}", name, task.description, why);
         stop(task);
       }
@@ -275,7 +294,8 @@ final class WorkerLoop implements Worker {
   private void setTimer(long nowMs) {
     long nextMs = earliest(nowMs + TaskProtocol.POLL_MS, membersDueMs, nowMs);
     if (shutdownMs != NEVER) {
-      nextMs = earliest(earliest(nextMs, shutdownMs, nowMs), shutdownMs + INTERRUPT_GRACE_MS, nowMs);
+      nextMs =
+          earliest(earliest(nextMs, shutdownMs, nowMs), shutdownMs + INTERRUPT_GRACE_MS, nowMs);
     }
     for (NodeLink link : links.values()) {
       nextMs = earliest(nextMs, link.pausedUntilMs, nowMs);
@@ -286,7 +306,10 @@ final class WorkerLoop implements Worker {
     if (nextMs < timerMs) {
       long atMs = nextMs;
       timerMs = atMs;
-      actions.add(() -> runtime.schedule(atMs - nowMs, () -> update(() -> timerMs = timerMs == atMs ? NEVER : timerMs)));
+      actions.add(
+          () ->
+              runtime.schedule(
+                  atMs - nowMs, () -> update(() -> timerMs = timerMs == atMs ? NEVER : timerMs)));
     }
   }
 
@@ -308,11 +331,17 @@ final class WorkerLoop implements Worker {
               future,
               answer -> update(() -> onAnswer.accept(answer)),
               failure ->
-                  update(() -> onAnswer.accept(new Answer.Refused(Answer.Refusal.UNAVAILABLE, String.valueOf(failure.getMessage())))));
+                  update(
+                      () ->
+                          onAnswer.accept(
+                              new Answer.Refused(
+                                  Answer.Refusal.UNAVAILABLE,
+                                  String.valueOf(failure.getMessage())))));
         });
   }
 
-  // ------------------------------------------------------------------------------------- members and polls
+  // ------------------------------------------------------------------------------------- members
+  // and polls
 
   private void refreshMembers() {
     membersDueMs = NEVER;
@@ -324,14 +353,17 @@ final class WorkerLoop implements Worker {
     if (!(answer instanceof Answer.Members members)) {
       if (links.isEmpty() && !membersProblemLogged) {
         membersProblemLogged = true;
-        LOG.warn("Worker {} cannot reach the cluster, and keeps trying: {}", name, describe(answer));
+        LOG.warn(
+            "Worker {} cannot reach the cluster, and keeps trying: {}", name, describe(answer));
       }
       membersDueMs = nowMs + MAX_BACKOFF_MS / 4;
       return;
     }
     membersDueMs = nowMs + MEMBERS_REFRESH_MS;
     Map<String, String> addresses = members.addresses();
-    addresses.forEach((node, address) -> links.computeIfAbsent(node, key -> new NodeLink(node, nowMs)).address = address);
+    addresses.forEach(
+        (node, address) ->
+            links.computeIfAbsent(node, key -> new NodeLink(node, nowMs)).address = address);
     links.values().forEach(link -> link.member = addresses.containsKey(link.node));
   }
 
@@ -362,19 +394,27 @@ final class WorkerLoop implements Worker {
 
   private void onFailure(NodeLink link, Answer answer) {
     if (++link.failures == 3) {
-      LOG.warn("Worker {} gets no tasks from node {}, and keeps trying: {}", name, link.node, describe(answer));
+      LOG.warn(
+          "Worker {} gets no tasks from node {}, and keeps trying: {}",
+          name,
+          link.node,
+          describe(answer));
     }
     // Capacity is promised again only after the node has responded to a poll.
     link.hasTasks = false;
     long backoffMs = FIRST_BACKOFF_MS << Math.min(link.failures - 1, 10);
-    link.pausedUntilMs = runtime.nowMs() + Math.min(backoffMs, Math.min(MAX_BACKOFF_MS, heartbeatMs / 2));
+    link.pausedUntilMs =
+        runtime.nowMs() + Math.min(backoffMs, Math.min(MAX_BACKOFF_MS, heartbeatMs / 2));
   }
 
   private static String describe(Answer answer) {
-    return answer instanceof Answer.Refused refused ? refused.message() : "it responded with " + answer.getClass().getSimpleName();
+    return answer instanceof Answer.Refused refused
+        ? refused.message()
+        : "it responded with " + answer.getClass().getSimpleName();
   }
 
-  // --------------------------------------------------------------------------------------------- exchanges
+  // ---------------------------------------------------------------------------------------------
+  // exchanges
 
   private int freeCapacity() {
     return concurrency - running - promised;
@@ -393,7 +433,10 @@ final class WorkerLoop implements Worker {
     return false;
   }
 
-  /** Returns the node that gets the free capacity. Nodes take turns, but a report that is due saves a round trip. */
+  /**
+   * Returns the node that gets the free capacity. Nodes take turns, but a report that is due saves
+   * a round trip.
+   */
   private @Nullable NodeLink chooseTaker(long nowMs) {
     if (shutdownMs != NEVER || freeCapacity() <= 0) {
       return null;
@@ -406,13 +449,18 @@ final class WorkerLoop implements Worker {
         reporting = reporting == null && hasReportDue(link, nowMs) ? link : reporting;
       }
     }
-    return oldest != null && reporting != null && nowMs - oldest.lastTakeMs < FAIRNESS_MS ? reporting : oldest;
+    return oldest != null && reporting != null && nowMs - oldest.lastTakeMs < FAIRNESS_MS
+        ? reporting
+        : oldest;
   }
 
   private void exchange(NodeLink link, boolean take, long nowMs) {
     List<TaskReport> reports = collectReports(link, nowMs);
     String takeId = !take ? "" : link.lostTake != null ? link.lostTake : takePrefix + ++takes;
-    int max = take && link.hasTasks && shutdownMs == NEVER ? Math.clamp(freeCapacity(), 0, TaskProtocol.MAX_BATCH) : 0;
+    int max =
+        take && link.hasTasks && shutdownMs == NEVER
+            ? Math.clamp(freeCapacity(), 0, TaskProtocol.MAX_BATCH)
+            : 0;
     promised += max;
     link.exchanges++;
     link.lastRequestMs = nowMs;
@@ -420,21 +468,34 @@ final class WorkerLoop implements Worker {
       link.taking = true;
       link.lastTakeMs = nowMs;
     }
-    Request.ExchangeTasks request = new Request.ExchangeTasks(link.node, name, names, reports, takeId, max, leaseMs);
-    send(link.address, request, requestTimeoutMs, answer -> onExchanged(link, request, nowMs, answer));
+    Request.ExchangeTasks request =
+        new Request.ExchangeTasks(link.node, name, names, reports, takeId, max, leaseMs);
+    send(
+        link.address,
+        request,
+        requestTimeoutMs,
+        answer -> onExchanged(link, request, nowMs, answer));
   }
 
-  /** Collects the reports that are due, and the heartbeats that would soon need a request of their own. */
+  /**
+   * Collects the reports that are due, and the heartbeats that would soon need a request of their
+   * own.
+   */
   private List<TaskReport> collectReports(NodeLink link, long nowMs) {
     List<TaskReport> reports = new ArrayList<>();
     long bytes = 0;
     for (LeasedTask task : link.tasks.values()) {
-      if (task.reportInFlight || task.reportDueMs > nowMs && nowMs - task.lastReportMs < heartbeatMs / 2) {
+      if (task.reportInFlight
+          || task.reportDueMs > nowMs && nowMs - task.lastReportMs < heartbeatMs / 2) {
         continue;
       }
-      TaskReport report = Objects.requireNonNullElseGet(task.outcome, () -> TaskReport.heartbeat(task.id, task.progress));
+      TaskReport report =
+          Objects.requireNonNullElseGet(
+              task.outcome, () -> TaskReport.heartbeat(task.id, task.progress));
       long size = report.maxBytes();
-      if (reports.isEmpty() || bytes + size <= TaskProtocol.MAX_BATCH_BYTES && reports.size() < TaskProtocol.MAX_BATCH) {
+      if (reports.isEmpty()
+          || bytes + size <= TaskProtocol.MAX_BATCH_BYTES
+              && reports.size() < TaskProtocol.MAX_BATCH) {
         bytes += size;
         reports.add(report);
         task.reportInFlight = true;
@@ -446,7 +507,8 @@ final class WorkerLoop implements Worker {
     return reports;
   }
 
-  private void onExchanged(NodeLink link, Request.ExchangeTasks request, long sentMs, Answer answer) {
+  private void onExchanged(
+      NodeLink link, Request.ExchangeTasks request, long sentMs, Answer answer) {
     promised -= request.max();
     link.exchanges--;
     Answer.TaskBatch batch = answer instanceof Answer.TaskBatch received ? received : null;
@@ -471,7 +533,12 @@ final class WorkerLoop implements Worker {
     batch.executions().forEach(execution -> accept(link, execution, sentMs));
   }
 
-  private void onReported(NodeLink link, LeasedTask task, TaskReport report, long sentMs, Answer.@Nullable TaskBatch batch) {
+  private void onReported(
+      NodeLink link,
+      LeasedTask task,
+      TaskReport report,
+      long sentMs,
+      Answer.@Nullable TaskBatch batch) {
     task.reportInFlight = false;
     if (batch == null) {
       task.progress = task.progress == null ? report.progress() : task.progress;
@@ -480,7 +547,12 @@ final class WorkerLoop implements Worker {
     }
     Tasks.Receipt rejection = batch.rejections().get(task.id);
     if (rejection != null && rejection.verdict() != Tasks.Verdict.DUPLICATE) {
-      LOG.info("Node {} rejected a report of worker {} about {}: {}", link.node, name, task.description, rejection.message());
+      LOG.info(
+          "Node {} rejected a report of worker {} about {}: {}",
+          link.node,
+          name,
+          task.description,
+          rejection.message());
     }
     if (rejection != null || report.isFinal()) {
       stop(task);
@@ -512,7 +584,13 @@ final class WorkerLoop implements Worker {
       return;
     }
     running++;
-    TaskRunner runner = new TaskRunner(runtime, envelopes, handler, execution, progress -> update(() -> onProgress(task, progress)));
+    TaskRunner runner =
+        new TaskRunner(
+            runtime,
+            envelopes,
+            handler,
+            execution,
+            progress -> update(() -> onProgress(task, progress)));
     task.interrupt =
         runtime.spawn(
             () -> {
@@ -526,7 +604,10 @@ final class WorkerLoop implements Worker {
             });
   }
 
-  /** Checks the lease on the task's own thread, because the process may have been paused since the response. */
+  /**
+   * Checks the lease on the task's own thread, because the process may have been paused since the
+   * response.
+   */
   private boolean mayStart(LeasedTask task) {
     lock.lock();
     try {
@@ -546,9 +627,14 @@ final class WorkerLoop implements Worker {
   private void onFinished(LeasedTask task, @Nullable Result result, Map<String, Long> counts) {
     running--;
     TaskReport report =
-        result == null ? TaskReport.release(task.id) : new TaskReport(task.id, task.progress, result, counts, false);
+        result == null
+            ? TaskReport.release(task.id)
+            : new TaskReport(task.id, task.progress, result, counts, false);
     // Progress and a result that are both large do not fit into one request.
-    task.outcome = report.maxBytes() <= TaskProtocol.MAX_BATCH_BYTES ? report : new TaskReport(task.id, null, result, counts, false);
+    task.outcome =
+        report.maxBytes() <= TaskProtocol.MAX_BATCH_BYTES
+            ? report
+            : new TaskReport(task.id, null, result, counts, false);
     task.reportDueMs = runtime.nowMs();
   }
 }

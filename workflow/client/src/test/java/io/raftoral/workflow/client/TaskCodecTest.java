@@ -36,8 +36,11 @@ class TaskCodecTest {
               List.of(
                   TaskReport.heartbeat("n1.a.1", null),
                   TaskReport.heartbeat("n1.a.2", new byte[0]),
-                  new TaskReport("n1.a.3", JSON, new Result.Value(JSON), Map.of("cents", -5L), false),
-                  TaskReport.of("n1.a.4", Result.Failure.of(new IOException("a", new IllegalStateException("b")))),
+                  new TaskReport(
+                      "n1.a.3", JSON, new Result.Value(JSON), Map.of("cents", -5L), false),
+                  TaskReport.of(
+                      "n1.a.4",
+                      Result.Failure.of(new IOException("a", new IllegalStateException("b")))),
                   TaskReport.of("n1.a.5", Result.UNKNOWN),
                   TaskReport.release("n1.a.6")),
               8,
@@ -51,7 +54,19 @@ class TaskCodecTest {
                       "n1.a.1",
                       JSON,
                       new byte[0],
-                      new EffectContext("w", "mail", 2, "i", "o", 7, "n1", EffectProgress.NONE, "t", Map.of("h", "v"), false, EffectCounts.NONE),
+                      new EffectContext(
+                          "w",
+                          "mail",
+                          2,
+                          "i",
+                          "o",
+                          7,
+                          "n1",
+                          EffectProgress.NONE,
+                          "t",
+                          Map.of("h", "v"),
+                          false,
+                          EffectCounts.NONE),
                       Map.of("cents", 5L),
                       1_024)),
               Map.of("n1.a.0", new Tasks.Receipt(Tasks.Verdict.DUPLICATE, "why")),
@@ -73,11 +88,15 @@ class TaskCodecTest {
   @Test
   void messagesSurviveARoundTrip() throws InvalidProtocolBufferException {
     for (Request request : REQUESTS) {
-      assertThat(ClientCodec.decodeCall(encode(request)).request()).usingRecursiveComparison().isEqualTo(request);
+      assertThat(ClientCodec.decodeCall(encode(request)).request())
+          .usingRecursiveComparison()
+          .isEqualTo(request);
     }
     for (Answer answer : ANSWERS) {
       byte[] bytes = ClientCodec.encode(new ClientCodec.Reply(answer, ""));
-      assertThat(ClientCodec.decodeReply(bytes).answer()).usingRecursiveComparison().isEqualTo(answer);
+      assertThat(ClientCodec.decodeReply(bytes).answer())
+          .usingRecursiveComparison()
+          .isEqualTo(answer);
     }
   }
 
@@ -85,13 +104,20 @@ class TaskCodecTest {
   void requestsBeyondTheLimitsAreRefused() {
     Map<Request, String> invalid =
         Map.of(
-            exchange(List.of(), -1, 1_000), "the number of tasks to take",
-            exchange(List.of(), 1, 0), "the lease of a task",
-            exchange(List.of(), 1, Long.MIN_VALUE), "the lease of a task",
-            exchange(Collections.nCopies(1_001, TaskReport.release("x")), 1, 1_000), "the number of reports",
-            exchange(List.of(TaskReport.release("x".repeat(201))), 1, 1_000), "the length of an execution ID",
-            new Request.AwaitTasks("n1", "w", List.of()), "1 to 256 tasks",
-            new Request.AwaitTasks("n1", "two\nlines", NAMES), "only letters");
+            exchange(List.of(), -1, 1_000),
+            "the number of tasks to take",
+            exchange(List.of(), 1, 0),
+            "the lease of a task",
+            exchange(List.of(), 1, Long.MIN_VALUE),
+            "the lease of a task",
+            exchange(Collections.nCopies(1_001, TaskReport.release("x")), 1, 1_000),
+            "the number of reports",
+            exchange(List.of(TaskReport.release("x".repeat(201))), 1, 1_000),
+            "the length of an execution ID",
+            new Request.AwaitTasks("n1", "w", List.of()),
+            "1 to 256 tasks",
+            new Request.AwaitTasks("n1", "two\nlines", NAMES),
+            "only letters");
     invalid.forEach(
         (request, message) ->
             assertThatThrownBy(() -> ClientCodec.decodeCall(encode(request)))
@@ -108,7 +134,8 @@ class TaskCodecTest {
       // The first two bytes say that this is a task request.
       bytes[2 + random.nextInt(bytes.length - 2)] = (byte) random.nextInt();
       try {
-        ClientCodec.decodeCall(random.nextInt(10) == 0 ? Arrays.copyOf(bytes, random.nextInt(bytes.length)) : bytes);
+        ClientCodec.decodeCall(
+            random.nextInt(10) == 0 ? Arrays.copyOf(bytes, random.nextInt(bytes.length)) : bytes);
       } catch (InvalidProtocolBufferException expected) {
         refused++;
       }
@@ -118,8 +145,10 @@ class TaskCodecTest {
 
   @Test
   void anExecutionIdNamesItsNode() {
-    assertThat(TaskExecution.nodeOf(TaskExecution.id("shop-0.eu.1", -1, 17))).isEqualTo("shop-0.eu.1");
-    assertThat(List.of("", ".", "..", "n1.a", ".a.1", "n1.x.1", "n 1.a.1", "n".repeat(200) + ".a.1"))
+    assertThat(TaskExecution.nodeOf(TaskExecution.id("shop-0.eu.1", -1, 17)))
+        .isEqualTo("shop-0.eu.1");
+    assertThat(
+            List.of("", ".", "..", "n1.a", ".a.1", "n1.x.1", "n 1.a.1", "n".repeat(200) + ".a.1"))
         .allSatisfy(id -> assertThat(TaskExecution.nodeOf(id)).isNull());
   }
 

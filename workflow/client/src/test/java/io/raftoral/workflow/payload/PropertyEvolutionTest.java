@@ -17,7 +17,10 @@ import java.util.Random;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** How values are compared, read and carried over when another build's classes have other properties. */
+/**
+ * How values are compared, read and carried over when another build's classes have other
+ * properties.
+ */
 class PropertyEvolutionTest {
   private static final Payloads PAYLOADS = Payloads.of(Format.NEWEST);
 
@@ -43,18 +46,31 @@ class PropertyEvolutionTest {
   }
 
   private static boolean tolerates(Type type, Object value, String recorded) {
-    return new TypedValue(PAYLOADS, type, value).differsOnlyInProperties(PAYLOADS.encodeStable("v", type, value), json(recorded));
+    return new TypedValue(PAYLOADS, type, value)
+        .differsOnlyInProperties(PAYLOADS.encodeStable("v", type, value), json(recorded));
   }
 
   private static boolean orderTolerates(String lines, String gifts, String payment) {
-    Order order = new Order(List.of(new Line("tea")), Map.of("a/b", new Line("cup")), new Card("1"));
-    return tolerates(Order.class, order, "{'gifts':" + gifts + ",'lines':" + lines + ",'payment':" + payment + "}");
+    Order order =
+        new Order(List.of(new Line("tea")), Map.of("a/b", new Line("cup")), new Card("1"));
+    return tolerates(
+        Order.class,
+        order,
+        "{'gifts':" + gifts + ",'lines':" + lines + ",'payment':" + payment + "}");
   }
 
   @Test
   void propertiesMayDifferInListsMapValuesAndSealedTypes() {
-    assertThat(orderTolerates("[{'item':'tea','size':1}]", "{'a/b':{}}", "{'@type':'Card','number':'1','cvc':2}")).isTrue();
-    assertThat(tolerates(new Payloads.Parts(List.of(int.class, Line.class)), new Object[] {1, new Line("tea")}, "[1,{}]")).isTrue();
+    assertThat(
+            orderTolerates(
+                "[{'item':'tea','size':1}]", "{'a/b':{}}", "{'@type':'Card','number':'1','cvc':2}"))
+        .isTrue();
+    assertThat(
+            tolerates(
+                new Payloads.Parts(List.of(int.class, Line.class)),
+                new Object[] {1, new Line("tea")},
+                "[1,{}]"))
+        .isTrue();
   }
 
   @Test
@@ -80,18 +96,23 @@ class PropertyEvolutionTest {
     assertThatThrownBy(() -> PAYLOADS.decodeResult(() -> "v", Line.class, json("{'name':'tea'}")))
         .isInstanceOf(PayloadException.class)
         .hasMessageContaining("[name] instead of [item]");
-    assertThat(PAYLOADS.decodeResult(() -> "v", Page.class, json("{'offset':3}"))).isEqualTo(new Page(3));
-    assertThat(PAYLOADS.decodeResult(() -> "v", Line.class, json("{'item':'tea','size':1}"))).isEqualTo(new Line("tea"));
+    assertThat(PAYLOADS.decodeResult(() -> "v", Page.class, json("{'offset':3}")))
+        .isEqualTo(new Page(3));
+    assertThat(PAYLOADS.decodeResult(() -> "v", Line.class, json("{'item':'tea','size':1}")))
+        .isEqualTo(new Line("tea"));
   }
 
   private static String carryOver(Type type, String previous, Object next) {
-    byte[] merged = UnknownProperties.carryOver(PAYLOADS, type, json(previous), PAYLOADS.encode("v", type, next));
+    byte[] merged =
+        UnknownProperties.carryOver(
+            PAYLOADS, type, json(previous), PAYLOADS.encode("v", type, next));
     return Payloads.text(merged).replace('"', '\'');
   }
 
   @Test
   void unknownPropertiesAreCarriedOverExactly() {
-    String previous = "{'cursor':1,'lines':[{'item':'tea','size':2}],'rate':0.1000000000000000000010}";
+    String previous =
+        "{'cursor':1,'lines':[{'item':'tea','size':2}],'rate':0.1000000000000000000010}";
     assertThat(carryOver(Batch.class, previous, new Batch(2, List.of(new Line("tea")))))
         .isEqualTo(previous.replace("'cursor':1", "'cursor':2"));
     assertThat(carryOver(Batch.class, previous, new Batch(2, List.of(new Line("milk")))))
@@ -131,11 +152,23 @@ class PropertyEvolutionTest {
   }
 
   private static String randomJson(Random random, int depth) {
-    List<String> literals = List.of("null", "true", "-0.0", "1E+400", "12345678901234567890123", "'null'", "'\\ud83d'", "''", "[]", "{}");
+    List<String> literals =
+        List.of(
+            "null",
+            "true",
+            "-0.0",
+            "1E+400",
+            "12345678901234567890123",
+            "'null'",
+            "'\\ud83d'",
+            "''",
+            "[]",
+            "{}");
     return switch (depth == 0 ? 0 : random.nextInt(3)) {
       case 0 -> literals.get(random.nextInt(literals.size()));
       case 1 -> "[" + randomJson(random, depth - 1) + "," + randomJson(random, depth - 1) + "]";
-      default -> "{'a':" + randomJson(random, depth - 1) + ",'b':" + randomJson(random, depth - 1) + "}";
+      default ->
+          "{'a':" + randomJson(random, depth - 1) + ",'b':" + randomJson(random, depth - 1) + "}";
     };
   }
 }

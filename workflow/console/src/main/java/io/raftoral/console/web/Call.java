@@ -25,7 +25,11 @@ public final class Call {
   private final Map<String, List<String>> query;
   private @Nullable String key;
 
-  Call(HttpRequest request, Caller caller, Map<String, String> path, Map<String, List<String>> query) {
+  Call(
+      HttpRequest request,
+      Caller caller,
+      Map<String, String> path,
+      Map<String, List<String>> query) {
     this.request = request;
     this.caller = caller;
     this.path = path;
@@ -53,7 +57,8 @@ public final class Call {
       return null;
     }
     if (values.size() > 1) {
-      throw ProblemException.badRequest(name + " was given " + values.size() + " times; give it once");
+      throw ProblemException.badRequest(
+          name + " was given " + values.size() + " times; give it once");
     }
     return values.getFirst().isEmpty() ? null : values.getFirst();
   }
@@ -62,7 +67,8 @@ public final class Call {
   public List<String> texts(String name, int most) {
     List<String> values = query.getOrDefault(name, List.of());
     if (values.size() > most) {
-      throw ProblemException.badRequest(name + " was given " + values.size() + " times; at most " + most + " are allowed");
+      throw ProblemException.badRequest(
+          name + " was given " + values.size() + " times; at most " + most + " are allowed");
     }
     return values;
   }
@@ -86,7 +92,15 @@ public final class Call {
     } catch (NumberFormatException none) {
       // Answered below, as a number out of range.
     }
-    throw ProblemException.badRequest(name + " must be a whole number from " + least + " to " + most + ", and is \"" + text + "\"");
+    throw ProblemException.badRequest(
+        name
+            + " must be a whole number from "
+            + least
+            + " to "
+            + most
+            + ", and is \""
+            + text
+            + "\"");
   }
 
   /** A moment, null if it was left out. */
@@ -95,7 +109,8 @@ public final class Call {
     try {
       return text == null ? null : Instant.parse(text);
     } catch (DateTimeParseException e) {
-      throw ProblemException.badRequest(name + " must be a time such as 2027-01-31T05:00:00Z, and is \"" + text + "\"");
+      throw ProblemException.badRequest(
+          name + " must be a time such as 2027-01-31T05:00:00Z, and is \"" + text + "\"");
     }
   }
 
@@ -110,7 +125,11 @@ public final class Call {
                     .orElseThrow(
                         () ->
                             ProblemException.badRequest(
-                                name + " must be one of " + Arrays.toString(type.getEnumConstants()) + ", and is \"" + text
+                                name
+                                    + " must be one of "
+                                    + Arrays.toString(type.getEnumConstants())
+                                    + ", and is \""
+                                    + text
                                     + "\"")))
         .toList();
   }
@@ -119,7 +138,8 @@ public final class Call {
   public String word(String name, List<String> words, String otherwise) {
     String text = text(name);
     if (text != null && !words.contains(text)) {
-      throw ProblemException.badRequest(name + " must be one of " + words + ", and is \"" + text + "\"");
+      throw ProblemException.badRequest(
+          name + " must be one of " + words + ", and is \"" + text + "\"");
     }
     return text == null ? otherwise : text;
   }
@@ -143,8 +163,10 @@ public final class Call {
   public String idempotencyKey() {
     if (key == null) {
       String given = request.header("Idempotency-Key");
-      if (given != null && (given.isBlank() || given.getBytes(StandardCharsets.UTF_8).length > MAX_KEY_BYTES)) {
-        throw ProblemException.badRequest("Idempotency-Key must have 1 to " + MAX_KEY_BYTES + " bytes");
+      if (given != null
+          && (given.isBlank() || given.getBytes(StandardCharsets.UTF_8).length > MAX_KEY_BYTES)) {
+        throw ProblemException.badRequest(
+            "Idempotency-Key must have 1 to " + MAX_KEY_BYTES + " bytes");
       }
       key = given == null ? UUID.randomUUID().toString() : given;
     }
@@ -188,8 +210,12 @@ public final class Call {
       return "";
     }
     String type = request.header("Content-Type");
-    if (type == null || !type.toLowerCase(Locale.ROOT).split(";", 2)[0].strip().equals("application/json")) {
-      throw new ProblemException(415, "BAD_REQUEST", "the body has to be JSON, with the header Content-Type: application/json");
+    if (type == null
+        || !type.toLowerCase(Locale.ROOT).split(";", 2)[0].strip().equals("application/json")) {
+      throw new ProblemException(
+          415,
+          "BAD_REQUEST",
+          "the body has to be JSON, with the header Content-Type: application/json");
     }
     try {
       return StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(request.body())).toString();

@@ -11,9 +11,10 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets in who may. A browser sends requests for any page that it shows, so it takes more than to come from this machine: the name
- * by which the console is called has to be its own (or a page elsewhere could point a name of its own at it), and the page that
- * asks has to be the console's. Cookies play no part.
+ * Lets in who may. A browser sends requests for any page that it shows, so it takes more than to
+ * come from this machine: the name by which the console is called has to be its own (or a page
+ * elsewhere could point a name of its own at it), and the page that asks has to be the console's.
+ * Cookies play no part.
  */
 public final class Guard {
   /** By which a browser on this machine calls the console. */
@@ -36,7 +37,12 @@ public final class Guard {
    * @param readers names of certificates that may only read
    * @param tokens null if there are none
    */
-  public Guard(Set<String> hosts, boolean open, String cluster, Set<String> readers, @Nullable Tokens tokens) {
+  public Guard(
+      Set<String> hosts,
+      boolean open,
+      String cluster,
+      Set<String> readers,
+      @Nullable Tokens tokens) {
     this.hosts = Set.copyOf(hosts);
     this.open = open;
     this.cluster = cluster;
@@ -54,7 +60,10 @@ public final class Guard {
       throw new ProblemException(
           421,
           "FORBIDDEN",
-          "the host name \"" + name + "\" is not allowed: open the console as " + String.join(" or ", hosts.stream().sorted().toList())
+          "the host name \""
+              + name
+              + "\" is not allowed: open the console as "
+              + String.join(" or ", hosts.stream().sorted().toList())
               + ", or allow the name with --console-hosts");
     }
   }
@@ -63,18 +72,25 @@ public final class Guard {
   void checkOrigin(HttpRequest request) {
     String origin = request.header("Origin");
     String host = String.valueOf(request.header("Host"));
-    boolean foreign = origin != null && !origin.replaceFirst("^https?://", "").equalsIgnoreCase(host);
+    boolean foreign =
+        origin != null && !origin.replaceFirst("^https?://", "").equalsIgnoreCase(host);
     String site = request.header("Sec-Fetch-Site");
     if (foreign || site != null && !site.equals("same-origin") && !site.equals("none")) {
       throw new ProblemException(
-          403, "FORBIDDEN", "cross-origin request from " + (origin == null ? "another site" : origin) + " rejected; a reverse proxy must forward the Host header");
+          403,
+          "FORBIDDEN",
+          "cross-origin request from "
+              + (origin == null ? "another site" : origin)
+              + " rejected; a reverse proxy must forward the Host header");
     }
   }
 
   /** Who asks. */
   Caller caller(HttpRequest request) {
     String authorization = request.header("Authorization");
-    if (tokens != null && authorization != null && authorization.regionMatches(true, 0, BEARER, 0, BEARER.length())) {
+    if (tokens != null
+        && authorization != null
+        && authorization.regionMatches(true, 0, BEARER, 0, BEARER.length())) {
       Caller known = tokens.find(authorization.substring(BEARER.length()).strip());
       if (known != null) {
         return known;
@@ -85,9 +101,14 @@ public final class Guard {
       try {
         CertificateIdentity identity = CertificateIdentity.of(request.certificate());
         if (identity.cluster().equals(cluster)) {
-          return new Caller(identity.name(), readers.contains(identity.name()) ? Role.READER : Role.OPERATOR);
+          return new Caller(
+              identity.name(), readers.contains(identity.name()) ? Role.READER : Role.OPERATOR);
         }
-        throw unauthenticated("the certificate belongs to cluster " + identity.cluster() + ", but this is cluster " + cluster);
+        throw unauthenticated(
+            "the certificate belongs to cluster "
+                + identity.cluster()
+                + ", but this is cluster "
+                + cluster);
       } catch (CertificateProblemException e) {
         throw unauthenticated(String.valueOf(e.getMessage()));
       }
@@ -95,7 +116,8 @@ public final class Guard {
     if (open) {
       return new Caller("loopback", Role.OPERATOR);
     }
-    throw unauthenticated("authentication is required: use a token (Authorization: Bearer …) or a client certificate");
+    throw unauthenticated(
+        "authentication is required: use a token (Authorization: Bearer …) or a client certificate");
   }
 
   private static ProblemException unauthenticated(String why) {

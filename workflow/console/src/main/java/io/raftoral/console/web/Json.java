@@ -20,8 +20,9 @@ import tools.jackson.databind.exc.UnrecognizedPropertyException;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * JSON as the interface has it: unknown fields are refused, and values of workflows keep their spelling. What is wrong with a
- * body is said in the client's terms: theirs are fields, not classes.
+ * JSON as the interface has it: unknown fields are refused, and values of workflows keep their
+ * spelling. What is wrong with a body is said in the client's terms: theirs are fields, not
+ * classes.
  */
 public final class Json {
   /** Reads and writes the records of the interface. */
@@ -81,10 +82,12 @@ public final class Json {
     try {
       return Json.MAPPER.readTree(text);
     } catch (StreamConstraintsException e) {
-      throw ProblemException.badRequest("the body exceeds the limits on JSON nesting depth, name length or number length");
+      throw ProblemException.badRequest(
+          "the body exceeds the limits on JSON nesting depth, name length or number length");
     } catch (JacksonException e) {
       TokenStreamLocation at = e.getLocation();
-      String where = at == null ? "" : ": see line " + at.getLineNr() + ", column " + at.getColumnNr();
+      String where =
+          at == null ? "" : ": see line " + at.getLineNr() + ", column " + at.getColumnNr();
       throw ProblemException.badRequest("the body is not valid JSON" + where);
     }
   }
@@ -100,11 +103,15 @@ public final class Json {
     } catch (UnrecognizedPropertyException e) {
       Collection<Object> known = e.getKnownPropertyIds();
       throw ProblemException.badRequest(
-          "the body has an unknown field \"" + path(e) + "\"; the valid fields are " + (known == null ? List.of() : known.stream().sorted().toList()));
+          "the body has an unknown field \""
+              + path(e)
+              + "\"; the valid fields are "
+              + (known == null ? List.of() : known.stream().sorted().toList()));
     } catch (MismatchedInputException e) {
       throw ProblemException.badRequest("\"" + path(e) + "\" must be " + words(e.getTargetType()));
     } catch (JacksonException e) {
-      throw ProblemException.badRequest("\"" + path(e) + "\" is invalid: " + e.getOriginalMessage());
+      throw ProblemException.badRequest(
+          "\"" + path(e) + "\" is invalid: " + e.getOriginalMessage());
     }
   }
 

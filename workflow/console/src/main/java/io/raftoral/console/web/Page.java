@@ -16,12 +16,14 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The page's files, which lie beside the console's classes. They hold no data of the cluster, so every client that reaches
- * the port may have them. The page loads nothing from elsewhere, and cannot be shown inside another one.
+ * The page's files, which lie beside the console's classes. They hold no data of the cluster, so
+ * every client that reaches the port may have them. The page loads nothing from elsewhere, and
+ * cannot be shown inside another one.
  */
 public final class Page implements HttpServer.Handler {
   /** Without directories above and hidden files. */
-  private static final Pattern NAME = Pattern.compile("(?:[A-Za-z0-9_-][A-Za-z0-9._-]*/)*[A-Za-z0-9_-][A-Za-z0-9._-]*");
+  private static final Pattern NAME =
+      Pattern.compile("(?:[A-Za-z0-9_-][A-Za-z0-9._-]*/)*[A-Za-z0-9_-][A-Za-z0-9._-]*");
 
   private static final Map<String, String> TYPES =
       Map.of(
@@ -66,7 +68,8 @@ public final class Page implements HttpServer.Handler {
     String name = request.path().equals("/") ? "index.html" : request.path().substring(1);
     File file = NAME.matcher(name).matches() ? find(name) : null;
     if (file == null) {
-      throw ProblemException.notFound("the console has no page " + request.path() + ": its start page is /");
+      throw ProblemException.notFound(
+          "the console has no page " + request.path() + ": its start page is /");
     }
     Map<String, String> headers = Map.of("Content-Type", file.type(), "ETag", file.tag());
     HttpAnswer.Whole body = new HttpAnswer.Whole(file.bytes());
@@ -98,7 +101,8 @@ public final class Page implements HttpServer.Handler {
         return Optional.empty();
       }
       byte[] bytes = in.readAllBytes();
-      String digest = HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(bytes), 0, 16);
+      String digest =
+          HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(bytes), 0, 16);
       return Optional.of(new File(bytes, type, '"' + digest + '"'));
     } catch (IOException | NoSuchAlgorithmException e) {
       throw new IllegalStateException("the page's file " + name + " cannot be read", e);

@@ -22,7 +22,13 @@ import org.jspecify.annotations.Nullable;
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record Problem(
-    String type, String title, int status, String detail, String code, boolean retryable, @Nullable String idempotencyKey) {
+    String type,
+    String title,
+    int status,
+    String detail,
+    String code,
+    boolean retryable,
+    @Nullable String idempotencyKey) {
   private static final Map<Integer, String> TITLES =
       Map.ofEntries(
           Map.entry(400, "Bad Request"),
@@ -43,20 +49,26 @@ public record Problem(
           Map.entry(504, "Gateway Timeout"));
 
   private static Problem of(int status, String code, String detail, boolean retryable) {
-    return new Problem("about:blank", TITLES.getOrDefault(status, "Error"), status, detail, code, retryable, null);
+    return new Problem(
+        "about:blank", TITLES.getOrDefault(status, "Error"), status, detail, code, retryable, null);
   }
 
   /** What the console refuses by itself. */
   static Problem of(ProblemException refused) {
     int status = refused.status();
-    return of(status, refused.code(), String.valueOf(refused.getMessage()), status == 429 || status == 503);
+    return of(
+        status,
+        refused.code(),
+        String.valueOf(refused.getMessage()),
+        status == 429 || status == 503);
   }
 
   /** What the client says. */
   public static Problem of(RaftoralException said) {
     String detail = String.valueOf(said.getMessage());
     return switch (said) {
-      case RefusedException refused -> of(status(refused.code()), refused.code().name(), detail, refused.retryable());
+      case RefusedException refused ->
+          of(status(refused.code()), refused.code().name(), detail, refused.retryable());
       case UpdateFailedException _ -> of(422, "UPDATE_REFUSED", detail, false);
       case LimitExceededException _ -> of(400, "LIMIT_EXCEEDED", detail, false);
       case ConfigurationException _, PayloadException _ -> of(400, "BAD_REQUEST", detail, false);

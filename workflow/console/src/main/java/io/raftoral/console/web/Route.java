@@ -14,16 +14,26 @@ import org.jspecify.annotations.Nullable;
  *
  * @param template such as {@code /runs/{id}/journal}, as {@code openapi.yaml} has it
  * @param roles the roles that may call it; all others are rejected, except for a reader's dry run
- * @param parameters of the query that it knows; others are refused, since a misspelt filter would show everything
+ * @param parameters of the query that it knows; others are refused, since a misspelt filter would
+ *     show everything
  * @param traffic how the route is used
  */
-public record Route(String method, String template, Set<Role> roles, Action action, Set<String> parameters, Traffic traffic) {
+public record Route(
+    String method,
+    String template,
+    Set<Role> roles,
+    Action action,
+    Set<String> parameters,
+    Traffic traffic) {
 
   /** Determines how a route's requests are logged and cancelled. */
   public enum Traffic {
     /** Changes are written to the audit log. */
     AUDITED,
-    /** Routine requests of workers, which would flood the audit log. Rejected callers are still logged. */
+    /**
+     * Routine requests of workers, which would flood the audit log. Rejected callers are still
+     * logged.
+     */
     ROUTINE,
     /** Like {@link #ROUTINE}, and interrupted when the client disconnects. */
     LONG_POLL
@@ -31,7 +41,13 @@ public record Route(String method, String template, Set<Role> roles, Action acti
 
   /** Creates an audited route for operators and for {@code role}. */
   public Route(String method, String template, Role role, Action action, Set<String> parameters) {
-    this(method, template, Set.copyOf(List.of(role, Role.OPERATOR)), action, parameters, Traffic.AUDITED);
+    this(
+        method,
+        template,
+        Set.copyOf(List.of(role, Role.OPERATOR)),
+        action,
+        parameters,
+        Traffic.AUDITED);
   }
 
   /** Answers calls. */
@@ -53,7 +69,8 @@ public record Route(String method, String template, Set<Role> roles, Action acti
 
   /** Returns a route of the worker protocol, which has no dry run. */
   public static Route worker(String template, Action action) {
-    return new Route("POST", template, Set.of(Role.WORKER, Role.OPERATOR), action, Set.of(), Traffic.ROUTINE);
+    return new Route(
+        "POST", template, Set.of(Role.WORKER, Role.OPERATOR), action, Set.of(), Traffic.ROUTINE);
   }
 
   /** Returns a copy that is a long poll. */
@@ -83,10 +100,14 @@ public record Route(String method, String template, Set<Role> roles, Action acti
   /** Returns whether the caller is authorized. */
   boolean allows(Call call) {
     Role role = call.caller().role();
-    return roles.contains(role) || role == Role.READER && parameters.contains("dryRun") && call.dryRun();
+    return roles.contains(role)
+        || role == Role.READER && parameters.contains("dryRun") && call.dryRun();
   }
 
-  /** The parts of a path that the template names, null if it is another path. Segments are decoded already. */
+  /**
+   * The parts of a path that the template names, null if it is another path. Segments are decoded
+   * already.
+   */
   @Nullable Map<String, String> match(List<String> segments) {
     String[] wanted = template.substring(1).split("/", -1);
     if (wanted.length != segments.size()) {

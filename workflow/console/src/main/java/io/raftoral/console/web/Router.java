@@ -14,7 +14,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Hands requests to their routes, once it is clear who asks and that they may. Whatever goes wrong becomes a {@link Problem}. */
+/**
+ * Hands requests to their routes, once it is clear who asks and that they may. Whatever goes wrong
+ * becomes a {@link Problem}.
+ */
 public final class Router implements HttpServer.Handler {
   private static final Logger LOG = QueuedLog.of(Router.class);
 
@@ -30,7 +33,10 @@ public final class Router implements HttpServer.Handler {
           "Cross-Origin-Resource-Policy", "same-origin",
           "Content-Security-Policy", "default-src 'none'; frame-ancestors 'none'");
 
-  /** nginx collects what it passes on until it has some kilobytes, unless it is told not to: events would come minutes late. */
+  /**
+   * nginx collects what it passes on until it has some kilobytes, unless it is told not to: events
+   * would come minutes late.
+   */
   private static final Map<String, String> UNBUFFERED = Map.of("X-Accel-Buffering", "no");
 
   private final String base;
@@ -49,7 +55,10 @@ public final class Router implements HttpServer.Handler {
     this.base = base;
     this.routes = List.copyOf(routes);
     longPolls =
-        routes.stream().filter(route -> route.traffic() == Route.Traffic.LONG_POLL).map(route -> base + route.template()).toList();
+        routes.stream()
+            .filter(route -> route.traffic() == Route.Traffic.LONG_POLL)
+            .map(route -> base + route.template())
+            .toList();
     this.guard = guard;
     this.page = page;
   }
@@ -78,7 +87,8 @@ public final class Router implements HttpServer.Handler {
       answer = answer(Problem.defect());
     }
     audit(request, caller[0], call[0], answer.status());
-    return (answer.body() instanceof HttpAnswer.Streamed ? answer.withHeaders(UNBUFFERED) : answer).withHeaders(HEADERS);
+    return (answer.body() instanceof HttpAnswer.Streamed ? answer.withHeaders(UNBUFFERED) : answer)
+        .withHeaders(HEADERS);
   }
 
   @Override
@@ -97,7 +107,11 @@ public final class Router implements HttpServer.Handler {
     caller[0] = known;
     if (request.isTooLarge()) {
       throw new ProblemException(
-          413, "BAD_REQUEST", "the body is too large: a request may have " + (HttpServer.MAX_BODY_BYTES >> 20) + " MiB");
+          413,
+          "BAD_REQUEST",
+          "the body is too large: a request may have "
+              + (HttpServer.MAX_BODY_BYTES >> 20)
+              + " MiB");
     }
     List<String> segments = Uris.segments(request.path().substring(base.length()));
     Map<String, List<String>> query = Uris.parameters(request.query());
@@ -121,10 +135,13 @@ public final class Router implements HttpServer.Handler {
       return route.action().answer(found);
     }
     if (others.isEmpty()) {
-      throw ProblemException.notFound("there is no endpoint " + request.path() + ": see " + base + "/openapi.yaml");
+      throw ProblemException.notFound(
+          "there is no endpoint " + request.path() + ": see " + base + "/openapi.yaml");
     }
     return answer(
-            Problem.of(new ProblemException(405, "BAD_REQUEST", request.path() + " takes " + String.join(", ", others))))
+            Problem.of(
+                new ProblemException(
+                    405, "BAD_REQUEST", request.path() + " takes " + String.join(", ", others))))
         .withHeaders(Map.of("Allow", String.join(", ", others)));
   }
 
@@ -140,8 +157,13 @@ public final class Router implements HttpServer.Handler {
     for (String name : query.keySet()) {
       if (!route.parameters().contains(name)) {
         throw ProblemException.badRequest(
-            "unknown parameter \"" + name + "\""
-                + (route.parameters().isEmpty() ? "" : "; the valid parameters are " + String.join(", ", new TreeSet<>(route.parameters()))));
+            "unknown parameter \""
+                + name
+                + "\""
+                + (route.parameters().isEmpty()
+                    ? ""
+                    : "; the valid parameters are "
+                        + String.join(", ", new TreeSet<>(route.parameters()))));
       }
     }
   }
@@ -158,19 +180,27 @@ public final class Router implements HttpServer.Handler {
   }
 
   /**
-   * Requests that may have changed something, and clients that were refused. The path is logged as it came: without line
-   * ends.
+   * Requests that may have changed something, and clients that were refused. The path is logged as
+   * it came: without line ends.
    */
-  private static void audit(HttpRequest request, @Nullable Caller caller, @Nullable Call call, int status) {
+  private static void audit(
+      HttpRequest request, @Nullable Caller caller, @Nullable Call call, int status) {
     boolean changes = !request.method().equals("GET") && !request.method().equals("HEAD");
     if (status == 401 || status == 403 || status == 421) {
-      AUDIT.warn("{} {} {} was refused with {}", name(request, caller), request.method(), request.path(), status);
+      AUDIT.warn(
+          "{} {} {} was refused with {}",
+          name(request, caller),
+          request.method(),
+          request.path(),
+          status);
     } else if (changes && call != null && !request.query().contains("dryRun=true")) {
       AUDIT.info("{} {} {} {}", name(request, caller), request.method(), request.path(), status);
     }
   }
 
   private static String name(HttpRequest request, @Nullable Caller caller) {
-    return (caller == null ? "somebody" : caller.user()) + " at " + request.from().getAddress().getHostAddress();
+    return (caller == null ? "somebody" : caller.user())
+        + " at "
+        + request.from().getAddress().getHostAddress();
   }
 }

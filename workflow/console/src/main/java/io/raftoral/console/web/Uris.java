@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Paths and queries, taken apart before they are decoded: ids may have any characters. {@link java.net.URLDecoder} takes damaged
- * UTF-8 for text, and a plus in a path for a space.
+ * Paths and queries, taken apart before they are decoded: ids may have any characters. {@link
+ * java.net.URLDecoder} takes damaged UTF-8 for text, and a plus in a path for a space.
  */
 public final class Uris {
   private Uris() {}
@@ -33,7 +33,9 @@ public final class Uris {
       if (!pair.isEmpty()) {
         int equals = pair.indexOf('=');
         String name = decode(equals < 0 ? pair : pair.substring(0, equals), true);
-        parameters.computeIfAbsent(name, _ -> new ArrayList<>()).add(equals < 0 ? "" : decode(pair.substring(equals + 1), true));
+        parameters
+            .computeIfAbsent(name, _ -> new ArrayList<>())
+            .add(equals < 0 ? "" : decode(pair.substring(equals + 1), true));
       }
     }
     return parameters;
@@ -47,7 +49,8 @@ public final class Uris {
         int high = i + 2 < bytes.length ? Character.digit(bytes[i + 1], 16) : -1;
         int low = i + 2 < bytes.length ? Character.digit(bytes[i + 2], 16) : -1;
         if (high < 0 || low < 0) {
-          throw ProblemException.badRequest("the URL has a % that is not followed by two hexadecimal digits; write %25");
+          throw ProblemException.badRequest(
+              "the URL has a % that is not followed by two hexadecimal digits; write %25");
         }
         out.write(high << 4 | low);
         i += 2;
@@ -56,7 +59,10 @@ public final class Uris {
       }
     }
     try {
-      return StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(out.toByteArray())).toString();
+      return StandardCharsets.UTF_8
+          .newDecoder()
+          .decode(ByteBuffer.wrap(out.toByteArray()))
+          .toString();
     } catch (CharacterCodingException e) {
       throw ProblemException.badRequest("the percent-encoded bytes of the URL are not valid UTF-8");
     }
@@ -67,11 +73,17 @@ public final class Uris {
     StringBuilder out = new StringBuilder();
     for (byte each : text.getBytes(StandardCharsets.UTF_8)) {
       char c = (char) (each & 0xff);
-      boolean plain = c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c >= '0' && c <= '9' || "-._~@:".indexOf(c) >= 0;
+      boolean plain =
+          c >= 'a' && c <= 'z'
+              || c >= 'A' && c <= 'Z'
+              || c >= '0' && c <= '9'
+              || "-._~@:".indexOf(c) >= 0;
       if (plain) {
         out.append(c);
       } else {
-        out.append('%').append(Character.forDigit(c >> 4, 16)).append(Character.forDigit(c & 15, 16));
+        out.append('%')
+            .append(Character.forDigit(c >> 4, 16))
+            .append(Character.forDigit(c & 15, 16));
       }
     }
     return out.toString();

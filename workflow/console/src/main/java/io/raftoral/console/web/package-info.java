@@ -1,4 +1,7 @@
-/** Requests and answers of the console's interface: routes, parameters, problems, and who may ask. Knows no workflows. */
+/**
+ * Requests and answers of the console's interface: routes, parameters, problems, and who may ask.
+ * Knows no workflows.
+ */
 @ApiStatus.Internal
 @NullMarked
 package io.raftoral.console.web;

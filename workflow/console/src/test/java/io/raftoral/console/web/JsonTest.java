@@ -19,10 +19,16 @@ class JsonTest {
 
   record Inner(@Nullable Instant from, @Nullable List<Colour> colours) {}
 
-  record Outer(@Nullable String id, @Nullable Long position, @Nullable Inner filter, @Nullable JsonNode input) {}
+  record Outer(
+      @Nullable String id,
+      @Nullable Long position,
+      @Nullable Inner filter,
+      @Nullable JsonNode input) {}
 
   private static void refused(String body, String detail) {
-    assertThatThrownBy(() -> Json.record(body, Outer.class)).isInstanceOf(ProblemException.class).hasMessage(detail);
+    assertThatThrownBy(() -> Json.record(body, Outer.class))
+        .isInstanceOf(ProblemException.class)
+        .hasMessage(detail);
   }
 
   @Test
@@ -32,22 +38,31 @@ class JsonTest {
     }
     refused("{\"id\": \"a\",\n  \"", "the body is not valid JSON: see line 2, column 4");
     refused("{} {}", "the body is not valid JSON: see line 1, column 4");
-    refused("[".repeat(5000), "the body exceeds the limits on JSON nesting depth, name length or number length");
+    refused(
+        "[".repeat(5000),
+        "the body exceeds the limits on JSON nesting depth, name length or number length");
   }
 
   @Test
   void aFieldThatDoesNotFitIsNamed() {
-    refused("{\"di\": 1}", "the body has an unknown field \"di\"; the valid fields are [filter, id, input, position]");
+    refused(
+        "{\"di\": 1}",
+        "the body has an unknown field \"di\"; the valid fields are [filter, id, input, position]");
     refused("{\"position\": \"x\"}", "\"position\" must be a whole number");
     refused("{\"id\": {}}", "\"id\" must be a string");
     refused("{\"filter\": 1}", "\"filter\" must be an object");
     refused("{\"filter\": {\"colours\": 1}}", "\"filter.colours\" must be a list");
-    refused("{\"filter\": {\"colours\": [\"RED\", \"GREY\"]}}", "\"filter.colours[1]\" must be one of [RED, BLUE]");
-    refused("{\"filter\": {\"from\": \"today\"}}", "\"filter.from\" must be a time such as 2027-01-31T05:00:00Z");
+    refused(
+        "{\"filter\": {\"colours\": [\"RED\", \"GREY\"]}}",
+        "\"filter.colours[1]\" must be one of [RED, BLUE]");
+    refused(
+        "{\"filter\": {\"from\": \"today\"}}",
+        "\"filter.from\" must be a time such as 2027-01-31T05:00:00Z");
   }
 
   @Test
   void valuesKeepTheirSpelling() {
-    assertThat(Json.record("{\"input\": {\"price\": 1.50}}", Outer.class).input()).hasToString("{\"price\":1.50}");
+    assertThat(Json.record("{\"input\": {\"price\": 1.50}}", Outer.class).input())
+        .hasToString("{\"price\":1.50}");
   }
 }

@@ -21,7 +21,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A browser sends requests for whatever page it shows; only those of the console's own page count. */
+/**
+ * A browser sends requests for whatever page it shows; only those of the console's own page count.
+ */
 class RouterTest {
   private static final String OPERATOR = "0123456789abcdef-operator";
   private static final String READER = "0123456789abcdef-reader";
@@ -32,7 +34,9 @@ class RouterTest {
     List<Route> routes =
         List.of(
             Route.get("/runs/{id}", call -> Json.ok(Map.of("id", call.path("id"))), "limit"),
-            Route.get("/events", call -> new HttpAnswer(200, Map.of(), new HttpAnswer.Streamed(sink -> {}))),
+            Route.get(
+                "/events",
+                call -> new HttpAnswer(200, Map.of(), new HttpAnswer.Streamed(sink -> {}))),
             Route.post(
                 "/runs/{id}/cancel",
                 call -> {
@@ -70,7 +74,16 @@ class RouterTest {
     assertThat(open.handle(request("GET", "/api/runs/a%2Fb%20c")).status()).isEqualTo(200);
     assertThat(text(open.handle(request("GET", "/api/runs/a%2Fb%20c")))).contains("a/b c");
     assertThat(open.handle(request("POST", "/api/runs/a/cancel")).status()).isEqualTo(200);
-    assertThat(open.handle(request("POST", "/api/runs/a/cancel", "Host", "[::1]:80", "Origin", "http://[::1]:80")).status())
+    assertThat(
+            open.handle(
+                    request(
+                        "POST",
+                        "/api/runs/a/cancel",
+                        "Host",
+                        "[::1]:80",
+                        "Origin",
+                        "http://[::1]:80"))
+                .status())
         .isEqualTo(200);
     assertThat(changes).hasValue(2);
   }
@@ -85,77 +98,130 @@ class RouterTest {
             new String[] {"Sec-Fetch-Site", "cross-site"},
             new String[] {"Sec-Fetch-Site", "same-site"});
     for (String[] header : foreign) {
-      assertThat(open.handle(request("POST", "/api/runs/a/cancel", header)).status()).as(header[1]).isEqualTo(403);
-      assertThat(open.handle(request("GET", "/api/runs/a", header)).status()).as(header[1]).isEqualTo(403);
+      assertThat(open.handle(request("POST", "/api/runs/a/cancel", header)).status())
+          .as(header[1])
+          .isEqualTo(403);
+      assertThat(open.handle(request("GET", "/api/runs/a", header)).status())
+          .as(header[1])
+          .isEqualTo(403);
     }
     assertThat(changes).hasValue(0);
     assertThat(
-            open.handle(request("POST", "/api/runs/a/cancel", "Origin", "http://localhost:7180", "Sec-Fetch-Site", "same-origin"))
+            open.handle(
+                    request(
+                        "POST",
+                        "/api/runs/a/cancel",
+                        "Origin",
+                        "http://localhost:7180",
+                        "Sec-Fetch-Site",
+                        "same-origin"))
                 .status())
         .isEqualTo(200);
   }
 
   @Test
   void proxiesAreToldNotToCollectEvents() {
-    assertThat(open.handle(request("GET", "/api/events")).headers()).containsEntry("X-Accel-Buffering", "no");
-    assertThat(open.handle(request("GET", "/api/runs/a")).headers()).doesNotContainKey("X-Accel-Buffering");
+    assertThat(open.handle(request("GET", "/api/events")).headers())
+        .containsEntry("X-Accel-Buffering", "no");
+    assertThat(open.handle(request("GET", "/api/runs/a")).headers())
+        .doesNotContainKey("X-Accel-Buffering");
   }
 
   @Test
   void aNameThatSomebodyElseLetsPointHereIsRefused() {
-    assertThat(open.handle(request("GET", "/api/runs/a", "Host", "evil.example:7180")).status()).isEqualTo(421);
-    assertThat(open.handle(request("GET", "/", "Host", "evil.example:7180")).status()).isEqualTo(421);
+    assertThat(open.handle(request("GET", "/api/runs/a", "Host", "evil.example:7180")).status())
+        .isEqualTo(421);
+    assertThat(open.handle(request("GET", "/", "Host", "evil.example:7180")).status())
+        .isEqualTo(421);
     HttpRequest plain = request("GET", "/api/runs/a");
     HttpRequest without =
         new HttpRequest("GET", "/api/runs/a", "", Map.of(), plain.body(), plain.from(), null);
     assertThat(open.handle(without).status()).isEqualTo(421);
     Router proxied = router(new Guard(Set.of("*.example.com"), true, "test", Set.of(), null));
-    assertThat(proxied.handle(request("GET", "/api/runs/a", "Host", "ops.example.com")).status()).isEqualTo(200);
-    assertThat(proxied.handle(request("GET", "/api/runs/a", "Host", "a.b.example.com")).status()).isEqualTo(421);
+    assertThat(proxied.handle(request("GET", "/api/runs/a", "Host", "ops.example.com")).status())
+        .isEqualTo(200);
+    assertThat(proxied.handle(request("GET", "/api/runs/a", "Host", "a.b.example.com")).status())
+        .isEqualTo(421);
   }
 
   @Test
   void aTokenSaysWhoAsksAndWhatTheyMay(@TempDir Path directory) throws IOException {
     Path file = directory.resolve("tokens");
-    Files.writeString(file, "# people\noperator mia " + OPERATOR + "\n\nreader wall " + READER + "\n");
+    Files.writeString(
+        file, "# people\noperator mia " + OPERATOR + "\n\nreader wall " + READER + "\n");
     Router router = router(new Guard(Guard.LOOPBACK, false, "test", Set.of(), Tokens.read(file)));
     HttpAnswer nobody = router.handle(request("GET", "/api/runs/a"));
     assertThat(nobody.status()).isEqualTo(401);
     assertThat(nobody.headers()).containsKey("WWW-Authenticate");
-    assertThat(router.handle(request("GET", "/api/runs/a", "Authorization", "Bearer wrong")).status()).isEqualTo(401);
-    assertThat(router.handle(request("GET", "/api/runs/a", "Authorization", "Bearer " + READER)).status()).isEqualTo(200);
-    assertThat(router.handle(request("POST", "/api/runs/a/cancel", "Authorization", "Bearer " + READER)).status()).isEqualTo(403);
-    assertThat(router.handle(request("POST", "/api/runs/a/cancel?dryRun=true", "Authorization", "Bearer " + READER)).status())
+    assertThat(
+            router.handle(request("GET", "/api/runs/a", "Authorization", "Bearer wrong")).status())
+        .isEqualTo(401);
+    assertThat(
+            router
+                .handle(request("GET", "/api/runs/a", "Authorization", "Bearer " + READER))
+                .status())
+        .isEqualTo(200);
+    assertThat(
+            router
+                .handle(request("POST", "/api/runs/a/cancel", "Authorization", "Bearer " + READER))
+                .status())
+        .isEqualTo(403);
+    assertThat(
+            router
+                .handle(
+                    request(
+                        "POST",
+                        "/api/runs/a/cancel?dryRun=true",
+                        "Authorization",
+                        "Bearer " + READER))
+                .status())
         .isEqualTo(200);
     assertThat(changes).hasValue(0);
-    assertThat(router.handle(request("POST", "/api/runs/a/cancel", "Authorization", "bearer " + OPERATOR)).status()).isEqualTo(200);
+    assertThat(
+            router
+                .handle(
+                    request("POST", "/api/runs/a/cancel", "Authorization", "bearer " + OPERATOR))
+                .status())
+        .isEqualTo(200);
     assertThat(changes).hasValue(1);
   }
 
   @Test
   void aFileOfTokensReadsAlikeHoweverWindowsSavesIt(@TempDir Path directory) throws IOException {
     Path file = directory.resolve("tokens");
-    for (Charset charset : List.of(StandardCharsets.UTF_8, StandardCharsets.UTF_16LE, StandardCharsets.UTF_16BE)) {
-      Files.writeString(file, "\ufeffoperator mia " + OPERATOR + "\r\nreader wall " + READER + "\r\n", charset);
-      assertThat(Tokens.read(file).find(OPERATOR)).isEqualTo(new Caller("mia", Caller.Role.OPERATOR));
+    for (Charset charset :
+        List.of(StandardCharsets.UTF_8, StandardCharsets.UTF_16LE, StandardCharsets.UTF_16BE)) {
+      Files.writeString(
+          file, "\ufeffoperator mia " + OPERATOR + "\r\nreader wall " + READER + "\r\n", charset);
+      assertThat(Tokens.read(file).find(OPERATOR))
+          .isEqualTo(new Caller("mia", Caller.Role.OPERATOR));
       assertThat(Tokens.read(file).find(READER)).isEqualTo(new Caller("wall", Caller.Role.READER));
     }
   }
 
   @Test
-  void aFileOfTokensThatCannotBeMeantIsRefusedWithItsLine(@TempDir Path directory) throws IOException {
+  void aFileOfTokensThatCannotBeMeantIsRefusedWithItsLine(@TempDir Path directory)
+      throws IOException {
     Path file = directory.resolve("tokens");
-    for (String text : List.of("", "mia " + OPERATOR, "admin mia " + OPERATOR, "operator mia short",
-        "worker py " + OPERATOR + "\noperator mia " + OPERATOR)) {
+    for (String text :
+        List.of(
+            "",
+            "mia " + OPERATOR,
+            "admin mia " + OPERATOR,
+            "operator mia short",
+            "worker py " + OPERATOR + "\noperator mia " + OPERATOR)) {
       Files.writeString(file, text);
-      assertThatThrownBy(() -> Tokens.read(file)).isInstanceOf(ConfigurationException.class).hasMessageContaining("tokens");
+      assertThatThrownBy(() -> Tokens.read(file))
+          .isInstanceOf(ConfigurationException.class)
+          .hasMessageContaining("tokens");
     }
   }
 
   @Test
   void whatIsNotThereSaysSo() {
     assertThat(open.handle(request("GET", "/api/nothing")).status()).isEqualTo(404);
-    assertThat(open.handle(request("DELETE", "/api/runs/a")).headers()).containsEntry("Allow", "GET");
+    assertThat(open.handle(request("DELETE", "/api/runs/a")).headers())
+        .containsEntry("Allow", "GET");
     assertThat(text(open.handle(request("GET", "/api/runs/a?limt=1")))).contains("limt", "limit");
     assertThat(open.handle(request("GET", "/api/runs/%zz")).status()).isEqualTo(400);
     assertThat(open.handle(request("GET", "/api/runs/%ff")).status()).isEqualTo(400);

@@ -7,12 +7,19 @@ import io.raftoral.workflow.engine.quarantine.CrashGuard;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
 
 /**
- * Finds out when a starting node has applied everything that was committed before it started. Its own log is not enough for that: a
- * run may have been terminated while the node was down. So it requests a read index from the leader.
+ * Finds out when a starting node has applied everything that was committed before it started. Its
+ * own log is not enough for that: a run may have been terminated while the node was down. So it
+ * requests a read index from the leader.
  *
  * @param onCaughtUp run once, on any thread; it must not block
  */
-record CatchUpWatch(EngineRuntime runtime, Group group, Leadership leadership, Waits waits, CrashGuard guard, Runnable onCaughtUp)
+record CatchUpWatch(
+    EngineRuntime runtime,
+    Group group,
+    Leadership leadership,
+    Waits waits,
+    CrashGuard guard,
+    Runnable onCaughtUp)
     implements Group.ReadListener {
   private static final long RETRY_MS = 20;
 

@@ -11,9 +11,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Filters one page of runs by the code path that they take at a change ID ({@code WorkflowContext.changed}).
- * Determining the path requires replaying each run, which is asynchronous. Until every result is available, the page
- * is {@linkplain #finishPage rejected} with a retryable error. The results are cached for the retry.
+ * Filters one page of runs by the code path that they take at a change ID ({@code
+ * WorkflowContext.changed}). Determining the path requires replaying each run, which is
+ * asynchronous. Until every result is available, the page is {@linkplain #finishPage rejected} with
+ * a retryable error. The results are cached for the retry.
  */
 final class ChangeIdFilter {
   /** The maximum number of runs that are evaluated for one page. */
@@ -27,7 +28,10 @@ final class ChangeIdFilter {
   /** Whether the result for any run is still pending. */
   private boolean hasPendingResults;
 
-  /** Whether any run does not take the old path. The change ID is then validated, because it may not exist at all. */
+  /**
+   * Whether any run does not take the old path. The change ID is then validated, because it may not
+   * exist at all.
+   */
   private boolean needsChangeIdCheck;
 
   ChangeIdFilter(RunFilter filter, @Nullable Runs runs) {
@@ -50,7 +54,8 @@ final class ChangeIdFilter {
     if (isOld != null && isOld.known() && !isOld.unchanged()) {
       needsChangeIdCheck = true;
     }
-    return (isNew == null || isNew.changed() || !isNew.known()) && (isOld == null || isOld.unchanged() || !isOld.known());
+    return (isNew == null || isNew.changed() || !isNew.known())
+        && (isOld == null || isOld.unchanged() || !isOld.known());
   }
 
   private @Nullable ChangePath resolvePath(RunInfo info, @Nullable String changeId) {
@@ -67,12 +72,14 @@ final class ChangeIdFilter {
   /**
    * Finishes the page and discards the cached results.
    *
-   * @throws RefusedException if any result is still pending, or if this node does not know the change ID
+   * @throws RefusedException if any result is still pending, or if this node does not know the
+   *     change ID
    */
   void finishPage() {
     if (hasPendingResults) {
       throw new RefusedException(
-          RefusedException.Code.UNAVAILABLE, "runs are still being replayed to determine which code path they take; try again");
+          RefusedException.Code.UNAVAILABLE,
+          "runs are still being replayed to determine which code path they take; try again");
     }
     if (runs == null) {
       return;

@@ -42,14 +42,17 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Validates client requests and translates them into log commands. Invalid requests are rejected before they reach the
- * log. May be called on any thread; reads the store.
+ * Validates client requests and translates them into log commands. Invalid requests are rejected
+ * before they reach the log. May be called on any thread; reads the store.
  */
 final class Commands {
   /** The maximum length of a signal name or request ID, in UTF-8 bytes. */
   static final int MAX_NAME_BYTES = 256;
 
-  /** The maximum length of a schedule ID, in UTF-8 bytes. The IDs of its runs append a timestamp to it. */
+  /**
+   * The maximum length of a schedule ID, in UTF-8 bytes. The IDs of its runs append a timestamp to
+   * it.
+   */
   static final int MAX_SCHEDULE_ID_BYTES = 200;
 
   /** The maximum stored length of a requester's name, in characters. */
@@ -66,7 +69,12 @@ final class Commands {
   private final RestartCommands restarts;
   private final MissingTypes missingTypes;
 
-  Commands(EngineConfig config, WorkflowTypes types, ClusterCapabilities capabilities, StateReader reader, GroupClock clock) {
+  Commands(
+      EngineConfig config,
+      WorkflowTypes types,
+      ClusterCapabilities capabilities,
+      StateReader reader,
+      GroupClock clock) {
     this.config = config;
     this.reader = reader;
     this.clock = clock;
@@ -77,7 +85,8 @@ final class Commands {
   }
 
   /**
-   * Returns the existing run with the workflow ID of a start request; null if there is none, or for any other request.
+   * Returns the existing run with the workflow ID of a start request; null if there is none, or for
+   * any other request.
    */
   @Nullable RunInfo existingRun(Request.Command request) {
     if (!(request instanceof Request.Start || request instanceof Request.StartAgain)) {
@@ -114,7 +123,13 @@ final class Commands {
         String reason = Texts.storable(Texts.start(cancel.reason(), Result.Failure.MAX_MESSAGE));
         checkRunTargetSupported(cancel, cancel.run());
         yield new Command.Cancel(
-            clock.nowMs(), cancel.workflowId(), cancel.requestId(), reason, cancel.terminate(), cancel.run(), storedRequester(cancel.by()));
+            clock.nowMs(),
+            cancel.workflowId(),
+            cancel.requestId(),
+            reason,
+            cancel.terminate(),
+            cancel.run(),
+            storedRequester(cancel.by()));
       }
       case Request.Restart restart -> {
         checkRunTargetSupported(restart, restart.run());
@@ -123,11 +138,16 @@ final class Commands {
       case Request.Delete delete -> {
         RunInfo.checkId(delete.workflowId());
         requireFormatOrFailFast(Format.FOURTH, delete.shown());
-        yield new Command.Delete(clock.nowMs(), delete.workflowId(), delete.run(), delete.requestId());
+        yield new Command.Delete(
+            clock.nowMs(), delete.workflowId(), delete.run(), delete.requestId());
       }
       case Request.Diverged diverged ->
           new Command.Diverged(
-              clock.nowMs(), diverged.workflowId(), diverged.run(), diverged.divergence(), diverged.requestId());
+              clock.nowMs(),
+              diverged.workflowId(),
+              diverged.run(),
+              diverged.divergence(),
+              diverged.requestId());
       case Request.Announce announce ->
           new Command.Announce(
               clock.nowMs(),
@@ -135,7 +155,8 @@ final class Commands {
               announce.requestId());
       case Request.CreateSchedule create -> {
         checkConditionalChangeSupported(create.seen(), create.shown());
-        yield createSchedule(create.schedule(), create.requestId(), create.replace(), create.seen());
+        yield createSchedule(
+            create.schedule(), create.requestId(), create.replace(), create.seen());
       }
       case Request.ChangeSchedule change -> {
         checkConditionalChangeSupported(change.seen(), change.shown());
@@ -152,7 +173,8 @@ final class Commands {
         yield new Command.ChangeQueue(clock.nowMs(), change);
       }
       case Request.ChangeMember change ->
-          throw new IllegalArgumentException(change.shown() + " must be handled by the node, not by the workflow engine");
+          throw new IllegalArgumentException(
+              change.shown() + " must be handled by the node, not by the workflow engine");
     };
   }
 
@@ -169,21 +191,36 @@ final class Commands {
     } else {
       checkSignalDecodable(runs, id, signal.name(), json);
       RunInfo run = reader.info(id);
-      validated = run != null && canDecodeSignal(run.type(), run.version(), signal.name(), json, signal.strict());
+      validated =
+          run != null
+              && canDecodeSignal(run.type(), run.version(), signal.name(), json, signal.strict());
     }
     return new Command.Signal(
-        clock.nowMs(), id, signal.requestId(), signal.name(), sealSignal(json), signal.update(), signal.run(), isStrictEnabled(signal.strict()),
-        storedRequester(signal.by()), validated);
+        clock.nowMs(),
+        id,
+        signal.requestId(),
+        signal.name(),
+        sealSignal(json),
+        signal.update(),
+        signal.run(),
+        isStrictEnabled(signal.strict()),
+        storedRequester(signal.by()),
+        validated);
   }
 
   /**
-   * Whether this build is known to understand a signal. Such a signal is never ignored by a build that does not: it
-   * stays pending. Always false before format 4.
+   * Whether this build is known to understand a signal. Such a signal is never ignored by a build
+   * that does not: it stays pending. Always false before format 4.
    */
-  private boolean canDecodeSignal(String workflowType, int version, String signal, byte[] json, boolean strict) {
-    WorkflowType<?, ?> workflow = capabilities.format() < Format.FOURTH ? null : types.find(workflowType, version);
+  private boolean canDecodeSignal(
+      String workflowType, int version, String signal, byte[] json, boolean strict) {
+    WorkflowType<?, ?> workflow =
+        capabilities.format() < Format.FOURTH ? null : types.find(workflowType, version);
     Type declared = workflow == null ? null : Runs.declaredSignalType(workflow, signal);
-    Type type = workflow == null || declared != null ? declared : types.seenMessageType(workflowType, version, signal, false);
+    Type type =
+        workflow == null || declared != null
+            ? declared
+            : types.seenMessageType(workflowType, version, signal, false);
     if (type == null) {
       return false;
     }
@@ -198,7 +235,10 @@ final class Commands {
     }
   }
 
-  /** Whether the run itself checks the payload for unknown fields. That requires format 3 on every member. */
+  /**
+   * Whether the run itself checks the payload for unknown fields. That requires format 3 on every
+   * member.
+   */
   private boolean isStrictEnabled(boolean wanted) {
     return wanted && capabilities.format() >= Format.THIRD;
   }
@@ -208,12 +248,20 @@ final class Commands {
     return capabilities.format();
   }
 
-  /** Returns the requester's name as it is stored. It is empty before format 3, which older members cannot read. */
+  /**
+   * Returns the requester's name as it is stored. It is empty before format 3, which older members
+   * cannot read.
+   */
   String storedRequester(String requester) {
-    return capabilities.format() >= Format.THIRD ? Texts.storable(Texts.start(requester, MAX_REQUESTER_CHARS)) : "";
+    return capabilities.format() >= Format.THIRD
+        ? Texts.storable(Texts.start(requester, MAX_REQUESTER_CHARS))
+        : "";
   }
 
-  /** Requires format 3 for a request that targets a specific run: older members would apply it to the latest run. */
+  /**
+   * Requires format 3 for a request that targets a specific run: older members would apply it to
+   * the latest run.
+   */
   private void checkRunTargetSupported(Request.Command request, long run) {
     if (run != Request.Command.ANY_RUN) {
       requireFormatOrFailFast(Format.THIRD, request.shown() + " for run " + run + " alone");
@@ -224,29 +272,40 @@ final class Commands {
     try {
       capabilities.requireFormat(format, what);
     } catch (RefusedException older) {
-      // The client may retry while the format could still be raised shortly, but must not wait for an upgrade.
+      // The client may retry while the format could still be raised shortly, but must not wait for
+      // an upgrade.
       throw capabilities.mayRaiseFormat() ? older : badRequest(String.valueOf(older.getMessage()));
     }
   }
 
-  /** Rejects an update that the workflow class does not declare. Its client would otherwise wait forever. */
+  /**
+   * Rejects an update that the workflow class does not declare. Its client would otherwise wait
+   * forever.
+   */
   private void checkUpdateDeclared(String id, String update) {
     RunInfo info = reader.info(id);
     WorkflowType<?, ?> type = info == null ? null : types.find(info.type(), info.version());
-    // Other implementations of SignalTypes may declare their signals without declaring their updates.
+    // Other implementations of SignalTypes may declare their signals without declaring their
+    // updates.
     if (type != null
         && type.code() instanceof SignalTypes known
         && !(known.updates().isEmpty() && known.signals().isEmpty())
         && !known.updates().containsKey(update)) {
       throw badRequest(
-          "workflow \"" + id + "\" has no update \"" + update + "\", but " + new TreeSet<>(known.updates().keySet()));
+          "workflow \""
+              + id
+              + "\" has no update \""
+              + update
+              + "\", but "
+              + new TreeSet<>(known.updates().keySet()));
     }
   }
 
   /**
-   * Rejects a signal whose payload the run cannot decode, if the payload type is known at this point. It is always
-   * known for workflow classes. For other workflows it is known if the run is awake on this node and handles or awaits
-   * the signal. A run ignores an unreadable signal that passes this check, and records that in its journal.
+   * Rejects a signal whose payload the run cannot decode, if the payload type is known at this
+   * point. It is always known for workflow classes. For other workflows it is known if the run is
+   * awake on this node and handles or awaits the signal. A run ignores an unreadable signal that
+   * passes this check, and records that in its journal.
    */
   private void checkSignalDecodable(Runs runs, String id, String signal, byte[] json) {
     RunInfo info = reader.info(id);
@@ -255,7 +314,8 @@ final class Commands {
     }
     Type type = runs.signalType(info, signal, reader.head(info).requests().pending() == 0);
     if (type == null && CompletionToken.isResponse(signal)) {
-      // A completion accepts only one response, so a malformed one must be refused whenever the type is known.
+      // A completion accepts only one response, so a malformed one must be refused whenever the
+      // type is known.
       type = types.seenMessageType(info.type(), info.version(), signal, false);
     }
     if (type == null) {
@@ -270,47 +330,71 @@ final class Commands {
     }
   }
 
-  // ---------------------------------------------------------------------------------------------- starts
+  // ----------------------------------------------------------------------------------------------
+  // starts
 
   /**
    * Builds the command for a start request.
    *
    * @param existing the existing run with the same ID; null if there is none
-   * @param replacesExisting whether a new run replaces {@code known}; it must not inherit that run's ciphertext
+   * @param replacesExisting whether a new run replaces {@code known}; it must not inherit that
+   *     run's ciphertext
    */
-  private Command.Start start(Request.Start start, @Nullable RunInfo existing, boolean replacesExisting) {
+  private Command.Start start(
+      Request.Start start, @Nullable RunInfo existing, boolean replacesExisting) {
     String id = start.workflowId();
     Map<String, String> headers = headers(start);
     int version = versionToStart(start.type(), start.version());
     WorkflowType<?, ?> type =
-        existing == null || replacesExisting ? requireStartableType(start.type(), version) : requireLocalType(start.type(), version);
+        existing == null || replacesExisting
+            ? requireStartableType(start.type(), version)
+            : requireLocalType(start.type(), version);
     byte[] json = canonicalizeInput(type, start.inputJson());
     byte[] input =
-        existing != null && !replacesExisting && existing.type().equals(type.name()) && isSameInput(type, existing.startInput(), json)
+        existing != null
+                && !replacesExisting
+                && existing.type().equals(type.name())
+                && isSameInput(type, existing.startInput(), json)
             ? existing.startInput()
             : sealInput(json);
-    return new Command.Start(clock.nowMs(), id, type.name(), type.version(), input, start.timeoutMs(), headers, start.delayMs());
+    return new Command.Start(
+        clock.nowMs(),
+        id,
+        type.name(),
+        type.version(),
+        input,
+        start.timeoutMs(),
+        headers,
+        start.delayMs());
   }
 
   /**
-   * Builds the command for a start with options. Fails with {@code UNAVAILABLE} while a member's release does not
-   * support them.
+   * Builds the command for a start with options. Fails with {@code UNAVAILABLE} while a member's
+   * release does not support them.
    */
-  private Command.StartWithOptions startAgain(Request.StartAgain again, byte[] json, @Nullable RunInfo existing) {
+  private Command.StartWithOptions startAgain(
+      Request.StartAgain again, byte[] json, @Nullable RunInfo existing) {
     capabilities.requireFormat(
         Format.SECOND,
-        "starting \"" + again.workflowId() + "\" with headers, a signal, a request id or for a second time");
+        "starting \""
+            + again.workflowId()
+            + "\" with headers, a signal, a request id or for a second time");
     if (again.start().delayMs() > 0) {
-      capabilities.requireFormat(Format.THIRD, "starting \"" + again.workflowId() + "\" with a delay");
+      capabilities.requireFormat(
+          Format.THIRD, "starting \"" + again.workflowId() + "\" with a delay");
     }
     if (again.queue() != null) {
-      capabilities.requireFormat(Format.THIRD, "starting \"" + again.workflowId() + "\" in a queue");
+      capabilities.requireFormat(
+          Format.THIRD, "starting \"" + again.workflowId() + "\" in a queue");
       if (again.start().delayMs() > 0) {
-        throw badRequest("workflow \"" + again.workflowId() + "\" cannot have both a start delay and a queue");
+        throw badRequest(
+            "workflow \"" + again.workflowId() + "\" cannot have both a start delay and a queue");
       }
     }
-    if (again.start().delayMs() < 0 || again.start().delayMs() > StartOptions.MAX_DELAY.toMillis()) {
-      throw badRequest("the delay of a run must be 0 to " + StartOptions.MAX_DELAY.toDays() + " days");
+    if (again.start().delayMs() < 0
+        || again.start().delayMs() > StartOptions.MAX_DELAY.toMillis()) {
+      throw badRequest(
+          "the delay of a run must be 0 to " + StartOptions.MAX_DELAY.toDays() + " days");
     }
     if (!again.signal().isEmpty()) {
       checkName("the name of a signal or update", again.signal());
@@ -327,12 +411,13 @@ final class Commands {
         again.signal().isEmpty() ? json : sealSignal(json),
         isStrictEnabled(again.strict() && !again.signal().isEmpty()),
         again.queue(),
-        !again.signal().isEmpty() && canDecodeSignal(start.type(), version, again.signal(), json, again.strict()));
+        !again.signal().isEmpty()
+            && canDecodeSignal(start.type(), version, again.signal(), json, again.strict()));
   }
 
   /**
-   * Whether the applier is certain to replace {@code known} with a new run. A child is kept while its parent may await
-   * it.
+   * Whether the applier is certain to replace {@code known} with a new run. A child is kept while
+   * its parent may await it.
    */
   private boolean replacesFinishedRun(Request.StartAgain again, RunInfo existing) {
     if (again.reuse() == IdReuse.NEVER) {
@@ -347,7 +432,10 @@ final class Commands {
         && !reader.request(existing, again.requestId()).known();
   }
 
-  /** During a rollout, falls back from the requested version to a compatible one that all members have. */
+  /**
+   * During a rollout, falls back from the requested version to a compatible one that all members
+   * have.
+   */
   private int versionToStart(String type, int wanted) {
     if (wanted == 0 || capabilities.isLimited(type, wanted)) {
       return wanted;
@@ -356,18 +444,27 @@ final class Commands {
     return compatible == ClusterCapabilities.NONE ? wanted : compatible;
   }
 
-  /** Returns a type that is registered on this node, or rejects the request. Version 0 means the newest. */
+  /**
+   * Returns a type that is registered on this node, or rejects the request. Version 0 means the
+   * newest.
+   */
   private WorkflowType<?, ?> requireLocalType(String type, int version) {
     WorkflowType<?, ?> existing = types.find(type, version);
     if (existing == null && capabilities.isLimited(type, version)) {
       throw new RefusedException(
-          RefusedException.Code.UNAVAILABLE, "workflow type " + type + " runs on other nodes than " + config.node() + "; try again");
+          RefusedException.Code.UNAVAILABLE,
+          "workflow type " + type + " runs on other nodes than " + config.node() + "; try again");
     }
     if (existing == null) {
       throw new RefusedException(
           RefusedException.Code.UNKNOWN_TYPE,
-          "workflow type " + type + (version == 0 ? "" : " version " + version) + " is not registered on node "
-              + config.node() + ", which has " + types.names());
+          "workflow type "
+              + type
+              + (version == 0 ? "" : " version " + version)
+              + " is not registered on node "
+              + config.node()
+              + ", which has "
+              + types.names());
     }
     return existing;
   }
@@ -376,27 +473,41 @@ final class Commands {
   WorkflowType<?, ?> requireStartableType(String type, int version) {
     WorkflowType<?, ?> newest = requireLocalType(type, version);
     int commonVersion = version == 0 ? capabilities.newestStartableVersion(type) : version;
-    List<String> lacking = capabilities.membersLacking(type, commonVersion == ClusterCapabilities.NONE ? newest.version() : commonVersion);
+    List<String> lacking =
+        capabilities.membersLacking(
+            type, commonVersion == ClusterCapabilities.NONE ? newest.version() : commonVersion);
     if (!lacking.isEmpty()) {
-      boolean reachable = capabilities.isMissingOnReachableMember(new TypeVersion(type, newest.version()));
-      boolean isFinal = newest.runsOn().equals(WorkflowType.EVERY_NODE) && missingTypes.isFinal(type, reachable);
+      boolean reachable =
+          capabilities.isMissingOnReachableMember(new TypeVersion(type, newest.version()));
+      boolean isFinal =
+          newest.runsOn().equals(WorkflowType.EVERY_NODE) && missingTypes.isFinal(type, reachable);
       throw new RefusedException(
           isFinal ? RefusedException.Code.UNKNOWN_TYPE : RefusedException.Code.UNAVAILABLE,
-          "workflow type " + type + " version " + newest.version()
+          "workflow type "
+              + type
+              + " version "
+              + newest.version()
               + (newest.runsOn().equals(WorkflowType.EVERY_NODE)
-                  ? " is not registered on " + String.join(", ", lacking)
+                  ? " is not registered on "
+                      + String.join(", ", lacking)
                       + " yet, where the run would be blocked; start these nodes with a release that has it, then try again"
-                  : " runs on " + (newest.runsOn().equals(WorkflowType.SOME_NODES) ? "some nodes" : "nodes with label " + newest.runsOn())
+                  : " runs on "
+                      + (newest.runsOn().equals(WorkflowType.SOME_NODES)
+                          ? "some nodes"
+                          : "nodes with label " + newest.runsOn())
                       + " alone: that needs owners=every-node on all members, and "
-                      + (capabilities.isTypeLimitReached() ? "fewer versions of such types than there have been; " : "takes effect a moment later; ")
-                      + String.join(", ", lacking) + " cannot run it otherwise"));
+                      + (capabilities.isTypeLimitReached()
+                          ? "fewer versions of such types than there have been; "
+                          : "takes effect a moment later; ")
+                      + String.join(", ", lacking)
+                      + " cannot run it otherwise"));
     }
     return requireLocalType(type, commonVersion);
   }
 
   /**
-   * Returns the headers of a new run. They are dropped while a member's release does not support headers. Clients that
-   * require them use {@link Request.StartAgain}.
+   * Returns the headers of a new run. They are dropped while a member's release does not support
+   * headers. Clients that require them use {@link Request.StartAgain}.
    */
   private Map<String, String> headers(Request.Start start) {
     if (capabilities.format() == Format.FIRST) {
@@ -408,12 +519,13 @@ final class Commands {
   /**
    * Returns the headers for the runs of a schedule.
    *
-   * @throws RefusedException with code {@code UNAVAILABLE} if it has headers and a member's release does not support
-   *     them
+   * @throws RefusedException with code {@code UNAVAILABLE} if it has headers and a member's release
+   *     does not support them
    */
   private Map<String, String> headers(Schedule schedule) {
     if (!schedule.headers().isEmpty()) {
-      capabilities.requireFormat(Format.SECOND, "creating schedule \"" + schedule.id() + "\" with headers");
+      capabilities.requireFormat(
+          Format.SECOND, "creating schedule \"" + schedule.id() + "\" with headers");
     }
     return validateHeaders("schedule " + schedule.id() + " was not created", schedule.headers());
   }
@@ -422,26 +534,36 @@ final class Commands {
     try {
       return StartOptions.DEFAULT.withHeaders(headers).headers();
     } catch (ConfigurationException wrong) {
-      throw new RefusedException(RefusedException.Code.BAD_REQUEST, refusal + ": " + wrong.getMessage());
+      throw new RefusedException(
+          RefusedException.Code.BAD_REQUEST, refusal + ": " + wrong.getMessage());
     }
   }
 
   /**
-   * Returns the input to store. It is decoded and encoded again, so that equal inputs have equal bytes, unless that
-   * would drop properties that another build may need.
+   * Returns the input to store. It is decoded and encoded again, so that equal inputs have equal
+   * bytes, unless that would drop properties that another build may need.
    */
   private byte[] canonicalizeInput(WorkflowType<?, ?> type, byte[] input) {
     byte[] inputJson = decrypt("the input for workflow type " + type.name(), input);
     int max = config.limits().maxPayloadBytes();
     if (inputJson.length > max) {
       throw new LimitExceededException(
-          "the input has " + inputJson.length + " bytes, more than the " + max + " that a payload may have");
+          "the input has "
+              + inputJson.length
+              + " bytes, more than the "
+              + max
+              + " that a payload may have");
     }
     byte[] canonical = reencodeInput(type, inputJson);
     if (canonical.length > max) {
       // A short input can exceed the limit once its default values are written out.
       throw new LimitExceededException(
-          "the input has " + canonical.length + " bytes as " + type.name() + " writes it, more than the " + max
+          "the input has "
+              + canonical.length
+              + " bytes as "
+              + type.name()
+              + " writes it, more than the "
+              + max
               + " that a payload may have");
     }
     return UnknownProperties.of(inputJson, canonical).isEmpty() ? canonical : inputJson;
@@ -453,13 +575,15 @@ final class Commands {
       Object value = Payloads.ofRequests().decode(what, type.inputType(), json);
       return Payloads.of(capabilities.format()).encode(what, type.inputType(), value);
     } catch (PayloadException malformed) {
-      throw new RefusedException(RefusedException.Code.BAD_REQUEST, String.valueOf(malformed.getMessage()));
+      throw new RefusedException(
+          RefusedException.Code.BAD_REQUEST, String.valueOf(malformed.getMessage()));
     }
   }
 
   /**
-   * Compares a stored input with a canonical one. The stored input is canonicalized again, because the input class may
-   * have gained fields since it was written. The stored input may have further properties that this build does not know.
+   * Compares a stored input with a canonical one. The stored input is canonicalized again, because
+   * the input class may have gained fields since it was written. The stored input may have further
+   * properties that this build does not know.
    */
   private boolean isSameInput(WorkflowType<?, ?> type, byte[] known, byte[] json) {
     byte[] before;
@@ -468,18 +592,21 @@ final class Commands {
     } catch (PayloadException withoutKey) {
       // Retryable: the key may be added later, and another node may already have it.
       throw new RefusedException(
-          RefusedException.Code.UNAVAILABLE, "node " + config.node() + " cannot process the request: " + withoutKey.getMessage());
+          RefusedException.Code.UNAVAILABLE,
+          "node " + config.node() + " cannot process the request: " + withoutKey.getMessage());
     }
     try {
       byte[] canonical = reencodeInput(type, json);
       return Arrays.equals(reencodeInput(type, before), canonical)
-          && UnknownProperties.of(before, canonical).containsAll(UnknownProperties.of(json, canonical));
+          && UnknownProperties.of(before, canonical)
+              .containsAll(UnknownProperties.of(json, canonical));
     } catch (RaftoralException unreadable) {
       return false;
     }
   }
 
-  // ----------------------------------------------------------------------------------------------- encryption
+  // -----------------------------------------------------------------------------------------------
+  // encryption
 
   /** Decrypts a client's payload, if necessary, and returns its JSON. */
   private byte[] decrypt(String what, byte[] json) {
@@ -487,8 +614,8 @@ final class Commands {
   }
 
   /**
-   * Returns an input in its stored form. If encryption is configured, a run never starts with a plaintext input: the
-   * start is rejected until every member can read encrypted values.
+   * Returns an input in its stored form. If encryption is configured, a run never starts with a
+   * plaintext input: the start is rejected until every member can read encrypted values.
    */
   private byte[] sealInput(byte[] json) {
     byte[] stored = RequestValues.seal(config.envelopes()::sealInput, json);
@@ -499,14 +626,17 @@ final class Commands {
   }
 
   /**
-   * Returns a signal payload in its stored form. It stays in plaintext before format 3, because its run may have
-   * started before every member could read encrypted values.
+   * Returns a signal payload in its stored form. It stays in plaintext before format 3, because its
+   * run may have started before every member could read encrypted values.
    */
   private byte[] sealSignal(byte[] json) {
-    return capabilities.format() >= Format.THIRD ? RequestValues.seal(config.envelopes()::seal, json) : json;
+    return capabilities.format() >= Format.THIRD
+        ? RequestValues.seal(config.envelopes()::seal, json)
+        : json;
   }
 
-  // ------------------------------------------------------------------------------------------- schedules
+  // -------------------------------------------------------------------------------------------
+  // schedules
 
   private void checkConditionalChangeSupported(String seen, String what) {
     if (!seen.isEmpty()) {
@@ -517,11 +647,15 @@ final class Commands {
   private Command createSchedule(Schedule wanted, String requestId, boolean replace, String seen) {
     checkName("the id of a schedule", wanted.id());
     if (wanted.id().getBytes(StandardCharsets.UTF_8).length > MAX_SCHEDULE_ID_BYTES) {
-      throw badRequest("the id of a schedule has at most " + MAX_SCHEDULE_ID_BYTES + " bytes of UTF-8");
+      throw badRequest(
+          "the id of a schedule has at most " + MAX_SCHEDULE_ID_BYTES + " bytes of UTF-8");
     }
     Schedule present = reader.schedule(wanted.id());
     int awaited = awaitedVersion(wanted);
-    int version = awaited == ClusterCapabilities.NONE ? requireStartableType(wanted.type(), 0).version() : awaited;
+    int version =
+        awaited == ClusterCapabilities.NONE
+            ? requireStartableType(wanted.type(), 0).version()
+            : awaited;
     byte[] input =
         awaited == ClusterCapabilities.NONE
             ? scheduleInput(requireLocalType(wanted.type(), version), wanted, present, replace)
@@ -529,19 +663,23 @@ final class Commands {
     long nowMs = clock.nowMs();
     long nextMs = Timings.next(wanted.timing(), nowMs);
     if (nextMs == Schedule.NEVER) {
-      throw badRequest("schedule \"" + wanted.id() + "\" is never due: no future time matches " + wanted.timing());
+      throw badRequest(
+          "schedule \""
+              + wanted.id()
+              + "\" is never due: no future time matches "
+              + wanted.timing());
     }
     Schedule schedule =
         new Schedule(
-            wanted.id(),
-            wanted.type(),
-            input,
-            wanted.timing(),
-            wanted.overlap(),
-            wanted.catchUpMs(),
-            headers(wanted),
-            nowMs,
-            Schedule.Progress.NONE.due(nextMs).versioned(awaited))
+                wanted.id(),
+                wanted.type(),
+                input,
+                wanted.timing(),
+                wanted.overlap(),
+                wanted.catchUpMs(),
+                headers(wanted),
+                nowMs,
+                Schedule.Progress.NONE.due(nextMs).versioned(awaited))
             .withQueue(wanted.queue());
     if (wanted.queue() != null) {
       capabilities.requireFormat(Format.THIRD, "schedule \"" + wanted.id() + "\" with a queue");
@@ -553,36 +691,46 @@ final class Commands {
     if (!replace || capabilities.format() < Format.THIRD) {
       return new Command.CreateSchedule(nowMs, schedule, requestId);
     }
-    // Catch up on the times that became due since the last run, as the schedule would have without the change.
+    // Catch up on the times that became due since the last run, as the schedule would have without
+    // the change.
     long dueMs = known == null ? Schedule.NEVER : known.progress().nextMs();
     long passedMs = dueMs == Schedule.NEVER ? nowMs : Math.min(dueMs, nowMs);
-    // The version applies to buffered times, which may have been buffered for a different workflow type.
+    // The version applies to buffered times, which may have been buffered for a different workflow
+    // type.
     Schedule.Progress progress =
-        Schedule.Progress.NONE.due(Timings.next(wanted.timing(), passedMs)).passed(passedMs).versioned(version);
+        Schedule.Progress.NONE
+            .due(Timings.next(wanted.timing(), passedMs))
+            .passed(passedMs)
+            .versioned(version);
     return new Command.CreateSchedule(nowMs, schedule.with(progress), requestId, true, seen);
   }
 
-  private byte[] scheduleInput(WorkflowType<?, ?> type, Schedule wanted, @Nullable Schedule present, boolean replace) {
+  private byte[] scheduleInput(
+      WorkflowType<?, ?> type, Schedule wanted, @Nullable Schedule present, boolean replace) {
     byte[] json = canonicalizeInput(type, wanted.input());
     return present == null || !present.type().equals(wanted.type())
-            ? sealInput(json)
-            : replace && capabilities.format() >= Format.THIRD
-                ? replacementInput(type, present.input(), json)
-                : isSameInput(type, present.input(), json) ? present.input() : sealInput(json);
+        ? sealInput(json)
+        : replace && capabilities.format() >= Format.THIRD
+            ? replacementInput(type, present.input(), json)
+            : isSameInput(type, present.input(), json) ? present.input() : sealInput(json);
   }
 
   /**
-   * Returns the version that is still being rolled out and that a schedule has to wait for, or {@link ClusterCapabilities#NONE}. Such a
-   * schedule is accepted: a service that creates it at startup would otherwise never get past its first node.
+   * Returns the version that is still being rolled out and that a schedule has to wait for, or
+   * {@link ClusterCapabilities#NONE}. Such a schedule is accepted: a service that creates it at
+   * startup would otherwise never get past its first node.
    */
   private int awaitedVersion(Schedule wanted) {
     String type = wanted.type();
     int announced = capabilities.deployments().newestAnnouncedVersion(type);
     int startable = capabilities.newestStartableVersion(type);
-    if (announced <= startable || capabilities.isLimited(type, 0) || capabilities.haveSameSignature(type, startable, announced)) {
+    if (announced <= startable
+        || capabilities.isLimited(type, 0)
+        || capabilities.haveSameSignature(type, startable, announced)) {
       return ClusterCapabilities.NONE;
     }
-    return startable != ClusterCapabilities.NONE && acceptsInput(requireLocalType(type, startable), wanted.input())
+    return startable != ClusterCapabilities.NONE
+            && acceptsInput(requireLocalType(type, startable), wanted.input())
         ? ClusterCapabilities.NONE
         : announced;
   }
@@ -597,19 +745,27 @@ final class Commands {
   }
 
   /**
-   * Returns the input of a schedule that waits for a rollout. It keeps the client's JSON, because this node may lack the input type.
+   * Returns the input of a schedule that waits for a rollout. It keeps the client's JSON, because
+   * this node may lack the input type.
    *
    * @param type the awaited version, if this node has it
    */
-  private byte[] awaitedScheduleInput(@Nullable WorkflowType<?, ?> type, Schedule wanted, @Nullable Schedule present) {
+  private byte[] awaitedScheduleInput(
+      @Nullable WorkflowType<?, ?> type, Schedule wanted, @Nullable Schedule present) {
     String what = "the input for workflow type " + wanted.type();
     byte[] json = decrypt(what, wanted.input());
     int max = config.limits().maxPayloadBytes();
     if (json.length > max) {
-      throw new LimitExceededException("the input has " + json.length + " bytes, more than the " + max + " that a payload may have");
+      throw new LimitExceededException(
+          "the input has "
+              + json.length
+              + " bytes, more than the "
+              + max
+              + " that a payload may have");
     }
     try {
-      var _ = Payloads.ofRequests().decode(what, type == null ? Object.class : type.inputType(), json);
+      var _ =
+          Payloads.ofRequests().decode(what, type == null ? Object.class : type.inputType(), json);
     } catch (PayloadException malformed) {
       throw badRequest(String.valueOf(malformed.getMessage()));
     }
@@ -623,8 +779,9 @@ final class Commands {
   }
 
   /**
-   * The input that replaces a schedule's stored input. An unchanged input keeps its bytes, so that the schedule keeps its revision, unless
-   * it uses an old key. An input that can no longer be decrypted is overwritten.
+   * The input that replaces a schedule's stored input. An unchanged input keeps its bytes, so that
+   * the schedule keeps its revision, unless it uses an old key. An input that can no longer be
+   * decrypted is overwritten.
    */
   private byte[] replacementInput(WorkflowType<?, ?> type, byte[] stored, byte[] json) {
     byte[] before;
@@ -635,8 +792,11 @@ final class Commands {
     } catch (PayloadException withoutKey) {
       return sealInput(json);
     }
-    // Compared in both directions, because the replacement may remove a property that this build does not know.
-    return isSameInput(type, resealed, json) && isSameInput(type, json, before) ? resealed : sealInput(json);
+    // Compared in both directions, because the replacement may remove a property that this build
+    // does not know.
+    return isSameInput(type, resealed, json) && isSameInput(type, json, before)
+        ? resealed
+        : sealInput(json);
   }
 
   private Command changeSchedule(ChangeSchedule change) {
@@ -645,16 +805,25 @@ final class Commands {
       case PAUSE -> scheduleAction(change, nowMs, Command.ScheduleAction.PAUSE, Schedule.NEVER);
       case DELETE -> scheduleAction(change, nowMs, Command.ScheduleAction.DELETE, Schedule.NEVER);
       case RESUME ->
-          scheduleAction(change, nowMs, Command.ScheduleAction.RESUME, Timings.next(requireSchedule(change).timing(), nowMs));
+          scheduleAction(
+              change,
+              nowMs,
+              Command.ScheduleAction.RESUME,
+              Timings.next(requireSchedule(change).timing(), nowMs));
       case BACKFILL ->
           backfill(
-              change, nowMs, Timings.between(requireSchedule(change).timing(), change.fromMs(), change.toMs(), MAX_BACKFILL));
+              change,
+              nowMs,
+              Timings.between(
+                  requireSchedule(change).timing(), change.fromMs(), change.toMs(), MAX_BACKFILL));
       case TRIGGER -> backfill(change, nowMs, List.of(change.fromMs()));
     };
   }
 
-  private static Command scheduleAction(ChangeSchedule change, long nowMs, Command.ScheduleAction action, long nextMs) {
-    return new Command.ChangeSchedule(nowMs, change.id(), change.requestId(), action, nextMs, List.of(), 0, change.seen());
+  private static Command scheduleAction(
+      ChangeSchedule change, long nowMs, Command.ScheduleAction action, long nextMs) {
+    return new Command.ChangeSchedule(
+        nowMs, change.id(), change.requestId(), action, nextMs, List.of(), 0, change.seen());
   }
 
   private Command backfill(ChangeSchedule change, long nowMs, List<Long> timesMs) {
@@ -662,16 +831,30 @@ final class Commands {
     QueueEntry entry = schedule.queue();
     if (entry != null && !reader.hasQueue(entry.queue())) {
       throw badRequest(
-          "schedule \"" + schedule.id() + "\" started no run: there is no queue \"" + entry.queue()
+          "schedule \""
+              + schedule.id()
+              + "\" started no run: there is no queue \""
+              + entry.queue()
               + "\"; create it with raftoral queue put, or change the schedule");
     }
     String type = schedule.type();
     int newest = capabilities.scheduleVersion(schedule);
     // This rejects the request, with the members that lack the type or the awaited version.
-    int awaited = capabilities.newestStartableVersion(type) == ClusterCapabilities.NONE ? 0 : schedule.progress().version();
-    int version = newest == ClusterCapabilities.NONE ? requireStartableType(type, awaited).version() : newest;
+    int awaited =
+        capabilities.newestStartableVersion(type) == ClusterCapabilities.NONE
+            ? 0
+            : schedule.progress().version();
+    int version =
+        newest == ClusterCapabilities.NONE ? requireStartableType(type, awaited).version() : newest;
     return new Command.ChangeSchedule(
-        nowMs, change.id(), change.requestId(), Command.ScheduleAction.BACKFILL, Schedule.NEVER, timesMs, version, change.seen());
+        nowMs,
+        change.id(),
+        change.requestId(),
+        Command.ScheduleAction.BACKFILL,
+        Schedule.NEVER,
+        timesMs,
+        version,
+        change.seen());
   }
 
   private Schedule requireSchedule(ChangeSchedule change) {
@@ -682,21 +865,34 @@ final class Commands {
     return schedule;
   }
 
-  // ---------------------------------------------------------------------------------------- validation and errors
+  // ----------------------------------------------------------------------------------------
+  // validation and errors
 
   private void checkSize(String signal, byte[] json) {
     int max = config.limits().maxPayloadBytes();
     if (json.length > max) {
       throw new LimitExceededException(
-          "the value of signal " + signal + " has " + json.length + " bytes, more than the " + max
+          "the value of signal "
+              + signal
+              + " has "
+              + json.length
+              + " bytes, more than the "
+              + max
               + " that a payload may have");
     }
   }
 
   private static void checkName(String what, String name) {
     int bytes = name.getBytes(StandardCharsets.UTF_8).length;
-    if (bytes == 0 || bytes > MAX_NAME_BYTES || !StandardCharsets.UTF_8.newEncoder().canEncode(name)) {
-      throw badRequest(what + " is text of 1 to " + MAX_NAME_BYTES + " bytes of UTF-8, but this one has " + bytes);
+    if (bytes == 0
+        || bytes > MAX_NAME_BYTES
+        || !StandardCharsets.UTF_8.newEncoder().canEncode(name)) {
+      throw badRequest(
+          what
+              + " is text of 1 to "
+              + MAX_NAME_BYTES
+              + " bytes of UTF-8, but this one has "
+              + bytes);
     }
   }
 
@@ -715,7 +911,10 @@ final class Commands {
     return entry == null ? "" : "\"" + entry.queue() + "\"";
   }
 
-  /** Returns the error for the client that proposed {@code command}; null if the request was accepted. */
+  /**
+   * Returns the error for the client that proposed {@code command}; null if the request was
+   * accepted.
+   */
   static @Nullable RaftoralException refusal(Applied.RequestHandled request, Command command) {
     String id = request.workflowId();
     return switch (request.status()) {
@@ -723,64 +922,102 @@ final class Commands {
       case REUSED ->
           new RefusedException(
               RefusedException.Code.ID_IN_USE,
-              "nothing was done to workflow \"" + id + "\": the id \"" + request.requestId()
+              "nothing was done to workflow \""
+                  + id
+                  + "\": the id \""
+                  + request.requestId()
                   + "\" belongs to an earlier request that asked for something else; give each request an id of its own");
       case NO_RUN -> unknownWorkflow(id);
       case ENDED -> runEnded(id);
       case MOVED_ON ->
           badRequest(
-              "workflow \"" + id + "\" has just ended or received a signal; check its history and try again");
+              "workflow \""
+                  + id
+                  + "\" has just ended or received a signal; check its history and try again");
       case REPLACED -> runReplaced(id);
       case STILL_OPEN -> Request.Delete.stillOpen(id);
       case AWAITED ->
           badRequest(
-              "the run of workflow \"" + id + "\" was not deleted: its parent is open and may still read its result; wait for the parent"
+              "the run of workflow \""
+                  + id
+                  + "\" was not deleted: its parent is open and may still read its result; wait for the parent"
                   + " to finish, or terminate it (raftoral workflow describe names it)");
       case HOLDS_CHILDREN ->
           badRequest(
-              "the run of workflow \"" + id + "\" was not deleted: the latest run of this ID was restarted from it, or took over its"
+              "the run of workflow \""
+                  + id
+                  + "\" was not deleted: the latest run of this ID was restarted from it, or took over its"
                   + " children; delete the latest run first, once it has finished");
       case NO_SCHEDULE -> unknownSchedule(id);
       case SCHEDULE_TAKEN ->
           new RefusedException(
               RefusedException.Code.ID_IN_USE,
-              "there is another schedule \"" + id + "\"; replace it, delete it first, or take another id");
+              "there is another schedule \""
+                  + id
+                  + "\"; replace it, delete it first, or take another id");
       case SCHEDULE_CHANGED ->
           new RefusedException(
               RefusedException.Code.ID_IN_USE,
-              "nothing was done to schedule \"" + id + "\": somebody else has changed it, or started a run of it, since you looked at"
+              "nothing was done to schedule \""
+                  + id
+                  + "\": somebody else has changed it, or started a run of it, since you looked at"
                   + " it; look again");
       case TOO_MANY_SCHEDULES ->
-          new LimitExceededException("schedule \"" + id + "\" was not created: the limit on schedules is reached");
+          new LimitExceededException(
+              "schedule \"" + id + "\" was not created: the limit on schedules is reached");
       case FULL ->
           new RefusedException(
               RefusedException.Code.OVERLOADED,
-              "the request for workflow \"" + id + "\" was rejected: it has too many pending signals; try again later");
+              "the request for workflow \""
+                  + id
+                  + "\" was rejected: it has too many pending signals; try again later");
       case NO_QUEUE -> unknownQueue(id);
       case QUEUE_GONE ->
           new RefusedException(
               RefusedException.Code.UNKNOWN_WORKFLOW,
-              (command instanceof Command.CreateSchedule ? "schedule \"" + id + "\" was not saved" : "workflow \"" + id + "\" was not started")
-                  + ": there is no queue of the name " + quotedQueueName(command) + "; raftoral queue list shows the queues, and queue put creates one");
+              (command instanceof Command.CreateSchedule
+                      ? "schedule \"" + id + "\" was not saved"
+                      : "workflow \"" + id + "\" was not started")
+                  + ": there is no queue of the name "
+                  + quotedQueueName(command)
+                  + "; raftoral queue list shows the queues, and queue put creates one");
       case QUEUE_CHANGED ->
           new RefusedException(
               RefusedException.Code.ID_IN_USE,
-              "nothing was done to queue \"" + id + "\": somebody else has changed it since you looked at it; look again");
-      case TOO_MANY_QUEUES -> new LimitExceededException("queue \"" + id + "\" was not created: the limit on queues is reached");
+              "nothing was done to queue \""
+                  + id
+                  + "\": somebody else has changed it since you looked at it; look again");
+      case TOO_MANY_QUEUES ->
+          new LimitExceededException(
+              "queue \"" + id + "\" was not created: the limit on queues is reached");
       case QUEUE_HOLDS_RUNS ->
-          badRequest("queue \"" + id + "\" was not deleted, as runs wait there: let them begin, or purge it first");
+          badRequest(
+              "queue \""
+                  + id
+                  + "\" was not deleted, as runs wait there: let them begin, or purge it first");
       case QUEUE_FULL ->
           new RefusedException(
               RefusedException.Code.OVERLOADED,
-              "workflow \"" + id + "\" was not started: queue " + quotedQueueName(command) + " is full; try again later");
+              "workflow \""
+                  + id
+                  + "\" was not started: queue "
+                  + quotedQueueName(command)
+                  + " is full; try again later");
       case QUEUE_DRAINS ->
           new RefusedException(
               RefusedException.Code.OVERLOADED,
-              "workflow \"" + id + "\" was not started: queue " + quotedQueueName(command) + " takes no more runs until it is resumed; try again later");
+              "workflow \""
+                  + id
+                  + "\" was not started: queue "
+                  + quotedQueueName(command)
+                  + " takes no more runs until it is resumed; try again later");
       case DUPLICATE ->
           new RefusedException(
               RefusedException.Code.ID_IN_USE,
-              "workflow \"" + id + "\" was not started in queue " + quotedQueueName(command)
+              "workflow \""
+                  + id
+                  + "\" was not started in queue "
+                  + quotedQueueName(command)
                   + ": another run waits in the queue under the same deduplication key");
     };
   }
@@ -788,7 +1025,9 @@ final class Commands {
   static RefusedException unknownWorkflow(String id) {
     return new RefusedException(
         RefusedException.Code.UNKNOWN_WORKFLOW,
-        "no workflow has the id \"" + id + "\": raftoral workflow list shows them; or start the workflow first");
+        "no workflow has the id \""
+            + id
+            + "\": raftoral workflow list shows them; or start the workflow first");
   }
 
   static RefusedException unknownQueue(String name) {
@@ -800,20 +1039,26 @@ final class Commands {
   static RefusedException unknownSchedule(String id) {
     return new RefusedException(
         RefusedException.Code.UNKNOWN_WORKFLOW,
-        "no schedule has the id \"" + id + "\": raftoral schedule list shows them; or create the schedule first");
+        "no schedule has the id \""
+            + id
+            + "\": raftoral schedule list shows them; or create the schedule first");
   }
 
   static RefusedException runReplaced(String id) {
     return new RefusedException(
         RefusedException.Code.RUN_ENDED,
-        "nothing was done to workflow \"" + id + "\": it was restarted or started anew since the run that this was meant for;"
+        "nothing was done to workflow \""
+            + id
+            + "\": it was restarted or started anew since the run that this was meant for;"
             + " look at it again");
   }
 
   static RefusedException runEnded(String id) {
     return new RefusedException(
         RefusedException.Code.RUN_ENDED,
-        "workflow \"" + id + "\" has ended, and takes no more requests: raftoral workflow describe shows how, and restart"
+        "workflow \""
+            + id
+            + "\" has ended, and takes no more requests: raftoral workflow describe shows how, and restart"
             + " resumes it from a journal position");
   }
 }

@@ -6,7 +6,10 @@ import io.raftoral.raft.membership.ConfChange;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** The group of an engine that only replays stored runs. It has no log and no peers, so nothing can be proposed. */
+/**
+ * The group of an engine that only replays stored runs. It has no log and no peers, so nothing can
+ * be proposed.
+ */
 record DetachedGroup(long id) implements Group {
   private static IllegalStateException detached() {
     return new IllegalStateException("an engine that only replays stored runs has no Raft group");

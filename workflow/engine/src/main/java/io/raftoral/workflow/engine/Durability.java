@@ -5,9 +5,9 @@ import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the highest applied index that would survive a power failure, and flushes the state store to advance it. The
- * log is never compacted past that index, so nothing is lost. Flushing bounds how much of the log is reapplied after a
- * restart.
+ * Tracks the highest applied index that would survive a power failure, and flushes the state store
+ * to advance it. The log is never compacted past that index, so nothing is lost. Flushing bounds
+ * how much of the log is reapplied after a restart.
  */
 final class Durability {
   private final StateStore store;
@@ -34,13 +34,14 @@ final class Durability {
   void throwIfFailed() {
     RuntimeException failed = failure;
     if (failed != null) {
-      throw new IllegalStateException("the state could not be made durable: " + failed.getMessage(), failed);
+      throw new IllegalStateException(
+          "the state could not be made durable: " + failed.getMessage(), failed);
     }
   }
 
   /**
-   * Records that the state is applied up to {@code index}. Starts a background flush once enough bytes have
-   * accumulated.
+   * Records that the state is applied up to {@code index}. Starts a background flush once enough
+   * bytes have accumulated.
    */
   void recordWritten(long index, long moreBytes) {
     writtenIndex = index;

@@ -36,8 +36,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Proposes the client requests that change state, and responds once they are applied. Also performs admission control.
- * May be called on any thread. Futures are completed on the apply thread, so their callbacks must be fast.
+ * Proposes the client requests that change state, and responds once they are applied. Also performs
+ * admission control. May be called on any thread. Futures are completed on the apply thread, so
+ * their callbacks must be fast.
  */
 public final class EngineRequests {
   private final EngineConfig config;
@@ -47,8 +48,8 @@ public final class EngineRequests {
   private final LongAdder refusedStarts = new LongAdder();
 
   /**
-   * Proposals of this node that are not applied yet. Applying any proposal for a {@link Key} completes all proposals
-   * with that key. Guarded by this; futures are completed outside the lock.
+   * Proposals of this node that are not applied yet. Applying any proposal for a {@link Key}
+   * completes all proposals with that key. Guarded by this; futures are completed outside the lock.
    */
   @GuardedBy("this")
   private final Map<Key, List<Proposal>> pending = new HashMap<>();
@@ -74,7 +75,8 @@ public final class EngineRequests {
   private volatile long openRuns;
 
   /**
-   * Identifies a proposal. It includes the workflow ID, because clients may use one request ID for several workflows.
+   * Identifies a proposal. It includes the workflow ID, because clients may use one request ID for
+   * several workflows.
    */
   private record Key(boolean isStart, String workflowId, String requestId) {
     /** All starts of one workflow ID are completed together, regardless of their request IDs. */
@@ -84,9 +86,10 @@ public final class EngineRequests {
   }
 
   /**
-   * A proposed request that awaits its response. If it was appended and is still pending once its index has been
-   * applied, it is permanently lost and can be rejected. The same holds, at any index, if it was appended in an
-   * earlier term than the last applied entry, because terms never decrease along a log.
+   * A proposed request that awaits its response. If it was appended and is still pending once its
+   * index has been applied, it is permanently lost and can be rejected. The same holds, at any
+   * index, if it was appended in an earlier term than the last applied entry, because terms never
+   * decrease along a log.
    */
   private final class Proposal implements ProposalListener {
     private static final long NOT_APPENDED = Long.MAX_VALUE;
@@ -126,7 +129,8 @@ public final class EngineRequests {
             reason == ProposalResult.Reason.OVERLOADED
                 ? new RefusedException(
                     RefusedException.Code.OVERLOADED,
-                    request.shown() + " was rejected: the leader has too many uncommitted entries; try again later")
+                    request.shown()
+                        + " was rejected: the leader has too many uncommitted entries; try again later")
                 : noLeader(request));
       }
     }
@@ -161,11 +165,12 @@ public final class EngineRequests {
   }
 
   /**
-   * Executes a command at most once per request ID. The future completes when the command is applied on this node.
+   * Executes a command at most once per request ID. The future completes when the command is
+   * applied on this node.
    *
-   * <p>It fails with {@code LimitExceededException} or {@code RefusedException}. The code is {@code NO_LEADER} if this
-   * node is not active or the proposal was lost, {@code OVERLOADED} if a limit is reached, and otherwise describes
-   * what is wrong with the request.
+   * <p>It fails with {@code LimitExceededException} or {@code RefusedException}. The code is {@code
+   * NO_LEADER} if this node is not active or the proposal was lost, {@code OVERLOADED} if a limit
+   * is reached, and otherwise describes what is wrong with the request.
    */
   public CompletableFuture<Answer> execute(Request.Command request) {
     try {
@@ -180,7 +185,8 @@ public final class EngineRequests {
     Runs bound = runs;
     if (to == null || bound == null || stopCause != null) {
       throw new RefusedException(
-          RefusedException.Code.UNAVAILABLE, "node " + config.node() + " is not running; ask another one");
+          RefusedException.Code.UNAVAILABLE,
+          "node " + config.node() + " is not running; ask another one");
     }
     boolean forOwner = isForOwner(request);
     if (!(forOwner ? ownsSlotOf(request) : to.isLeader())) {
@@ -208,20 +214,23 @@ public final class EngineRequests {
 
   private boolean ownsSlotOf(Request.Command request) {
     Ownership currentOwnership = ownership;
-    return currentOwnership != null && currentOwnership.epoch(ownerSlot(request)) != Ownership.PASSIVE;
+    return currentOwnership != null
+        && currentOwnership.epoch(ownerSlot(request)) != Ownership.PASSIVE;
   }
 
   /**
-   * Whether a request is executed by a slot's owner instead of the leader. That includes creating a schedule for a
-   * type that only some nodes run, because the leader may not have the type.
+   * Whether a request is executed by a slot's owner instead of the leader. That includes creating a
+   * schedule for a type that only some nodes run, because the leader may not have the type.
    */
   public boolean isForOwner(Request.Command request) {
-    return request.isForOwner() && !isForUnownedRun(request) || request instanceof Request.CreateSchedule && ownerSlot(request) >= OwnerTable.SLOTS;
+    return request.isForOwner() && !isForUnownedRun(request)
+        || request instanceof Request.CreateSchedule && ownerSlot(request) >= OwnerTable.SLOTS;
   }
 
   /**
-   * Whether the request is a signal or cancellation for a run whose type no node can currently execute. These need no
-   * workflow code, and the run's next owner will have applied them before it takes over.
+   * Whether the request is a signal or cancellation for a run whose type no node can currently
+   * execute. These need no workflow code, and the run's next owner will have applied them before it
+   * takes over.
    */
   private boolean isForUnownedRun(Request.Command request) {
     Ownership currentOwnership = ownership;
@@ -232,13 +241,15 @@ public final class EngineRequests {
   }
 
   /**
-   * Returns the slot whose owner executes the request. For a start it depends on the type, which the owner must have.
+   * Returns the slot whose owner executes the request. For a start it depends on the type, which
+   * the owner must have.
    */
   public int ownerSlot(Request.Command request) {
     return switch (request) {
       case Request.Start start -> ownerSlot(start.workflowId(), start.type(), start.version());
       case Request.StartAgain again -> ownerSlot(again.start());
-      case Request.CreateSchedule create -> ownerSlot(create.workflowId(), create.schedule().type(), 0);
+      case Request.CreateSchedule create ->
+          ownerSlot(create.workflowId(), create.schedule().type(), 0);
       default -> ownerSlot(request.workflowId());
     };
   }
@@ -247,30 +258,44 @@ public final class EngineRequests {
     Ownership currentOwnership = ownership;
     return currentOwnership == null || currentOwnership.owners().types().isEmpty()
         ? KeyLayout.slot(workflowId)
-        : currentOwnership.owners().slot(workflowId, type, version == 0 ? capabilities.newestStartableVersion(type) : version);
+        : currentOwnership
+            .owners()
+            .slot(
+                workflowId,
+                type,
+                version == 0 ? capabilities.newestStartableVersion(type) : version);
   }
 
-  /** Explains why no node can execute a request that needs an owner; null if there is an owner, or soon will be. */
+  /**
+   * Explains why no node can execute a request that needs an owner; null if there is an owner, or
+   * soon will be.
+   */
   public @Nullable String noOwnerReason(Request.Command request) {
     Ownership currentOwnership = ownership;
     OwnerTable owners = currentOwnership == null ? OwnerTable.NONE : currentOwnership.owners();
     int slot = isForOwner(request) ? ownerSlot(request) : 0;
     TypeVersion type = owners.type(slot);
-    return type != null && Holder.NOBODY.equals(owners.owner(slot)) ? capabilities.noCapableNodeMessage(type) : null;
+    return type != null && Holder.NOBODY.equals(owners.owner(slot))
+        ? capabilities.noCapableNodeMessage(type)
+        : null;
   }
 
   /** Returns the slot whose owner executes a workflow ID. The workflow need not exist. */
   public int ownerSlot(String workflowId) {
     Ownership currentOwnership = ownership;
     // Read the store only if some types have dedicated slots.
-    RunInfo info = currentOwnership == null || currentOwnership.owners().types().isEmpty() ? null : reader.info(workflowId);
+    RunInfo info =
+        currentOwnership == null || currentOwnership.owners().types().isEmpty()
+            ? null
+            : reader.info(workflowId);
     return info == null ? KeyLayout.slot(workflowId) : info.ownerSlot();
   }
 
   private static RefusedException noLeader(Request.Command request) {
     return new RefusedException(
         RefusedException.Code.NO_LEADER,
-        request.shown() + " was rejected: this node is not the leader, or does not own the workflow; try again");
+        request.shown()
+            + " was rejected: this node is not the leader, or does not own the workflow; try again");
   }
 
   private Proposal admit(Request.Command request, Command command, @Nullable RunInfo found) {
@@ -279,7 +304,10 @@ public final class EngineRequests {
     boolean isQueued = command instanceof Command.StartWithOptions again && again.queue() != null;
     String rejection = isQueued ? overloadReason() : isStart ? startRejection() : null;
     int max = config.limits().maxOutstandingStarts();
-    Key key = isStart ? Key.start(request.workflowId()) : new Key(false, request.workflowId(), request.requestId());
+    Key key =
+        isStart
+            ? Key.start(request.workflowId())
+            : new Key(false, request.workflowId(), request.requestId());
     Proposal proposal = new Proposal(key, request, command, found);
     if (rejection != null || !tryRegister(proposal, max)) {
       if (isStart) {
@@ -287,7 +315,10 @@ public final class EngineRequests {
       }
       throw new RefusedException(
           RefusedException.Code.OVERLOADED,
-          request.shown() + " was rejected: " + (rejection == null ? max + " other requests are in flight" : rejection) + "; try again later");
+          request.shown()
+              + " was rejected: "
+              + (rejection == null ? max + " other requests are in flight" : rejection)
+              + "; try again later");
     }
     return proposal;
   }
@@ -310,17 +341,25 @@ public final class EngineRequests {
     return startRejection() == null;
   }
 
-  /** Returns the reason for rejecting new runs; null if they are accepted. Running work is not affected. */
+  /**
+   * Returns the reason for rejecting new runs; null if they are accepted. Running work is not
+   * affected.
+   */
   private @Nullable String startRejection() {
     String held = overloadReason();
     if (held != null) {
       return held;
     }
     int max = config.limits().maxOpenRuns();
-    return openRuns + outstandingStarts() < max ? null : openRuns + " runs are open, and " + max + " is the limit";
+    return openRuns + outstandingStarts() < max
+        ? null
+        : openRuns + " runs are open, and " + max + " is the limit";
   }
 
-  /** Returns the reason for rejecting all new runs, including queued ones; null if the node is not overloaded. */
+  /**
+   * Returns the reason for rejecting all new runs, including queued ones; null if the node is not
+   * overloaded.
+   */
   private @Nullable String overloadReason() {
     String held = startRejectionReason == null ? memoryRejection() : startRejectionReason;
     return held == null && isLogOverloaded()
@@ -348,10 +387,12 @@ public final class EngineRequests {
     return refusedStarts.sum();
   }
 
-  // -------------------------------------------------------------------------------- pending proposals
+  // -------------------------------------------------------------------------------- pending
+  // proposals
 
   /**
-   * Registers a proposal. Returns false if {@code max} proposals of its kind (starts or others) are already pending.
+   * Registers a proposal. Returns false if {@code max} proposals of its kind (starts or others) are
+   * already pending.
    */
   private synchronized boolean tryRegister(Proposal proposal, int max) {
     if ((proposal.key.isStart ? pendingStarts : pendingOthers) >= max) {
@@ -396,7 +437,8 @@ public final class EngineRequests {
       return List.of();
     }
     List<Proposal> taken = new ArrayList<>();
-    pending.values()
+    pending
+        .values()
         .removeIf(
             same -> {
               same.removeIf(proposal -> which.test(proposal) && taken.add(proposal));
@@ -406,7 +448,8 @@ public final class EngineRequests {
     return taken;
   }
 
-  // ------------------------------------------------------------------------------------- the apply thread
+  // ------------------------------------------------------------------------------------- the apply
+  // thread
 
   /** Handles an applied start, which either created a run or found an existing one. */
   void onApplied(Applied.Started started) {
@@ -422,48 +465,69 @@ public final class EngineRequests {
   }
 
   /**
-   * Fails the proposal and returns false if this process no longer owns the workflow. This implements the rule
-   * <b>Heard by its owner</b>: a request is acknowledged by the process that owns the workflow at the request's
-   * position in the log. If ownership has moved, the client must retry on the new owner.
+   * Fails the proposal and returns false if this process no longer owns the workflow. This
+   * implements the rule <b>Heard by its owner</b>: a request is acknowledged by the process that
+   * owns the workflow at the request's position in the log. If ownership has moved, the client must
+   * retry on the new owner.
    */
   private boolean confirmOwnerOrFail(Proposal proposal) {
     Request.Command request = proposal.request;
-    boolean isOwner = !request.isForOwner() || ownership == null || !ownership.owners().isInEffect() || ownsSlotOf(request) || isForUnownedRun(request);
+    boolean isOwner =
+        !request.isForOwner()
+            || ownership == null
+            || !ownership.owners().isInEffect()
+            || ownsSlotOf(request)
+            || isForUnownedRun(request);
     if (!isOwner) {
       proposal.answer.completeExceptionally(noLeader(proposal.request));
     }
     return isOwner;
   }
 
-  /** Completes a start with the run that it created or found. Fails it if that run has a different type or input. */
-  private static void completeStart(CompletableFuture<Answer> answer, RunInfo info, Command command, @Nullable RunInfo found) {
+  /**
+   * Completes a start with the run that it created or found. Fails it if that run has a different
+   * type or input.
+   */
+  private static void completeStart(
+      CompletableFuture<Answer> answer, RunInfo info, Command command, @Nullable RunInfo found) {
     Command.Start start = Objects.requireNonNull(startOf(command));
     Envelopes.Comparison same = info.compareStart(start.type(), start.input());
-    if (same == Envelopes.Comparison.UNKNOWN && found != null && Arrays.equals(found.startInput(), info.startInput())) {
+    if (same == Envelopes.Comparison.UNKNOWN
+        && found != null
+        && Arrays.equals(found.startInput(), info.startInput())) {
       // If the inputs were equal, the command would have reused the run's stored bytes.
       same = Envelopes.Comparison.DIFFERENT;
     }
     if (same == Envelopes.Comparison.SAME) {
       answer.complete(new Answer.Started(info.run()));
     } else if (same == Envelopes.Comparison.UNKNOWN) {
-      // Two concurrent starts were encrypted with different keys. The retry finds the run and compares its input.
+      // Two concurrent starts were encrypted with different keys. The retry finds the run and
+      // compares its input.
       answer.completeExceptionally(
           new RefusedException(
               RefusedException.Code.NO_LEADER,
-              "workflow " + info.workflowId() + " was started concurrently by another request; try again"));
+              "workflow "
+                  + info.workflowId()
+                  + " was started concurrently by another request; try again"));
     } else {
       answer.completeExceptionally(
           new RefusedException(
               RefusedException.Code.ID_IN_USE,
-              "workflow id " + info.workflowId() + " belongs to a run of type " + info.type()
-                  + (info.type().equals(start.type()) ? " with another input" : ", not " + start.type())
+              "workflow id "
+                  + info.workflowId()
+                  + " belongs to a run of type "
+                  + info.type()
+                  + (info.type().equals(start.type())
+                      ? " with another input"
+                      : ", not " + start.type())
                   + "; choose another id"));
     }
   }
 
   /** Handles any other applied request, including one that had no effect. */
   void onApplied(Applied.RequestHandled request) {
-    for (Proposal proposal : removePending(new Key(false, request.workflowId(), request.requestId()), any -> true)) {
+    for (Proposal proposal :
+        removePending(new Key(false, request.workflowId(), request.requestId()), any -> true)) {
       if (!confirmOwnerOrFail(proposal)) {
         continue;
       }
@@ -474,16 +538,23 @@ public final class EngineRequests {
         proposal.answer.completeExceptionally(refusal);
       }
     }
-    if (request.status() != Applied.RequestStatus.ACCEPTED && request.status() != Applied.RequestStatus.KNOWN) {
-      // The request may be a start whose signal was rejected by the run, or whose run was rejected by the queue.
-      removePending(Key.start(request.workflowId()), proposal -> proposal.request.requestId().equals(request.requestId()))
-          .forEach(proposal -> proposal.answer.completeExceptionally(Objects.requireNonNull(Commands.refusal(request, proposal.command))));
+    if (request.status() != Applied.RequestStatus.ACCEPTED
+        && request.status() != Applied.RequestStatus.KNOWN) {
+      // The request may be a start whose signal was rejected by the run, or whose run was rejected
+      // by the queue.
+      removePending(
+              Key.start(request.workflowId()),
+              proposal -> proposal.request.requestId().equals(request.requestId()))
+          .forEach(
+              proposal ->
+                  proposal.answer.completeExceptionally(
+                      Objects.requireNonNull(Commands.refusal(request, proposal.command))));
     }
   }
 
   /**
-   * Records the applied index, its term and the number of open runs, and fails the proposals that are now known to be
-   * lost.
+   * Records the applied index, its term and the number of open runs, and fails the proposals that
+   * are now known to be lost.
    */
   void onAppliedUpTo(long index, long term, long open) {
     openRuns = open;
@@ -492,8 +563,8 @@ public final class EngineRequests {
   }
 
   /**
-   * Completes the pending starts that an installed snapshot contains, so that they are not reported as lost. Other
-   * requests are deduplicated when the client retries them.
+   * Completes the pending starts that an installed snapshot contains, so that they are not reported
+   * as lost. Other requests are deduplicated when the client retries them.
    */
   void onSnapshotRestored() {
     List<Key> asked;

@@ -9,23 +9,29 @@ import io.raftoral.workflow.engine.replica.RunMemory;
  * @param term the highest term that the engine has seen
  * @param asleepRuns the number of open runs that are sleeping, and so need no thread on any node
  * @param awakeRuns the number of runs with a replica in this node's memory
- * @param blockedRuns the number of runs whose replica on this node is blocked; {@code describe} gives the reason
+ * @param blockedRuns the number of runs whose replica on this node is blocked; {@code describe}
+ *     gives the reason
  * @param longestBlockedMs the longest time for which any of these runs has been blocked
  * @param stuckRuns the number of runs with a thread on this node that is stuck in workflow code
  * @param effectsInFlight the number of side effects running on this node
  * @param oldestEffectMs the running time of the oldest of these side effects
- * @param leftEffects the number of side effects that timed out or were cancelled, but still run because they ignore
- *     interrupts
+ * @param leftEffects the number of side effects that timed out or were cancelled, but still run
+ *     because they ignore interrupts
  * @param maxOpenRuns the number of open runs at which this node rejects starts
- * @param overloaded whether starts are rejected because running work recently lacked capacity or disks are full
+ * @param overloaded whether starts are rejected because running work recently lacked capacity or
+ *     disks are full
  * @param refusedStarts the number of starts rejected because of overload since the node started
- * @param divergences the number of mismatches between workflow code and a journal since the node started
- * @param toleratedDifferences the number of harmless differences from the entries of other builds since the node started
+ * @param divergences the number of mismatches between workflow code and a journal since the node
+ *     started
+ * @param toleratedDifferences the number of harmless differences from the entries of other builds
+ *     since the node started
  * @param share the fraction of all slots that this node owns, from 0 to 1
  * @param receivedSlots the number of slots received from other nodes since the node started
- * @param failingSchedules the number of schedules whose last two runs failed; 0 unless this node is the leader
+ * @param failingSchedules the number of schedules whose last two runs failed; 0 unless this node is
+ *     the leader
  * @param memory the usage of the memory budget for runs
- * @param quarantinedRuns the number of runs that this node does not execute because they crashed its process
+ * @param quarantinedRuns the number of runs that this node does not execute because they crashed
+ *     its process
  */
 public record EngineStatus(
     boolean active,

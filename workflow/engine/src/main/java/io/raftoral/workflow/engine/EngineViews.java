@@ -49,20 +49,26 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Read access to the state that this node has applied, and to its local replicas of runs. The caller is responsible
- * for any freshness guarantee. May be called on any thread.
+ * Read access to the state that this node has applied, and to its local replicas of runs. The
+ * caller is responsible for any freshness guarantee. May be called on any thread.
  */
 public final class EngineViews {
-  /** A history page token: a run number and a journal cursor. Tokens from release 0.1.0 have no run number. */
+  /**
+   * A history page token: a run number and a journal cursor. Tokens from release 0.1.0 have no run
+   * number.
+   */
   private static final Pattern TOKEN = Pattern.compile("(?:([0-9]{1,18})\\.)?((?:[0-9a-f]{2})*)");
 
   /**
-   * The maximum total size of the values in a run description. It is below the response limit to leave space for other
-   * fields.
+   * The maximum total size of the values in a run description. It is below the response limit to
+   * leave space for other fields.
    */
   private static final int MAX_DISPLAY_BYTES = 2 << 20;
 
-  /** The end of the year 9999. Deadlines are capped to this for display, because they can be as large as any long. */
+  /**
+   * The end of the year 9999. Deadlines are capped to this for display, because they can be as
+   * large as any long.
+   */
   private static final long MAX_DISPLAY_TIME_MS = 253_402_300_799_000L;
 
   private final EngineConfig config;
@@ -108,7 +114,9 @@ public final class EngineViews {
       }
       case Request.Describe describe -> {
         RunDescription run = describe(describe.workflowId(), describe.run());
-        yield run == null ? unknownRun(describe.workflowId(), describe.run()) : new Answer.Described(run);
+        yield run == null
+            ? unknownRun(describe.workflowId(), describe.run())
+            : new Answer.Described(run);
       }
       case Request.History history -> {
         HistoryPage page = history(history.workflowId(), history.pageToken(), history.limit());
@@ -119,7 +127,8 @@ public final class EngineViews {
       case Request.AskQueues ask -> queues(ask.name());
       case Request.AskTypes _ -> new Answer.Types(types.describe());
       case Request.Search search -> new Answer.Matches(finder.search(search.search()));
-      case Request.AskStatistics ask -> new Answer.Statistics(index.statistics(ask.seconds(), clock.nowMs()));
+      case Request.AskStatistics ask ->
+          new Answer.Statistics(index.statistics(ask.seconds(), clock.nowMs()));
     };
   }
 
@@ -128,16 +137,23 @@ public final class EngineViews {
         ? Answer.unknown(id)
         : new Answer.Refused(
             Refusal.UNKNOWN_WORKFLOW,
-            "workflow \"" + id + "\" has no run " + run + ", or it was deleted: raftoral workflow list --id shows its runs");
+            "workflow \""
+                + id
+                + "\" has no run "
+                + run
+                + ", or it was deleted: raftoral workflow list --id shows its runs");
   }
 
   private Answer schedules(String id) {
     if (id.isEmpty()) {
-      return new Answer.Schedules(schedules().stream().map(schedule -> schedule.seen().withoutInput()).toList());
+      return new Answer.Schedules(
+          schedules().stream().map(schedule -> schedule.seen().withoutInput()).toList());
     }
     Schedule found = schedule(id);
     return found == null
-        ? new Answer.Refused(Refusal.UNKNOWN_WORKFLOW, "no schedule has the id \"" + id + "\": raftoral schedule list shows them")
+        ? new Answer.Refused(
+            Refusal.UNKNOWN_WORKFLOW,
+            "no schedule has the id \"" + id + "\": raftoral schedule list shows them")
         : new Answer.Schedules(List.of(found.seen()));
   }
 
@@ -147,7 +163,8 @@ public final class EngineViews {
     }
     QueueDescription found = reader.queue(name, clock.nowMs());
     return found == null
-        ? new Answer.Refused(Refusal.UNKNOWN_WORKFLOW, String.valueOf(Commands.unknownQueue(name).getMessage()))
+        ? new Answer.Refused(
+            Refusal.UNKNOWN_WORKFLOW, String.valueOf(Commands.unknownQueue(name).getMessage()))
         : new Answer.Queues(List.of(found));
   }
 
@@ -217,12 +234,18 @@ public final class EngineViews {
   }
 
   private RunActivity withReportedProgress(RunInfo info, RunActivity doing) {
-    byte[] json = doing.reportedAt() == null ? null : reader.progress(info, BranchPath.ofLabel(doing.branch()));
-    return json == null ? doing : doing.withReported(truncateForDisplay(RunActivity.MAX_REPORTED, json));
+    byte[] json =
+        doing.reportedAt() == null
+            ? null
+            : reader.progress(info, BranchPath.ofLabel(doing.branch()));
+    return json == null
+        ? doing
+        : doing.withReported(truncateForDisplay(RunActivity.MAX_REPORTED, json));
   }
 
   /**
-   * Returns the size limit for each value. If the total is too large, every value gets an equal share of the maximum.
+   * Returns the size limit for each value. If the total is too large, every value gets an equal
+   * share of the maximum.
    */
   private static int maxBytesPerValue(Collection<byte[]> values) {
     long bytes = values.stream().mapToLong(value -> value.length).sum();
@@ -230,14 +253,18 @@ public final class EngineViews {
   }
 
   /**
-   * Returns a value's JSON for display. A truncated value is no longer valid JSON, and ends with a note that says so.
+   * Returns a value's JSON for display. A truncated value is no longer valid JSON, and ends with a
+   * note that says so.
    */
   private static String truncateForDisplay(int maxBytes, byte[] json) {
     String text = Payloads.text(json);
     return json.length <= maxBytes
         ? text
         // A char takes up to three bytes in UTF-8.
-        : Texts.start(text, Math.max(1, maxBytes / 3)) + "… (" + json.length + " bytes in all, too long to be shown)";
+        : Texts.start(text, Math.max(1, maxBytes / 3))
+            + "… ("
+            + json.length
+            + " bytes in all, too long to be shown)";
   }
 
   /** Returns a page of the runs that match the filter. */
@@ -250,7 +277,10 @@ public final class EngineViews {
     return history(id, pageToken, HistoryPage.MAX_PAGE_SIZE);
   }
 
-  /** The token pins the run, so that all pages come from one run even if a newer run takes over the workflow ID. */
+  /**
+   * The token pins the run, so that all pages come from one run even if a newer run takes over the
+   * workflow ID.
+   */
   private @Nullable HistoryPage history(String id, String pageToken, int limit) {
     Matcher token = TOKEN.matcher(pageToken);
     if (!token.matches()) {
@@ -258,7 +288,8 @@ public final class EngineViews {
           RefusedException.Code.BAD_REQUEST,
           "\"" + pageToken + "\" is not a page token from a history response");
     }
-    RunInfo info = token.group(1) == null ? reader.info(id) : reader.info(id, Long.parseLong(token.group(1)));
+    RunInfo info =
+        token.group(1) == null ? reader.info(id) : reader.info(id, Long.parseLong(token.group(1)));
     if (info == null) {
       return null;
     }
@@ -275,15 +306,28 @@ public final class EngineViews {
               filled.entry().outcome().name(),
               displayValue(filled.entry().outcome()),
               filled.entry().author().epoch(),
-              filled.entry().outcome() instanceof Outcome.EffectDone ? idempotencyKey(info, filled) : "",
-              filled.entry().outcome() instanceof Outcome.EffectDone effect ? Payloads.text(effect.input()) : ""));
+              filled.entry().outcome() instanceof Outcome.EffectDone
+                  ? idempotencyKey(info, filled)
+                  : "",
+              filled.entry().outcome() instanceof Outcome.EffectDone effect
+                  ? Payloads.text(effect.input())
+                  : ""));
     }
-    // An older node may serve the next page, and cannot parse a cursor that points past the last entry of a branch.
-    String next = HexFormat.of().formatHex(capabilities.format() >= Format.THIRD ? page.cursorAfterLastEntry() : page.next());
-    return new HistoryPage(entries, next.isEmpty() || capabilities.format() == Format.FIRST ? next : info.run() + "." + next);
+    // An older node may serve the next page, and cannot parse a cursor that points past the last
+    // entry of a branch.
+    String next =
+        HexFormat.of()
+            .formatHex(
+                capabilities.format() >= Format.THIRD ? page.cursorAfterLastEntry() : page.next());
+    return new HistoryPage(
+        entries,
+        next.isEmpty() || capabilities.format() == Format.FIRST ? next : info.run() + "." + next);
   }
 
-  /** Returns the idempotency key of a side effect; empty if the run that executed the effect is unknown. */
+  /**
+   * Returns the idempotency key of a side effect; empty if the run that executed the effect is
+   * unknown.
+   */
   private String idempotencyKey(RunInfo info, StateReader.JournalPage.BranchEntry filled) {
     RunInfo executingRun = info;
     boolean copiedByRestart = filled.entry().author().incarnation() == 0;
@@ -292,11 +336,18 @@ public final class EngineViews {
       return "";
     }
     // An entry that a restart copied keeps the key of the run that executed it.
-    while (copiedByRestart && executingRun != null && filled.entry().timeMs() < executingRun.startedMs()) {
-      executingRun = executingRun.origin().restartOf() == RunInfo.Origin.NO_RUN ? null : reader.info(info.workflowId(), executingRun.origin().restartOf());
+    while (copiedByRestart
+        && executingRun != null
+        && filled.entry().timeMs() < executingRun.startedMs()) {
+      executingRun =
+          executingRun.origin().restartOf() == RunInfo.Origin.NO_RUN
+              ? null
+              : reader.info(info.workflowId(), executingRun.origin().restartOf());
     }
     Runs open = runs.get();
-    return executingRun == null || open == null ? "" : open.operationKey(executingRun, filled.branch(), filled.entry().position());
+    return executingRun == null || open == null
+        ? ""
+        : open.operationKey(executingRun, filled.branch(), filled.entry().position());
   }
 
   /** Formats an outcome's value for display. */
@@ -305,14 +356,16 @@ public final class EngineViews {
       case Outcome.Assigned a -> displayValue(a.result());
       case Outcome.EffectDone e -> displayValue(e.result());
       case Outcome.Computed c -> displayValue(c.result());
-      case Outcome.TimerSet t -> Instant.ofEpochMilli(Math.min(t.deadlineMs(), MAX_DISPLAY_TIME_MS)).toString();
+      case Outcome.TimerSet t ->
+          Instant.ofEpochMilli(Math.min(t.deadlineMs(), MAX_DISPLAY_TIME_MS)).toString();
       case Outcome.TimerFired t -> Instant.ofEpochMilli(t.atMs()).toString();
       case Outcome.TimeRead t -> Instant.ofEpochMilli(t.timeMs()).toString();
       case Outcome.UuidDrawn u -> u.uuid().toString();
       case Outcome.LimitReached l -> l.message();
       case Outcome.Ended e -> displayValue(e.result());
       case Outcome.Received r ->
-          Payloads.text(r.entry().value()) + (r.decodeError().isEmpty() ? "" : " (ignored: " + r.decodeError() + ")");
+          Payloads.text(r.entry().value())
+              + (r.decodeError().isEmpty() ? "" : " (ignored: " + r.decodeError() + ")");
       case Outcome.NothingReceived n -> "";
       case Outcome.Answered a -> displayValue(a.result());
       case Outcome.Cancelled c -> c.reason();
@@ -334,7 +387,8 @@ public final class EngineViews {
   }
 
   /**
-   * Executes a query and returns its result as JSON; null if this node has no run with this workflow ID.
+   * Executes a query and returns its result as JSON; null if this node has no run with this
+   * workflow ID.
    *
    * @throws RefusedException with code {@code BAD_REQUEST} if the query does not exist or fails
    */
@@ -345,7 +399,9 @@ public final class EngineViews {
   /** Whether the run's type is limited to certain nodes and is not registered on this one. */
   public boolean lacksCode(String id) {
     RunInfo info = reader.info(id);
-    return info != null && info.ownerSlot() != info.slot() && types.find(info.type(), info.version()) == null;
+    return info != null
+        && info.ownerSlot() != info.slot()
+        && types.find(info.type(), info.version()) == null;
   }
 
   /** Returns the type of a workflow's latest run; empty if there is none. */
@@ -360,13 +416,16 @@ public final class EngineViews {
   }
 
   /**
-   * Converts a run's result to the encoding that clients of every release can read. Reads the store, so it must not be
-   * called on the apply thread.
+   * Converts a run's result to the encoding that clients of every release can read. Reads the
+   * store, so it must not be called on the apply thread.
    */
   public RunEnd toClientEncoding(RunEnd end) {
     RunInfo info = end.outcome() instanceof Result.Value ? reader.info(end.workflowId()) : null;
     WorkflowType<?, ?> type = info == null ? null : types.find(info.type(), info.version());
-    if (!(end.outcome() instanceof Result.Value value) || info == null || type == null || info.run() != end.run()
+    if (!(end.outcome() instanceof Result.Value value)
+        || info == null
+        || type == null
+        || info.run() != end.run()
         || info.format() == Format.FIRST) {
       return end;
     }
@@ -375,8 +434,10 @@ public final class EngineViews {
     }
     Envelopes envelopes = config.envelopes();
     String what = "the result of " + end.workflowId();
-    byte[] readable = Payloads.forClients(what, type.resultType(), envelopes.open(what, value.json()));
-    return new RunEnd(end.workflowId(), end.run(), end.status(), new Result.Value(envelopes.seal(readable)));
+    byte[] readable =
+        Payloads.forClients(what, type.resultType(), envelopes.open(what, value.json()));
+    return new RunEnd(
+        end.workflowId(), end.run(), end.status(), new Result.Value(envelopes.seal(readable)));
   }
 
   /** Returns the state of this node's replica of a run, including the reason if it is blocked. */
@@ -392,14 +453,23 @@ public final class EngineViews {
     if (open != null) {
       RunProblem problem = bound.problem(info.run());
       long reached =
-          problem != null && problem.kind() == RunProblem.Kind.DIVERGED && problem.position() > 0 ? problem.position() - 1 : position;
+          problem != null && problem.kind() == RunProblem.Kind.DIVERGED && problem.position() > 0
+              ? problem.position() - 1
+              : position;
       return new RunReplica(config.node(), open, problem, List.of(), reached);
     }
     return new RunReplica(
-        config.node(), head.status().ended() ? RunReplica.State.ENDED : RunReplica.State.ASLEEP, null, List.of(), position);
+        config.node(),
+        head.status().ended() ? RunReplica.State.ENDED : RunReplica.State.ASLEEP,
+        null,
+        List.of(),
+        position);
   }
 
-  /** Whether this node's replica of a run is still replaying the journal, so that its state is not final yet. */
+  /**
+   * Whether this node's replica of a run is still replaying the journal, so that its state is not
+   * final yet.
+   */
   public boolean isReplaying(String id) {
     RunInfo info = reader.info(id);
     return info != null && boundRuns().isReplaying(info.run());
@@ -412,15 +482,18 @@ public final class EngineViews {
     return info == null
         ? replica
         : new RunReplica(
-            config.node(), replica.state(), replica.problem(), boundRuns().threads(info.run(), RunDescription.MAX_ACTIVITIES),
+            config.node(),
+            replica.state(),
+            replica.problem(),
+            boundRuns().threads(info.run(), RunDescription.MAX_ACTIVITIES),
             replica.position());
   }
 
   /**
    * Applies an operator's decision about a replica that is blocked on this node.
    *
-   * @param rebuild true to rebuild the replica from the journal; false to stop following the run until this node is
-   *     active for it
+   * @param rebuild true to rebuild the replica from the journal; false to stop following the run
+   *     until this node is active for it
    * @return the state of the replica afterwards
    */
   public RunReplica resolveBlocked(String id, boolean rebuild) {
@@ -431,16 +504,22 @@ public final class EngineViews {
     return replica(id);
   }
 
-  /** Returns this node's announcement: its format and its registered types, sorted by name and version. */
+  /**
+   * Returns this node's announcement: its format and its registered types, sorted by name and
+   * version.
+   */
   public List<TypeVersion> announcedTypes() {
     if (config.format() == Format.FIRST) {
       return types.all();
     }
-    Stream<TypeVersion> own = Stream.concat(Stream.of(Format.announced(config.format())), capabilities.announced(config.sharing()));
+    Stream<TypeVersion> own =
+        Stream.concat(
+            Stream.of(Format.announced(config.format())), capabilities.announced(config.sharing()));
     if (config.format() >= Format.FOURTH) {
       own = Stream.concat(own, deployments().announcement().stream());
     }
-    return Stream.concat(config.format() < Format.THIRD ? own.limit(1) : own, types.all().stream()).toList();
+    return Stream.concat(config.format() < Format.THIRD ? own.limit(1) : own, types.all().stream())
+        .toList();
   }
 
   /** Returns the members' builds and the completed rollouts. */
@@ -453,7 +532,10 @@ public final class EngineViews {
     return capabilities.format();
   }
 
-  /** Whether the group's format may be raised shortly. Runs that start now would keep the old format. */
+  /**
+   * Whether the group's format may be raised shortly. Runs that start now would keep the old
+   * format.
+   */
   public boolean mayRaiseFormat() {
     return capabilities.mayRaiseFormat();
   }
@@ -487,7 +569,8 @@ public final class EngineViews {
     Runs bound = runs.get();
     if (bound == null) {
       throw new RefusedException(
-          RefusedException.Code.UNAVAILABLE, "node " + config.node() + " is not running yet; try again");
+          RefusedException.Code.UNAVAILABLE,
+          "node " + config.node() + " is not running yet; try again");
     }
     return bound;
   }

@@ -12,8 +12,9 @@ import io.raftoral.workflow.wire.Format;
 import java.util.HexFormat;
 
 /**
- * Raises the group's {@link Format} as soon as every member has announced a newer one. The leader proposes the change.
- * If the proposal is lost in a leader change, the next leader repeats it. Thread-safe.
+ * Raises the group's {@link Format} as soon as every member has announced a newer one. The leader
+ * proposes the change. If the proposal is lost in a leader change, the next leader repeats it.
+ * Thread-safe.
  */
 final class FormatUpgrader implements ProposalListener {
   private static final long RETRY_MS = 100;
@@ -27,14 +28,21 @@ final class FormatUpgrader implements ProposalListener {
   @GuardedBy("this")
   private int proposedFormat;
 
-  FormatUpgrader(EngineRuntime runtime, Proposer proposer, ClusterCapabilities capabilities, GroupClock clock) {
+  FormatUpgrader(
+      EngineRuntime runtime,
+      Proposer proposer,
+      ClusterCapabilities capabilities,
+      GroupClock clock) {
     this.runtime = runtime;
     this.proposer = proposer;
     this.capabilities = capabilities;
     this.clock = clock;
   }
 
-  /** Called when this node becomes the active leader. A proposal from an earlier term may have been lost. */
+  /**
+   * Called when this node becomes the active leader. A proposal from an earlier term may have been
+   * lost.
+   */
   void onActivated() {
     synchronized (this) {
       proposedFormat = 0;
@@ -48,8 +56,8 @@ final class FormatUpgrader implements ProposalListener {
   }
 
   /**
-   * Like {@link #maybeRaise}, but ignores members that have never been up. They must first start with a release that
-   * supports the format.
+   * Like {@link #maybeRaise}, but ignores members that have never been up. They must first start
+   * with a release that supports the format.
    */
   void maybeRaiseIgnoringUnseenMembers() {
     raise(capabilities.formatOfSeenMembers());

@@ -9,11 +9,12 @@ import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import java.util.List;
 
 /**
- * Tracks this node's view of the group's leader, and performs leadership transfers. Written by the apply thread; may
- * be read on any thread.
+ * Tracks this node's view of the group's leader, and performs leadership transfers. Written by the
+ * apply thread; may be read on any thread.
  *
- * <p>A transfer follows the rule <b>Transfer</b>: side effects are stopped first, and never restart in that term. The
- * leader can then do no useful work, so it retries with each voter in turn until one takes over.
+ * <p>A transfer follows the rule <b>Transfer</b>: side effects are stopped first, and never restart
+ * in that term. The leader can then do no useful work, so it retries with each voter in turn until
+ * one takes over.
  */
 public final class Leadership {
   /** How long a transfer may take before the next voter is tried, in milliseconds. */
@@ -36,7 +37,9 @@ public final class Leadership {
   /** Runs on the apply thread before this node acts as leader. */
   private volatile Runnable onLeading = () -> {};
 
-  /** The last known leader; {@link Message#NOBODY} if there has been none since this node started. */
+  /**
+   * The last known leader; {@link Message#NOBODY} if there has been none since this node started.
+   */
   private long lastLeader = Message.NOBODY;
 
   /** The last term in which this node was leader; 0 if it never was. */
@@ -73,8 +76,9 @@ public final class Leadership {
   }
 
   /**
-   * Stops side effects and starts a leadership transfer. Does nothing if {@code node} is this node or is not a voter:
-   * side effects would stop needlessly, and without another voter they would never restart.
+   * Stops side effects and starts a leadership transfer. Does nothing if {@code node} is this node
+   * or is not a voter: side effects would stop needlessly, and without another voter they would
+   * never restart.
    */
   void transfer(Group group, Proposer proposer, Runs runs, long node) {
     RoleChange now = role;
@@ -86,13 +90,14 @@ public final class Leadership {
   private void attemptTransfer(Group group, Proposer proposer, long node, long term) {
     if (term != Proposer.PASSIVE && proposer.isLeader(term)) {
       group.transferLeadership(node, term);
-      runtime.schedule(TRANSFER_TIMEOUT_MS, () -> attemptTransfer(group, proposer, nextVoter(node), term));
+      runtime.schedule(
+          TRANSFER_TIMEOUT_MS, () -> attemptTransfer(group, proposer, nextVoter(node), term));
     }
   }
 
   /**
-   * Returns the voter after {@code node} in ID order, wrapping around. Selecting this node wastes one attempt, unless
-   * it has become the only voter. In that case it starts a new term.
+   * Returns the voter after {@code node} in ID order, wrapping around. Selecting this node wastes
+   * one attempt, unless it has become the only voter. In that case it starts a new term.
    */
   private long nextVoter(long node) {
     return voters.stream()
@@ -101,7 +106,8 @@ public final class Leadership {
         .orElse(voters.isEmpty() ? node : voters.getFirst());
   }
 
-  // ------------------------------------------------------------------------------------- the apply thread
+  // ------------------------------------------------------------------------------------- the apply
+  // thread
 
   void setVoters(List<Long> present) {
     voters = present;

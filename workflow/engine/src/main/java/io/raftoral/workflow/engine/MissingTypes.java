@@ -5,14 +5,17 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Decides when a start that some members cannot run is rejected for good. A member that has just restarted announces
- * its types a moment later, so the first rejections are retryable. Thread-safe.
+ * Decides when a start that some members cannot run is rejected for good. A member that has just
+ * restarted announces its types a moment later, so the first rejections are retryable. Thread-safe.
  */
 final class MissingTypes {
   /** How long a reachable member has to announce a type. */
   private static final long GRACE_MS = 1_000;
 
-  /** After this long without a rejection the member may have been restarted, so its grace period begins again. */
+  /**
+   * After this long without a rejection the member may have been restarted, so its grace period
+   * begins again.
+   */
   private static final long FORGET_MS = 5_000;
 
   private final GroupClock clock;
@@ -29,7 +32,8 @@ final class MissingTypes {
   /**
    * Records a rejected start, and returns whether the client should stop retrying it.
    *
-   * @param reachable whether a member that lacks the type is up; one that is down may come back with the type
+   * @param reachable whether a member that lacks the type is up; one that is down may come back
+   *     with the type
    */
   boolean isFinal(String type, boolean reachable) {
     if (!reachable) {
@@ -41,7 +45,8 @@ final class MissingTypes {
         rejections.merge(
             type,
             new Rejections(nowMs, nowMs),
-            (before, now) -> nowMs - before.lastMs > FORGET_MS ? now : new Rejections(before.firstMs, nowMs));
+            (before, now) ->
+                nowMs - before.lastMs > FORGET_MS ? now : new Rejections(before.firstMs, nowMs));
     return nowMs - series.firstMs >= GRACE_MS;
   }
 }

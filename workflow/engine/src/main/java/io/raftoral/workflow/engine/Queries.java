@@ -27,8 +27,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Executes queries against committed state. A query does not need the run's threads, so it works on any node, and for
- * sleeping and finished runs. The caller is responsible for any freshness guarantee. May be called on any thread.
+ * Executes queries against committed state. A query does not need the run's threads, so it works on
+ * any node, and for sleeping and finished runs. The caller is responsible for any freshness
+ * guarantee. May be called on any thread.
  */
 final class Queries {
   private final StateReader reader;
@@ -36,7 +37,8 @@ final class Queries {
   private final Supplier<@Nullable Runs> runs;
   private final Envelopes envelopes;
 
-  Queries(StateReader reader, WorkflowTypes types, Supplier<@Nullable Runs> runs, Envelopes envelopes) {
+  Queries(
+      StateReader reader, WorkflowTypes types, Supplier<@Nullable Runs> runs, Envelopes envelopes) {
     this.reader = reader;
     this.envelopes = envelopes;
     this.types = types;
@@ -55,7 +57,9 @@ final class Queries {
     WorkflowQuery<?, ?> query = type == null ? null : type.queries().get(name);
     Runs open = runs.get();
     if (query != null && open != null && open.isSafeMode()) {
-      throw new RefusedException(RefusedException.Code.UNAVAILABLE, "the node is in safe mode and executes no queries; ask another one");
+      throw new RefusedException(
+          RefusedException.Code.UNAVAILABLE,
+          "the node is in safe mode and executes no queries; ask another one");
     }
     if (query != null) {
       return execute(newest, info, query, argumentJson, variables);
@@ -65,13 +69,23 @@ final class Queries {
       variable = open.initialValue(info.run(), name);
     }
     if (variable != null) {
-      return seal(types.convertForClients(info, name, open("variable " + name + " of " + id, variable)));
+      return seal(
+          types.convertForClients(info, name, open("variable " + name + " of " + id, variable)));
     }
     throw new RefusedException(
         RefusedException.Code.BAD_REQUEST,
-        "workflow type " + info.type() + " version " + info.version() + " has no query \"" + name
-            + "\", and workflow \"" + id + "\" has assigned no variable of that name; there are "
-            + Stream.concat(type == null ? Stream.of() : type.queries().keySet().stream(), variables.keySet().stream())
+        "workflow type "
+            + info.type()
+            + " version "
+            + info.version()
+            + " has no query \""
+            + name
+            + "\", and workflow \""
+            + id
+            + "\" has assigned no variable of that name; there are "
+            + Stream.concat(
+                    type == null ? Stream.of() : type.queries().keySet().stream(),
+                    variables.keySet().stream())
                 .sorted()
                 .toList());
   }
@@ -85,45 +99,57 @@ final class Queries {
     try {
       return envelopes.open(what, stored);
     } catch (PayloadException withoutKey) {
-      throw new RefusedException(RefusedException.Code.UNAVAILABLE, String.valueOf(withoutKey.getMessage()));
+      throw new RefusedException(
+          RefusedException.Code.UNAVAILABLE, String.valueOf(withoutKey.getMessage()));
     }
   }
 
   /**
-   * Selects the run whose variables a query sees. A run that has just continued as new has assigned nothing yet, so
-   * its predecessor is used until it first waits or calls a side effect.
+   * Selects the run whose variables a query sees. A run that has just continued as new has assigned
+   * nothing yet, so its predecessor is used until it first waits or calls a side effect.
    */
   private RunInfo visibleRun(RunInfo newest) {
     RunInfo.Origin origin = newest.origin();
     Runs open = runs.get();
-    if (origin.previous() == RunInfo.Origin.NO_RUN || origin.restartOf() != RunInfo.Origin.NO_RUN || open == null) {
+    if (origin.previous() == RunInfo.Origin.NO_RUN
+        || origin.restartOf() != RunInfo.Origin.NO_RUN
+        || open == null) {
       return newest;
     }
     RunHead head = reader.head(newest);
-    boolean begins = !head.status().ended() && open.hasJustStarted(newest.run(), head.checkpoints());
+    boolean begins =
+        !head.status().ended() && open.hasJustStarted(newest.run(), head.checkpoints());
     RunInfo before = begins ? reader.info(newest.slot(), origin.previous()) : null;
     return before == null ? newest : before;
   }
 
   @SuppressWarnings("NullAway") // an argument is null only if A may be
   private <A extends @Nullable Object, R extends @Nullable Object> byte[] execute(
-      RunInfo newest, RunInfo info, WorkflowQuery<A, R> query, byte[] argumentJson, Map<String, byte[]> variables) {
+      RunInfo newest,
+      RunInfo info,
+      WorkflowQuery<A, R> query,
+      byte[] argumentJson,
+      Map<String, byte[]> variables) {
     String what = "query " + query.name() + " of " + info.workflowId();
     try {
       byte[] json = RequestValues.open(envelopes, "the argument of " + what, argumentJson);
       @SuppressWarnings("unchecked") // the query declares the argument type
-      A argument = (A) Payloads.ofRequests().decode("the argument of " + what, query.argumentType(), json);
+      A argument =
+          (A) Payloads.ofRequests().decode("the argument of " + what, query.argumentType(), json);
       R answer;
       try (WorkflowLog.MdcScope _ = WorkflowLog.MdcScope.open(info)) {
         answer = query.code().answer(new CommittedRunState(newest, info, variables), argument);
       }
-      return seal(Payloads.ofRequests().encode("the answer to " + what, query.resultType(), answer));
+      return seal(
+          Payloads.ofRequests().encode("the answer to " + what, query.resultType(), answer));
     } catch (RaftoralException known) {
       throw known;
     } catch (Exception | StackOverflowError | AssertionError failed) {
       Result.Failure failure = Result.Failure.of(failed);
-      WorkflowLog.logFailure(what, envelopes.areSecret() ? SealedResults.discreet(failure) : failure);
-      throw new RefusedException(RefusedException.Code.BAD_REQUEST, what + " failed: " + failure.causes());
+      WorkflowLog.logFailure(
+          what, envelopes.areSecret() ? SealedResults.discreet(failure) : failure);
+      throw new RefusedException(
+          RefusedException.Code.BAD_REQUEST, what + " failed: " + failure.causes());
     }
   }
 
@@ -160,7 +186,10 @@ final class Queries {
     }
 
     @Override
-    @SuppressWarnings({"unchecked", "NullAway"}) // decoded as the given type; null only if I is nullable
+    @SuppressWarnings({
+      "unchecked",
+      "NullAway"
+    }) // decoded as the given type; null only if I is nullable
     public <I extends @Nullable Object> I input(Class<? super I> type) {
       return (I) decode("the input of " + info.workflowId(), type, info.input());
     }
@@ -179,14 +208,18 @@ final class Queries {
     @SuppressWarnings({"unchecked", "NullAway"}) // as for input(Class)
     public <T extends @Nullable Object> T variable(String name, Class<? super T> type, T initial) {
       byte[] json = variables.get(name);
-      return json == null ? initial : (T) decode("variable " + name + " of " + info.workflowId(), type, json);
+      return json == null
+          ? initial
+          : (T) decode("variable " + name + " of " + info.workflowId(), type, json);
     }
 
     @Override
     @SuppressWarnings({"unchecked", "NullAway"}) // as for input(Class)
     public <T extends @Nullable Object> T variable(String name, TypeRef<T> type, T initial) {
       byte[] json = variables.get(name);
-      return json == null ? initial : (T) decode("variable " + name + " of " + info.workflowId(), type.type(), json);
+      return json == null
+          ? initial
+          : (T) decode("variable " + name + " of " + info.workflowId(), type.type(), json);
     }
   }
 }

@@ -25,14 +25,16 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds waits for a queue permit that cannot end without an operator: the queue does not exist, or its permits are deadlocked.
+ * Finds waits for a queue permit that cannot end without an operator: the queue does not exist, or
+ * its permits are deadlocked.
  *
- * <p>Deadlock detection works on a wait-for graph. A run is deadlocked if every one of its branches waits for a deadlocked child, or for a
- * limit whose permits are all held by deadlocked runs. The search assumes that all reachable runs are deadlocked, then removes those that
- * can make progress until nothing changes. Whatever it cannot see counts as making progress.
+ * <p>Deadlock detection works on a wait-for graph. A run is deadlocked if every one of its branches
+ * waits for a deadlocked child, or for a limit whose permits are all held by deadlocked runs. The
+ * search assumes that all reachable runs are deadlocked, then removes those that can make progress
+ * until nothing changes. Whatever it cannot see counts as making progress.
  *
- * <p>This only reads the state, so it has no effect on the log or on replay (decision 0040). An instance caches its findings, and serves a
- * single request on a single thread.
+ * <p>This only reads the state, so it has no effect on the log or on replay (decision 0040). An
+ * instance caches its findings, and serves a single request on a single thread.
  */
 final class QueueDiagnosis {
   /** The most runs that one search visits, and the most permits that it reads of one queue. */
@@ -50,7 +52,8 @@ final class QueueDiagnosis {
   /**
    * Blocks a wait if at least {@code needed} of {@code runs} are deadlocked.
    *
-   * @param limit describes the queue limit; empty if the wait is for a child, which is then the only run
+   * @param limit describes the queue limit; empty if the wait is for a child, which is then the
+   *     only run
    */
   private record Obstacle(List<RunRef> runs, int needed, String limit) {}
 
@@ -68,7 +71,8 @@ final class QueueDiagnosis {
   }
 
   /**
-   * Whether {@link #annotate} could find anything. Runs that are merely queued are excluded: there may be millions, and they hold nothing.
+   * Whether {@link #annotate} could find anything. Runs that are merely queued are excluded: there
+   * may be millions, and they hold nothing.
    *
    * @param head null if the run is known to be awake
    */
@@ -83,21 +87,34 @@ final class QueueDiagnosis {
       return waits;
     }
     // Every deadlock includes a run that holds a permit, so other runs need not be searched.
-    String deadlock = run.origin().queued() == null ? null : deadlock(new RunRef(run.run(), run.slot()));
+    String deadlock =
+        run.origin().queued() == null ? null : deadlock(new RunRef(run.run(), run.slot()));
     return waits.stream().map(wait -> annotate(wait, deadlock)).toList();
   }
 
   private RunActivity annotate(RunActivity wait, @Nullable String deadlock) {
     if (isQueue(wait) && !reader.hasQueue(wait.name())) {
-      return withError(wait, "there is no queue \"" + wait.name() + "\"; create it with raftoral queue put, or correct the side effect's limit");
+      return withError(
+          wait,
+          "there is no queue \""
+              + wait.name()
+              + "\"; create it with raftoral queue put, or correct the side effect's limit");
     }
     return deadlock != null && (isChild(wait) || isQueue(wait)) ? withError(wait, deadlock) : wait;
   }
 
   private static RunActivity withError(RunActivity wait, String error) {
     return new RunActivity(
-        wait.branch(), wait.kind(), wait.name(), wait.attempt(), wait.since(), wait.until(), wait.node(), null,
-        Texts.cut(error, RunActivity.MAX_ERROR), wait.reportedAt());
+        wait.branch(),
+        wait.kind(),
+        wait.name(),
+        wait.attempt(),
+        wait.since(),
+        wait.until(),
+        wait.node(),
+        null,
+        Texts.cut(error, RunActivity.MAX_ERROR),
+        wait.reportedAt());
   }
 
   private static boolean isChild(RunActivity wait) {
@@ -108,7 +125,8 @@ final class QueueDiagnosis {
     return wait.kind().equals("queue");
   }
 
-  // ------------------------------------------------------------------------------------------ the search
+  // ------------------------------------------------------------------------------------------ the
+  // search
 
   /** Explains why a run is deadlocked, or returns null if it is not. */
   private @Nullable String deadlock(RunRef root) {
@@ -118,9 +136,12 @@ final class QueueDiagnosis {
     // Follows the chain of children to the limit at which it ends.
     Set<RunRef> seen = new HashSet<>();
     for (RunRef run = root; isDeadlocked(run) && seen.add(run); ) {
-      Obstacle obstacle = waits(run).getFirst().obstacles().stream().filter(this::blocks).findFirst().orElseThrow();
+      Obstacle obstacle =
+          waits(run).getFirst().obstacles().stream().filter(this::blocks).findFirst().orElseThrow();
       if (!obstacle.limit().isEmpty()) {
-        return "deadlock: every permit of " + obstacle.limit() + " is held by a run that is itself waiting for a permit, through a child or a"
+        return "deadlock: every permit of "
+            + obstacle.limit()
+            + " is held by a run that is itself waiting for a permit, through a child or a"
             + " side effect; raise the limit, or use a separate queue or key for them";
       }
       run = obstacle.runs().getFirst();
@@ -139,7 +160,9 @@ final class QueueDiagnosis {
         graph.put(run, readWaits(run));
         added.add(run);
         for (Wait wait : waits(run)) {
-          wait.obstacles().stream().filter(each -> expanded.put(each, true) == null).forEach(each -> pending.addAll(each.runs()));
+          wait.obstacles().stream()
+              .filter(each -> expanded.put(each, true) == null)
+              .forEach(each -> pending.addAll(each.runs()));
         }
       }
     }
@@ -149,10 +172,15 @@ final class QueueDiagnosis {
   private void removeProgressing(List<RunRef> runs) {
     for (boolean removed = true; removed; ) {
       removed = false;
-      // Many runs share an obstacle. A verdict that is outdated within a pass is corrected by the next pass.
+      // Many runs share an obstacle. A verdict that is outdated within a pass is corrected by the
+      // next pass.
       IdentityHashMap<Obstacle, Boolean> blocking = new IdentityHashMap<>();
       for (RunRef run : runs.reversed()) {
-        if (waits(run).stream().anyMatch(wait -> wait.obstacles().stream().noneMatch(each -> blocking.computeIfAbsent(each, this::blocks)))) {
+        if (waits(run).stream()
+            .anyMatch(
+                wait ->
+                    wait.obstacles().stream()
+                        .noneMatch(each -> blocking.computeIfAbsent(each, this::blocks)))) {
           graph.put(run, List.of());
           removed = true;
         }
@@ -172,13 +200,19 @@ final class QueueDiagnosis {
     return graph.getOrDefault(run, List.of());
   }
 
-  // ------------------------------------------------------------------------------------------- the graph
+  // ------------------------------------------------------------------------------------------- the
+  // graph
 
-  /** One wait for each branch of a run; none if any branch can make progress regardless of permits. */
+  /**
+   * One wait for each branch of a run; none if any branch can make progress regardless of permits.
+   */
   private List<Wait> readWaits(RunRef ref) {
     RunInfo run = reader.info(ref.slot(), ref.run());
     RunHead head = reader.headOrNull(ref.slot(), ref.run());
-    if (run == null || head == null || head.status().ended() || releasesPermitWhenSuspended(run, head)) {
+    if (run == null
+        || head == null
+        || head.status().ended()
+        || releasesPermitWhenSuspended(run, head)) {
       return List.of();
     }
     QueueEntry queued = permits.queuedEntry(run);
@@ -189,9 +223,11 @@ final class QueueDiagnosis {
     for (RunActivity activity : activities.apply(run, head)) {
       RunInfo child = isChild(activity) ? reader.info(activity.name()) : null;
       if (child != null) {
-        waits.add(new Wait(List.of(new Obstacle(List.of(new RunRef(child.run(), child.slot())), 1, ""))));
+        waits.add(
+            new Wait(List.of(new Obstacle(List.of(new RunRef(child.run(), child.slot())), 1, ""))));
       } else if (!activity.kind().equals("branches") && !(isQueue(activity) && head.isAsleep())) {
-        // The keys of waiting side effects are only in the replicated state once their run is suspended.
+        // The keys of waiting side effects are only in the replicated state once their run is
+        // suspended.
         return List.of();
       }
     }
@@ -201,7 +237,8 @@ final class QueueDiagnosis {
 
   private boolean releasesPermitWhenSuspended(RunInfo run, RunHead head) {
     RunInfo.Queued queued = run.origin().queued();
-    QueueLimits limits = queued == null || head.isAsleep() ? null : permits.limits(queued.entry().queue());
+    QueueLimits limits =
+        queued == null || head.isAsleep() ? null : permits.limits(queued.entry().queue());
     return limits != null && !limits.longSleep().isZero();
   }
 
@@ -228,14 +265,24 @@ final class QueueDiagnosis {
     Map<String, Obstacle> byKey = new HashMap<>();
     held.stream()
         .filter(permit -> limits.runningPerKey() > 0 && !permit.key().isEmpty())
-        .collect(Collectors.groupingBy(RunPermit::key, LinkedHashMap::new, Collectors.mapping(RunPermit::run, Collectors.toList())))
+        .collect(
+            Collectors.groupingBy(
+                RunPermit::key,
+                LinkedHashMap::new,
+                Collectors.mapping(RunPermit::run, Collectors.toList())))
         .forEach(
             (key, runs) -> {
               if (runs.size() >= limits.runningPerKey()) {
-                byKey.put(key, new Obstacle(runs, limits.runningPerKey(), "key \"" + key + "\" in " + name));
+                byKey.put(
+                    key,
+                    new Obstacle(runs, limits.runningPerKey(), "key \"" + key + "\" in " + name));
               }
             });
     boolean full = limits.running() > 0 && held.size() >= limits.running();
-    return new QueueLimitsInUse(full ? new Obstacle(held.stream().map(RunPermit::run).toList(), limits.running(), name) : null, byKey);
+    return new QueueLimitsInUse(
+        full
+            ? new Obstacle(held.stream().map(RunPermit::run).toList(), limits.running(), name)
+            : null,
+        byKey);
   }
 }

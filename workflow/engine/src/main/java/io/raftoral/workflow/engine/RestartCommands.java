@@ -25,8 +25,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Builds the log commands that restart a workflow from a journal position. May be called on any thread; reads the
- * store.
+ * Builds the log commands that restart a workflow from a journal position. May be called on any
+ * thread; reads the store.
  */
 final class RestartCommands {
   /** The maximum size of the copied part of a journal, in bytes. It must fit in one command. */
@@ -51,7 +51,10 @@ final class RestartCommands {
     private final TreeMap<BranchPath, List<ByteString>> outcomes = new TreeMap<>();
     private final TreeMap<BranchPath, List<Long>> timesMs = new TreeMap<>();
 
-    /** The signals that the source run received after the restart position, by inbox sequence number. */
+    /**
+     * The signals that the source run received after the restart position, by inbox sequence
+     * number.
+     */
     private final TreeMap<Long, InboxEntry> signals = new TreeMap<>();
 
     private static final long JOINED = 0;
@@ -67,13 +70,15 @@ final class RestartCommands {
     }
 
     void trackFork(BranchPath branch, long position, Outcome outcome) {
-      if (branch.equals(BranchPath.MAIN) && (outcome instanceof Outcome.Forked || outcome instanceof Outcome.Joined)) {
+      if (branch.equals(BranchPath.MAIN)
+          && (outcome instanceof Outcome.Forked || outcome instanceof Outcome.Joined)) {
         forkedAt = outcome instanceof Outcome.Forked ? position : JOINED;
       }
     }
 
     void add(RunInfo source, BranchPath branch, JournalEntry entry) {
-      ByteString encoded = ByteString.copyFrom(OutcomeCodec.encode(reencryption.outcome(entry.outcome())));
+      ByteString encoded =
+          ByteString.copyFrom(OutcomeCodec.encode(reencryption.outcome(entry.outcome())));
       timesMs.computeIfAbsent(branch, any -> new ArrayList<>()).add(entry.timeMs());
       outcomes.computeIfAbsent(branch, any -> new ArrayList<>()).add(encoded);
       addBytes(source, encoded.size());
@@ -85,7 +90,10 @@ final class RestartCommands {
       addBytes(source, signal.value().length);
     }
 
-    /** Returns the re-encrypted input if the command has space for it; otherwise the new run keeps the stored one. */
+    /**
+     * Returns the re-encrypted input if the command has space for it; otherwise the new run keeps
+     * the stored one.
+     */
     byte[] replacementOfInput(byte[] stored) {
       byte[] replacement = reencryption.replacementOfInput(stored);
       if (bytes + replacement.length > MAX_BYTES) {
@@ -99,15 +107,26 @@ final class RestartCommands {
       bytes += more;
       if (bytes > MAX_BYTES) {
         throw new LimitExceededException(
-            "the journal of workflow \"" + source.workflowId() + "\" up to that position, and the signals after it, have"
-                + " more than " + MAX_BYTES + " bytes, which is more than can be copied; restart it from an earlier one");
+            "the journal of workflow \""
+                + source.workflowId()
+                + "\" up to that position, and the signals after it, have"
+                + " more than "
+                + MAX_BYTES
+                + " bytes, which is more than can be copied; restart it from an earlier one");
       }
     }
 
-    /** Returns the copied outcomes of each branch. Timestamps are included only if every member supports them. */
+    /**
+     * Returns the copied outcomes of each branch. Timestamps are included only if every member
+     * supports them.
+     */
     List<Command.Restart.BranchPrefix> parts(boolean timed) {
       List<Command.Restart.BranchPrefix> parts = new ArrayList<>();
-      outcomes.forEach((branch, list) -> parts.add(new Command.Restart.BranchPrefix(branch, list, timed ? timesMs.getOrDefault(branch, List.of()) : List.of())));
+      outcomes.forEach(
+          (branch, list) ->
+              parts.add(
+                  new Command.Restart.BranchPrefix(
+                      branch, list, timed ? timesMs.getOrDefault(branch, List.of()) : List.of())));
       return parts;
     }
   }
@@ -116,7 +135,9 @@ final class RestartCommands {
     try {
       return command(request);
     } catch (PayloadException codecOutage) {
-      throw new RefusedException(RefusedException.Code.UNAVAILABLE, request.shown() + " was rejected: " + codecOutage.getMessage());
+      throw new RefusedException(
+          RefusedException.Code.UNAVAILABLE,
+          request.shown() + " was rejected: " + codecOutage.getMessage());
     }
   }
 
@@ -127,37 +148,63 @@ final class RestartCommands {
     if (source == null) {
       throw Commands.unknownWorkflow(id);
     }
-    int version = commands.requireStartableType(source.type(), request.version() == 0 ? source.version() : request.version()).version();
+    int version =
+        commands
+            .requireStartableType(
+                source.type(), request.version() == 0 ? source.version() : request.version())
+            .version();
     boolean isDuplicate = reader.request(source, request.requestId()).known();
     if (!isDuplicate) {
       checkRun(source, request);
       checkPosition(source, position);
       checkQueue(source);
     }
-    // Read the count before the signals, so that any signal that is missing from the command changes it.
+    // Read the count before the signals, so that any signal that is missing from the command
+    // changes it.
     RunHead head = reader.head(source);
-    long signalCount = head.status().ended() ? Command.Restart.SOURCE_ENDED : head.requests().signals();
+    long signalCount =
+        head.status().ended() ? Command.Restart.SOURCE_ENDED : head.requests().signals();
     JournalCopy copy = copyJournal(source, position, request.dropsSignals());
     if (!isDuplicate && copy.forkedAt != JournalCopy.JOINED) {
-      // The join would select its deciding branch again, among branches whose outcomes depend on the old decision.
+      // The join would select its deciding branch again, among branches whose outcomes depend on
+      // the old decision.
       throw Commands.badRequest(
-          "at position " + position + " of workflow \"" + id + "\" there are unjoined branches that position " + copy.forkedAt
-              + " has forked: restart from position " + (copy.forkedAt - 1) + ", or from where they are joined");
+          "at position "
+              + position
+              + " of workflow \""
+              + id
+              + "\" there are unjoined branches that position "
+              + copy.forkedAt
+              + " has forked: restart from position "
+              + (copy.forkedAt - 1)
+              + ", or from where they are joined");
     }
     for (InboxEntry waiting : reader.inbox(source)) {
       copy.add(source, waiting);
     }
     boolean replacesInputs = commands.format() >= Format.FOURTH;
     byte[] input = replacesInputs ? copy.replacementOfInput(source.input()) : Reencrypted.UNCHANGED;
-    byte[] startInput = replacesInputs && source.origin().startInput() != null ? copy.replacementOfInput(source.startInput()) : Reencrypted.UNCHANGED;
+    byte[] startInput =
+        replacesInputs && source.origin().startInput() != null
+            ? copy.replacementOfInput(source.startInput())
+            : Reencrypted.UNCHANGED;
     return new Command.Restart(
-        clock.nowMs(), id, source.run(), version, copy.parts(commands.format() >= Format.THIRD), List.copyOf(copy.signals.values()), signalCount, request.requestId(),
-        commands.storedRequester(request.by()), input, startInput);
+        clock.nowMs(),
+        id,
+        source.run(),
+        version,
+        copy.parts(commands.format() >= Format.THIRD),
+        List.copyOf(copy.signals.values()),
+        signalCount,
+        request.requestId(),
+        commands.storedRequester(request.by()),
+        input,
+        startInput);
   }
 
   /**
-   * Checks that the request targets the source run. The command names its source, so it has no effect if another run
-   * replaces the source before the command is applied.
+   * Checks that the request targets the source run. The command names its source, so it has no
+   * effect if another run replaces the source before the command is applied.
    */
   private void checkRun(RunInfo source, Request.Restart request) {
     if (request.run() == Request.Command.ANY_RUN || request.run() == source.run()) {
@@ -168,17 +215,32 @@ final class RestartCommands {
     }
     if (request.position() > 0) {
       throw Commands.badRequest(
-          "workflow \"" + source.workflowId() + "\" has continued as run " + source.run() + ", and position " + request.position()
-              + " is one of run " + request.run() + ": look at its history again");
+          "workflow \""
+              + source.workflowId()
+              + "\" has continued as run "
+              + source.run()
+              + ", and position "
+              + request.position()
+              + " is one of run "
+              + request.run()
+              + ": look at its history again");
     }
   }
 
-  /** A finished run needs a new permit. Restarting it without its queue would silently bypass the queue's limits. */
+  /**
+   * A finished run needs a new permit. Restarting it without its queue would silently bypass the
+   * queue's limits.
+   */
   private void checkQueue(RunInfo source) {
     RunInfo.Queued queued = source.origin().queued();
-    if (queued != null && reader.status(source).ended() && !reader.hasQueue(queued.entry().queue())) {
+    if (queued != null
+        && reader.status(source).ended()
+        && !reader.hasQueue(queued.entry().queue())) {
       throw Commands.badRequest(
-          "workflow \"" + source.workflowId() + "\" was not restarted: there is no queue \"" + queued.entry().queue()
+          "workflow \""
+              + source.workflowId()
+              + "\" was not restarted: there is no queue \""
+              + queued.entry().queue()
               + "\" any more; create it with raftoral queue put, or start a new run");
     }
   }
@@ -188,13 +250,20 @@ final class RestartCommands {
     long last = head.main().next() - (head.status().ended() ? 2 : 1);
     if (position < 0 || position > last) {
       throw Commands.badRequest(
-          "workflow \"" + source.workflowId() + "\" can be restarted from position 0 to " + last + " of its main branch, not "
-              + position + ": raftoral workflow history shows what was done at each");
+          "workflow \""
+              + source.workflowId()
+              + "\" can be restarted from position 0 to "
+              + last
+              + " of its main branch, not "
+              + position
+              + ": raftoral workflow history shows what was done at each");
     }
   }
 
   private JournalCopy copyJournal(RunInfo source, long position, boolean dropsSignals) {
-    JournalCopy copy = new JournalCopy(new Reencryption(commands.format() >= Format.THIRD ? envelopes : Envelopes.NONE));
+    JournalCopy copy =
+        new JournalCopy(
+            new Reencryption(commands.format() >= Format.THIRD ? envelopes : Envelopes.NONE));
     // These updates are kept even if signals are dropped, because their callers are still waiting.
     Map<String, InboxEntry> unanswered = new TreeMap<>();
     copy.outcomes.put(BranchPath.MAIN, new ArrayList<>());
@@ -203,7 +272,10 @@ final class RestartCommands {
       StateReader.JournalPage page = reader.journalPage(source, cursor, PAGE_SIZE);
       for (StateReader.JournalPage.BranchEntry filled : page.entries()) {
         BranchPath branch = filled.branch();
-        long at = branch.path().isEmpty() ? filled.entry().position() : branch.path().getFirst().position();
+        long at =
+            branch.path().isEmpty()
+                ? filled.entry().position()
+                : branch.path().getFirst().position();
         if (at <= position) {
           copy.trackFork(branch, at, filled.entry().outcome());
           copy.add(source, branch, filled.entry());

@@ -28,7 +28,9 @@ public record RunEnd(String workflowId, long run, RunStatus status, Result outco
     return switch (outcome) {
       case Result.Value value -> new Answer.Completed(value.json());
       case Result.Failure failure -> Answer.Failed.of(status, failure);
-      case Result.Unknown _ -> throw new IllegalStateException("the end of \"" + workflowId + "\" is recorded as unknown");
+      case Result.Unknown _ ->
+          throw new IllegalStateException(
+              "the end of \"" + workflowId + "\" is recorded as unknown");
     };
   }
 }

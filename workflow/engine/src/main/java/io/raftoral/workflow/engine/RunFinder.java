@@ -39,7 +39,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Lists and searches runs, and builds their summaries. May be called on any thread. */
 final class RunFinder {
-  /** The maximum number of runs examined for one page, including those that do not match the filter. */
+  /**
+   * The maximum number of runs examined for one page, including those that do not match the filter.
+   */
   static final int MAX_EXAMINED = 10_000;
 
   /** The maximum length of a failure message in a search result. */
@@ -53,7 +55,12 @@ final class RunFinder {
   /** Returns null until the engine is bound to its group. */
   private final Supplier<@Nullable Runs> runs;
 
-  RunFinder(StateReader reader, RunIndex index, SearchableFields searchable, GroupClock clock, Supplier<@Nullable Runs> runs) {
+  RunFinder(
+      StateReader reader,
+      RunIndex index,
+      SearchableFields searchable,
+      GroupClock clock,
+      Supplier<@Nullable Runs> runs) {
     this.reader = reader;
     this.index = index;
     this.searchable = searchable;
@@ -62,14 +69,16 @@ final class RunFinder {
   }
 
   /**
-   * Returns a page of runs in storage order. The scan is bounded, so a page may be short or empty without being the
-   * last.
+   * Returns a page of runs in storage order. The scan is bounded, so a page may be short or empty
+   * without being the last.
    */
   RunPage list(RunFilter filter) {
     String id = filter.workflowId();
     // All runs of a workflow ID are in the same slot.
     Cursor from =
-        id != null && filter.pageToken().isEmpty() ? new Cursor(KeyLayout.slot(id), 0) : Cursor.parse(filter.pageToken());
+        id != null && filter.pageToken().isEmpty()
+            ? new Cursor(KeyLayout.slot(id), 0)
+            : Cursor.parse(filter.pageToken());
     List<VariableMatcher> matchers = filter.variables().stream().map(VariableMatcher::of).toList();
     List<RunSummary> found = new ArrayList<>();
     ChangeIdFilter change = new ChangeIdFilter(filter, runs.get());
@@ -89,7 +98,8 @@ final class RunFinder {
           examined[0]++;
           if (matchesFilter(filter, matchers, info, head) && change.evaluate(info)) {
             RunSummary run = summary(info, head, activities(info, head, diagnosis));
-            if (filter.stuckFor() == null || run.activity() != null && run.activity().isStuckFor(filter.stuckFor(), now)) {
+            if (filter.stuckFor() == null
+                || run.activity() != null && run.activity().isStuckFor(filter.stuckFor(), now)) {
               found.add(run);
             }
           }
@@ -117,37 +127,52 @@ final class RunFinder {
       return new RunMatches(due, "", RunMatches.UNKNOWN, due.size(), index.state());
     }
     QueueDiagnosis diagnosis = newDiagnosis();
-    RunMatches found = index.search(
-        search,
-        (slot, number) -> {
-          if (filter.stuckFor() != null && !isStuck(slot, number, filter.stuckFor(), now, diagnosis)) {
-            return null;
-          }
-          RunInfo info = reader.info(slot, number);
-          RunHead head = info == null ? null : reader.headOrNull(slot, number);
-          if (info == null || head == null || !matchesFilter(filter, matchers, info, head) || !change.evaluate(info)) {
-            return null;
-          }
-          return new RunMatches.Match(summary(info, head, activities(info, head, diagnosis)), parentWorkflowId(info), failureSummary(info, head), searchable.values(info));
-        },
-        !matchers.stream().allMatch(matcher -> searchable.isSearchable(matcher.variable())) || filter.stuckFor() != null || filter.diverged() || filter.workflowId() != null
-            || SearchConditions.asksForChange(filter),
-        change::isFull);
+    RunMatches found =
+        index.search(
+            search,
+            (slot, number) -> {
+              if (filter.stuckFor() != null
+                  && !isStuck(slot, number, filter.stuckFor(), now, diagnosis)) {
+                return null;
+              }
+              RunInfo info = reader.info(slot, number);
+              RunHead head = info == null ? null : reader.headOrNull(slot, number);
+              if (info == null
+                  || head == null
+                  || !matchesFilter(filter, matchers, info, head)
+                  || !change.evaluate(info)) {
+                return null;
+              }
+              return new RunMatches.Match(
+                  summary(info, head, activities(info, head, diagnosis)),
+                  parentWorkflowId(info),
+                  failureSummary(info, head),
+                  searchable.values(info));
+            },
+            !matchers.stream().allMatch(matcher -> searchable.isSearchable(matcher.variable()))
+                || filter.stuckFor() != null
+                || filter.diverged()
+                || filter.workflowId() != null
+                || SearchConditions.asksForChange(filter),
+            change::isFull);
     change.finishPage();
     if (SearchConditions.asksForChange(filter) && !found.index().complete()) {
       throw new RefusedException(
-          RefusedException.Code.UNAVAILABLE, "the search index is still being built and may miss matching runs; try again, or list the runs");
+          RefusedException.Code.UNAVAILABLE,
+          "the search index is still being built and may miss matching runs; try again, or list the runs");
     }
     return found;
   }
 
   /**
-   * Returns the open runs that wait for a deadline, earliest first. The state indexes sleeping runs by deadline within
-   * each slot.
+   * Returns the open runs that wait for a deadline, earliest first. The state indexes sleeping runs
+   * by deadline within each slot.
    */
-  private List<RunMatches.Match> findDueBefore(Instant before, RunFilter filter, List<VariableMatcher> matchers, ChangeIdFilter change) {
+  private List<RunMatches.Match> findDueBefore(
+      Instant before, RunFilter filter, List<VariableMatcher> matchers, ChangeIdFilter change) {
     List<RunInfo> waiting = new ArrayList<>();
-    for (DueIndex.SleepingRun sleeping : reader.dueIndex().runsToWake(before.toEpochMilli(), MAX_EXAMINED)) {
+    for (DueIndex.SleepingRun sleeping :
+        reader.dueIndex().runsToWake(before.toEpochMilli(), MAX_EXAMINED)) {
       RunInfo info = reader.info(sleeping.slot(), sleeping.run());
       if (info != null) {
         waiting.add(info.withoutLargeInput());
@@ -157,28 +182,45 @@ final class RunFinder {
     List<RunMatches.Match> due = new ArrayList<>();
     for (RunInfo info : waiting) {
       RunHead head = reader.headOrNull(info.slot(), info.run());
-      if (head == null || head.status().ended() || !matchesFilter(filter, matchers, info, head) || !change.evaluate(info)) {
+      if (head == null
+          || head.status().ended()
+          || !matchesFilter(filter, matchers, info, head)
+          || !change.evaluate(info)) {
         continue;
       }
       rawActivities(info, head).stream()
-          .filter(activity -> activity.until() != null && !activity.kind().equals("effect") && activity.until().isBefore(before))
+          .filter(
+              activity ->
+                  activity.until() != null
+                      && !activity.kind().equals("effect")
+                      && activity.until().isBefore(before))
           .min(Comparator.comparing(activity -> Objects.requireNonNull(activity.until())))
           .ifPresent(
               activity ->
-                  due.add(new RunMatches.Match(summary(info, head, List.of(activity)), parentWorkflowId(info), "", searchable.values(info))));
+                  due.add(
+                      new RunMatches.Match(
+                          summary(info, head, List.of(activity)),
+                          parentWorkflowId(info),
+                          "",
+                          searchable.values(info))));
     }
-    due.sort(Comparator.comparing(match -> Objects.requireNonNull(Objects.requireNonNull(match.run().activity()).until())));
+    due.sort(
+        Comparator.comparing(
+            match ->
+                Objects.requireNonNull(Objects.requireNonNull(match.run().activity()).until())));
     return due.subList(0, Math.min(filter.pageSize(), due.size()));
   }
 
-  private boolean matchesFilter(RunFilter filter, List<VariableMatcher> matchers, RunInfo info, RunHead head) {
+  private boolean matchesFilter(
+      RunFilter filter, List<VariableMatcher> matchers, RunInfo info, RunHead head) {
     return (!filter.newest() || reader.isNewest(info))
         && (filter.workflowId() == null || filter.workflowId().equals(info.workflowId()))
         && (filter.type() == null || filter.type().equals(info.type()))
         && (filter.status() == null || filter.status() == head.status())
         && (!SearchConditions.onlyOpen(filter) || !head.status().ended())
         && (filter.startedFrom() == null || info.startedMs() >= filter.startedFrom().toEpochMilli())
-        && (filter.startedBefore() == null || info.startedMs() < filter.startedBefore().toEpochMilli())
+        && (filter.startedBefore() == null
+            || info.startedMs() < filter.startedBefore().toEpochMilli())
         && (matchers.isEmpty() || matchesVariables(matchers, info))
         && (!filter.diverged() || !reader.divergences(info).isEmpty());
   }
@@ -208,14 +250,16 @@ final class RunFinder {
   }
 
   /**
-   * Whether a run has been stuck for {@code time}. Few open runs are, so the common case is cheap: it reads nothing
-   * for an awake run, and only the head for any other.
+   * Whether a run has been stuck for {@code time}. Few open runs are, so the common case is cheap:
+   * it reads nothing for an awake run, and only the head for any other.
    */
-  private boolean isStuck(int slot, long run, Duration time, Instant now, QueueDiagnosis diagnosis) {
+  private boolean isStuck(
+      int slot, long run, Duration time, Instant now, QueueDiagnosis diagnosis) {
     Runs open = runs.get();
     RunReplica.State state = open == null ? null : open.state(run);
     // A replica can be blocked on this node while the run is sleeping on all others.
-    RunHead head = state == null || state == RunReplica.State.BLOCKED ? reader.headOrNull(slot, run) : null;
+    RunHead head =
+        state == null || state == RunReplica.State.BLOCKED ? reader.headOrNull(slot, run) : null;
     List<RunActivity> activities =
         open != null && state != null && (head == null || !head.isAsleep())
             ? open.activities(run, RunDescription.MAX_ACTIVITIES)
@@ -223,9 +267,14 @@ final class RunFinder {
     if (QueueDiagnosis.applies(head, activities)) {
       RunInfo info = reader.info(slot, run);
       RunHead current = head != null ? head : reader.headOrNull(slot, run);
-      activities = info == null || current == null ? List.of() : diagnosis.annotate(info, current, activities);
+      activities =
+          info == null || current == null
+              ? List.of()
+              : diagnosis.annotate(info, current, activities);
     }
-    return RunActivity.foremost(activities).filter(activity -> activity.isStuckFor(time, now)).isPresent();
+    return RunActivity.foremost(activities)
+        .filter(activity -> activity.isStuckFor(time, now))
+        .isPresent();
   }
 
   RunSummary summary(RunInfo info, RunHead head, List<RunActivity> activities) {
@@ -242,7 +291,10 @@ final class RunFinder {
         head.status().ended() ? reader.successor(info) : RunInfo.Origin.NO_RUN);
   }
 
-  /** Returns the activity of each branch; empty if the run has finished or this node does not execute its code. */
+  /**
+   * Returns the activity of each branch; empty if the run has finished or this node does not
+   * execute its code.
+   */
   List<RunActivity> activities(RunInfo info, RunHead head) {
     return activities(info, head, newDiagnosis());
   }
@@ -269,18 +321,28 @@ final class RunFinder {
     // The run was suspended in format 1, which does not record what it waits for.
     long next = head.main().next();
     List<JournalEntry> last = reader.newestEntries(info, next, 1);
-    Instant since = Instant.ofEpochMilli(last.isEmpty() ? info.startedMs() : last.getFirst().timeMs());
+    Instant since =
+        Instant.ofEpochMilli(last.isEmpty() ? info.startedMs() : last.getFirst().timeMs());
     Instant until = head.wakeMs() == RunHead.NEVER ? null : Instant.ofEpochMilli(head.wakeMs());
-    return List.of(new RunActivity("", until == null ? "wait" : "timer", "", 0, since, until, "", null, "", null));
+    return List.of(
+        new RunActivity(
+            "", until == null ? "wait" : "timer", "", 0, since, until, "", null, "", null));
   }
 
-  /** Returns a short description of why a run ended without a result; empty if it is open or did not fail. */
+  /**
+   * Returns a short description of why a run ended without a result; empty if it is open or did not
+   * fail.
+   */
   private String failureSummary(RunInfo info, RunHead head) {
-    boolean failed = head.status().ended() && head.status() != RunStatus.COMPLETED && head.status() != RunStatus.CONTINUED_AS_NEW;
+    boolean failed =
+        head.status().ended()
+            && head.status() != RunStatus.COMPLETED
+            && head.status() != RunStatus.CONTINUED_AS_NEW;
     if (!failed || !(reader.result(info, head) instanceof Result.Failure failure)) {
       return "";
     }
-    String text = failure.message().isEmpty() ? failure.type() : failure.type() + ": " + failure.message();
+    String text =
+        failure.message().isEmpty() ? failure.type() : failure.type() + ": " + failure.message();
     // A truncated envelope could not be decrypted.
     return Envelopes.isSealed(failure.message()) ? text : Texts.start(text, MAX_FAILURE_CHARS);
   }
@@ -288,7 +350,9 @@ final class RunFinder {
   /** Returns the workflow ID of the parent run; empty if there is none. */
   String parentWorkflowId(RunInfo info) {
     RunInfo parent =
-        info.origin().parent() == RunInfo.Origin.NO_RUN ? null : reader.info(info.origin().parentSlot(), info.origin().parent());
+        info.origin().parent() == RunInfo.Origin.NO_RUN
+            ? null
+            : reader.info(info.origin().parentSlot(), info.origin().parent());
     return parent == null ? "" : parent.workflowId();
   }
 
@@ -296,7 +360,8 @@ final class RunFinder {
   private record VariableMatcher(String variable, JsonMatch match) {
     static VariableMatcher of(VariableCondition condition) {
       try {
-        return new VariableMatcher(condition.variable(), JsonMatch.of(condition.comparison(), condition.json()));
+        return new VariableMatcher(
+            condition.variable(), JsonMatch.of(condition.comparison(), condition.json()));
       } catch (IllegalArgumentException malformed) {
         throw new RefusedException(
             RefusedException.Code.BAD_REQUEST,
@@ -326,7 +391,8 @@ final class RunFinder {
         // Rejected below, like any other invalid token.
       }
       throw new RefusedException(
-          RefusedException.Code.BAD_REQUEST, "\"" + token + "\" is not a page token from a list response");
+          RefusedException.Code.BAD_REQUEST,
+          "\"" + token + "\" is not a page token from a list response");
     }
   }
 }

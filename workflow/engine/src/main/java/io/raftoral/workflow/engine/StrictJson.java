@@ -18,12 +18,14 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Rejects request payloads with JSON fields that the target type does not declare, if this node knows that type.
+ * Rejects request payloads with JSON fields that the target type does not declare, if this node
+ * knows that type.
  *
- * <p>A workflow that is not a workflow class reveals its payload types only while it runs. For a run that is sleeping
- * or has not reached that point, the check uses the type that other runs of the same workflow type have used on this
- * node. If the type is still unknown, the run itself ignores the payload and records that in its journal. Other errors
- * are detected when the payload is decoded. May be called on any thread.
+ * <p>A workflow that is not a workflow class reveals its payload types only while it runs. For a
+ * run that is sleeping or has not reached that point, the check uses the type that other runs of
+ * the same workflow type have used on this node. If the type is still unknown, the run itself
+ * ignores the payload and records that in its journal. Other errors are detected when the payload
+ * is decoded. May be called on any thread.
  */
 public final class StrictJson {
   private final StateReader reader;
@@ -31,7 +33,8 @@ public final class StrictJson {
   private final Supplier<@Nullable Runs> runs;
   private final Envelopes envelopes;
 
-  StrictJson(StateReader reader, WorkflowTypes types, Supplier<@Nullable Runs> runs, Envelopes envelopes) {
+  StrictJson(
+      StateReader reader, WorkflowTypes types, Supplier<@Nullable Runs> runs, Envelopes envelopes) {
     this.reader = reader;
     this.envelopes = envelopes;
     this.types = types;
@@ -49,10 +52,13 @@ public final class StrictJson {
       case Request.StartAgain again -> {
         Request.Start start = again.start();
         checkInput(start.type(), start.version(), start.inputJson());
-        checkStartSignal(start.workflowId(), start.type(), start.version(), again.signal(), again.signalJson());
+        checkStartSignal(
+            start.workflowId(), start.type(), start.version(), again.signal(), again.signalJson());
       }
-      case Request.Signal signal -> checkSignal(signal.workflowId(), signal.name(), signal.json(), signal.update());
-      case Request.Query query -> checkQueryArgument(query.workflowId(), query.name(), query.argumentJson());
+      case Request.Signal signal ->
+          checkSignal(signal.workflowId(), signal.name(), signal.json(), signal.update());
+      case Request.Query query ->
+          checkQueryArgument(query.workflowId(), query.name(), query.argumentJson());
       case Request.CreateSchedule create -> {
         Schedule schedule = create.schedule();
         checkInput(schedule.type(), 0, schedule.input());
@@ -84,7 +90,10 @@ public final class StrictJson {
 
   private @Nullable Type signalType(RunInfo info, String signal) {
     Runs open = runs.get();
-    Type type = open == null ? null : open.signalType(info, signal, reader.head(info).requests().pending() == 0);
+    Type type =
+        open == null
+            ? null
+            : open.signalType(info, signal, reader.head(info).requests().pending() == 0);
     return type == null ? types.seenMessageType(info.type(), info.version(), signal, false) : type;
   }
 
@@ -99,7 +108,10 @@ public final class StrictJson {
   private void checkStartSignal(String id, String type, int version, String signal, byte[] json) {
     WorkflowType<?, ?> found = types.find(type, version);
     Type declared = found == null ? null : Runs.declaredSignalType(found, signal);
-    Type read = declared != null || found == null ? declared : types.seenMessageType(type, found.version(), signal, false);
+    Type read =
+        declared != null || found == null
+            ? declared
+            : types.seenMessageType(type, found.version(), signal, false);
     if (read != null) {
       check("the value of signal " + signal, read, json);
     } else {
@@ -119,14 +131,16 @@ public final class StrictJson {
 
   private void check(String what, Type type, byte[] stored) {
     if (Envelopes.isSealed(stored) && !envelopes.areSecret()) {
-      // This node cannot decrypt it. The node that executes the request must be able to, or reports the error.
+      // This node cannot decrypt it. The node that executes the request must be able to, or reports
+      // the error.
       return;
     }
     byte[] json = RequestValues.open(envelopes, what, stored);
     try {
       Payloads.ofRequests().checkFields(what, type, json);
     } catch (PayloadException unknown) {
-      throw new RefusedException(RefusedException.Code.BAD_REQUEST, String.valueOf(unknown.getMessage()));
+      throw new RefusedException(
+          RefusedException.Code.BAD_REQUEST, String.valueOf(unknown.getMessage()));
     }
   }
 }

@@ -20,11 +20,11 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets callers wait until this node has applied the end of a run, the result of an update, or a log index. It works on
- * any node, and for workflow IDs that the node has not seen yet.
+ * Lets callers wait until this node has applied the end of a run, the result of an update, or a log
+ * index. It works on any node, and for workflow IDs that the node has not seen yet.
  *
- * <p>May be called on any thread. Futures are completed on the apply thread, so their callbacks must be fast.
- * Cancelling a future removes the waiter.
+ * <p>May be called on any thread. Futures are completed on the apply thread, so their callbacks
+ * must be fast. Cancelling a future removes the waiter.
  */
 public final class Waits {
   private final StateReader reader;
@@ -58,8 +58,8 @@ public final class Waits {
   }
 
   /**
-   * An in-memory check that a run is open. It may miss open runs, and turns false before the run's waiters are
-   * completed.
+   * An in-memory check that a run is open. It may miss open runs, and turns false before the run's
+   * waiters are completed.
    */
   interface AwakeRuns {
     boolean contains(String workflowId, long run);
@@ -70,28 +70,37 @@ public final class Waits {
     this.awake = awake;
   }
 
-  /** Serves a client's wait request. The future completes when the awaited event is applied on this node. */
+  /**
+   * Serves a client's wait request. The future completes when the awaited event is applied on this
+   * node.
+   */
   public CompletableFuture<Answer> await(Request.Wait wait) {
     return switch (wait) {
       case Request.AwaitEnd end -> answered(awaitEnd(end.workflowId(), end.run()), RunEnd::answer);
-      case Request.AwaitUpdate update -> answered(awaitUpdate(update.workflowId(), update.requestId()), Answer::of);
+      case Request.AwaitUpdate update ->
+          answered(awaitUpdate(update.workflowId(), update.requestId()), Answer::of);
     };
   }
 
-  private static <T> CompletableFuture<Answer> answered(CompletableFuture<T> event, Function<T, Answer> view) {
+  private static <T> CompletableFuture<Answer> answered(
+      CompletableFuture<T> event, Function<T, Answer> view) {
     CompletableFuture<Answer> answer = event.thenApply(view);
     Futures.whenEnded(answer, () -> event.cancel(false));
     return answer;
   }
 
-  /** Completes when the end of the workflow's latest run is applied, or immediately if it already is. */
+  /**
+   * Completes when the end of the workflow's latest run is applied, or immediately if it already
+   * is.
+   */
   public CompletableFuture<RunEnd> awaitEnd(String id) {
     return awaitEnd(id, Request.AwaitEnd.ANY);
   }
 
   /** Completes when the end of {@code run}, or of a later run with this workflow ID, is applied. */
   public CompletableFuture<RunEnd> awaitEnd(String id, long run) {
-    // Register before reading the state, here and below, so that an event applied in between is not missed.
+    // Register before reading the state, here and below, so that an event applied in between is not
+    // missed.
     CompletableFuture<RunEnd> future = ends.add(new EndKey(id, run));
     if (run == Request.AwaitEnd.ANY || !(awake.contains(id, run) || reader.isOpen(id, run))) {
       completeIfEnded(id);
@@ -99,7 +108,10 @@ public final class Waits {
     return failIfStopped(ends, future);
   }
 
-  /** Completes with the result of an update. Fails with {@code RUN_ENDED} if the run ends without producing one. */
+  /**
+   * Completes with the result of an update. Fails with {@code RUN_ENDED} if the run ends without
+   * producing one.
+   */
   public CompletableFuture<Result> awaitUpdate(String id, String requestId) {
     UpdateKey update = new UpdateKey(id, requestId);
     CompletableFuture<Result> future = updates.add(update);
@@ -114,7 +126,8 @@ public final class Waits {
     return failIfStopped(indexes, future);
   }
 
-  private <T extends @Nullable Object> CompletableFuture<T> failIfStopped(Waiters<?, T> waiters, CompletableFuture<T> future) {
+  private <T extends @Nullable Object> CompletableFuture<T> failIfStopped(
+      Waiters<?, T> waiters, CompletableFuture<T> future) {
     RaftoralException why = stopCause;
     if (why != null) {
       waiters.fail(why);
@@ -145,7 +158,8 @@ public final class Waits {
     }
   }
 
-  // ------------------------------------------------------------------------------------- the apply thread
+  // ------------------------------------------------------------------------------------- the apply
+  // thread
 
   void onUpdateAnswered(Applied.UpdateAnswered answered) {
     answered(new UpdateKey(answered.info().workflowId(), answered.requestId()), answered.answer());
@@ -158,13 +172,16 @@ public final class Waits {
   void onRunEnded(Applied.Ended ended) {
     if (ended.status() != RunStatus.CONTINUED_AS_NEW) {
       failPendingUpdates(ended.info().workflowId());
-      onRunEnded(new RunEnd(ended.info().workflowId(), ended.info().run(), ended.status(), ended.result()));
+      onRunEnded(
+          new RunEnd(
+              ended.info().workflowId(), ended.info().run(), ended.status(), ended.result()));
     }
   }
 
   /** Completes the waiters for this run and for earlier runs with the same workflow ID. */
   void onRunEnded(RunEnd end) {
-    ends.complete(new EndKey(end.workflowId(), 0), new EndKey(end.workflowId(), end.run() + 1), end);
+    ends.complete(
+        new EndKey(end.workflowId(), 0), new EndKey(end.workflowId(), end.run() + 1), end);
   }
 
   /** Fails the pending updates of a run that ended without continuing as new. */
@@ -177,7 +194,9 @@ public final class Waits {
     indexes.complete(0L, index + 1, null);
   }
 
-  /** Rechecks all waiters after a snapshot was installed, because it may contain the awaited events. */
+  /**
+   * Rechecks all waiters after a snapshot was installed, because it may contain the awaited events.
+   */
   void onSnapshotRestored() {
     updates.keys().forEach(this::completeIfAnswered);
     ends.keys().forEach(end -> completeIfEnded(end.workflowId()));
@@ -192,8 +211,9 @@ public final class Waits {
   }
 
   /**
-   * Pending futures, sorted by the event that they wait for. Callers must check the state again after registering, so
-   * that they miss no event. Thread-safe; futures are completed outside the lock.
+   * Pending futures, sorted by the event that they wait for. Callers must check the state again
+   * after registering, so that they miss no event. Thread-safe; futures are completed outside the
+   * lock.
    *
    * @param <K> the awaited event; one applied event completes a range of keys
    * @param <T> the result of the futures
@@ -206,8 +226,8 @@ public final class Waits {
     private int waiting;
 
     /**
-     * A future that deregisters itself when cancelled. Clients poll repeatedly during long waits, so it would
-     * otherwise leak.
+     * A future that deregisters itself when cancelled. Clients poll repeatedly during long waits,
+     * so it would otherwise leak.
      */
     private final class Waiter extends CompletableFuture<T> {
       private final K key;
@@ -233,7 +253,9 @@ public final class Waits {
         waiter.completeExceptionally(
             new RefusedException(
                 RefusedException.Code.OVERLOADED,
-                "more than " + MAX_WAITERS + " requests are already waiting on this node; try again later"));
+                "more than "
+                    + MAX_WAITERS
+                    + " requests are already waiting on this node; try again later"));
         return waiter;
       }
       byKey.computeIfAbsent(key, any -> new ArrayList<>()).add(waiter);

@@ -64,9 +64,10 @@ import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The replicated state machine that executes workflows. It applies the entries that the group commits, and runs each
- * open workflow: actively if this process owns it, and as a shadow otherwise. The leader owns all workflows unless
- * ownership is distributed across the nodes. Clients use {@link #requests()}, {@link #waits()} and {@link #views()}.
+ * The replicated state machine that executes workflows. It applies the entries that the group
+ * commits, and runs each open workflow: actively if this process owns it, and as a shadow
+ * otherwise. The leader owns all workflows unless ownership is distributed across the nodes.
+ * Clients use {@link #requests()}, {@link #waits()} and {@link #views()}.
  */
 public final class WorkflowEngine implements StateMachine {
   private final EngineConfig config;
@@ -110,7 +111,14 @@ public final class WorkflowEngine implements StateMachine {
 
   /** The components that exist only once the engine is bound to its group. */
   private record BoundComponents(
-      Group group, Ownership ownership, Proposer proposer, Runs runs, Scheduler scheduler, DueAlarm<String> queueAlarm, DueAlarm<Holder> holderAlarm, FormatUpgrader formatUpgrader,
+      Group group,
+      Ownership ownership,
+      Proposer proposer,
+      Runs runs,
+      Scheduler scheduler,
+      DueAlarm<String> queueAlarm,
+      DueAlarm<Holder> holderAlarm,
+      FormatUpgrader formatUpgrader,
       ReplayGate gate) {}
 
   /** The channel for requests to other nodes. */
@@ -134,7 +142,10 @@ public final class WorkflowEngine implements StateMachine {
     this(config, types, store, runtime, listener, type -> CodePrint.of(type.code()));
   }
 
-  /** Opens an engine with given fingerprints. The simulator uses it, because its builds share their class files. */
+  /**
+   * Opens an engine with given fingerprints. The simulator uses it, because its builds share their
+   * class files.
+   */
   public WorkflowEngine(
       EngineConfig config,
       List<WorkflowType<?, ?>> types,
@@ -149,37 +160,51 @@ public final class WorkflowEngine implements StateMachine {
     crashGuard = new CrashGuard(config, runtime, null, false);
     keys = new KeyLayout(config.group());
     applier = new Applier(keys, store);
-    openBatch = new OpenBatch(applier, store, failure -> components().group.fail("the state could not be written", failure));
+    openBatch =
+        new OpenBatch(
+            applier,
+            store,
+            failure -> components().group.fail("the state could not be written", failure));
     this.store = openBatch.store();
     reader = applier.reader(this.store);
     clock = new GroupClock(runtime);
     clock.applied(applier.meta().clockMs());
-    Deployments deployments = new Deployments(config.node(), this.types, fingerprints, applier::deployments);
+    Deployments deployments =
+        new Deployments(config.node(), this.types, fingerprints, applier::deployments);
     capabilities = new ClusterCapabilities(this.types, config.sharing().labels(), deployments);
     capabilities.replaceAnnouncements(reader.nodes());
-    SearchableFields searchable = new SearchableFields(reader, this.types::searchable, this.types.searchable(), config.envelopes());
+    SearchableFields searchable =
+        new SearchableFields(
+            reader, this.types::searchable, this.types.searchable(), config.envelopes());
     requests = new EngineRequests(config, this.types, capabilities, reader, clock);
     waits = new Waits(reader, this::isAwake);
-    index = new RunIndex(config.node(), reader, searchable, config.limits().maxIndexBytes(), runtime.nowMs());
+    index =
+        new RunIndex(
+            config.node(), reader, searchable, config.limits().maxIndexBytes(), runtime.nowMs());
     RunFinder finder = new RunFinder(reader, index, searchable, clock, this::runs);
-    views = new EngineViews(config, this.types, capabilities, reader, finder, index, clock, this::runs);
+    views =
+        new EngineViews(config, this.types, capabilities, reader, finder, index, clock, this::runs);
     // Everything in a store that was just opened is durable.
-    durability = new Durability(this.store, runtime, config.flushBytes(), applier.applied().index());
+    durability =
+        new Durability(this.store, runtime, config.flushBytes(), applier.applied().index());
     leadership = new Leadership(runtime, applier.applied().term());
     onGroupChanged();
     publishAppliedState();
   }
 
   /**
-   * Binds the engine to its group and resumes the open runs. Call this right after the driver has opened the group.
+   * Binds the engine to its group and resumes the open runs. Call this right after the driver has
+   * opened the group.
    */
   public void bind(Group group) {
     assemble(group);
     Ownership ownership = components().ownership;
     Runs runs = components().runs;
     requests.bind(components().proposer, ownership, runs);
-    healthChecks.register("run-memory", NodeProblem.Severity.DEGRADED, runs.memory()::healthProblem);
-    healthChecks.register("quarantined-runs", NodeProblem.Severity.DEGRADED, crashGuard::healthProblem);
+    healthChecks.register(
+        "run-memory", NodeProblem.Severity.DEGRADED, runs.memory()::healthProblem);
+    healthChecks.register(
+        "quarantined-runs", NodeProblem.Severity.DEGRADED, crashGuard::healthProblem);
     ownership.lease().setDrainReason("safe mode", crashGuard.isSafeMode());
     ReplayGate gate = components().gate;
     healthChecks.register("replay-check", NodeProblem.Severity.DEGRADED, gate::problem);
@@ -191,7 +216,10 @@ public final class WorkflowEngine implements StateMachine {
     ownership.onMembersChanged();
   }
 
-  /** Binds the engine to no group, so that it can only replay the stored runs. Call this instead of {@link #bind}. */
+  /**
+   * Binds the engine to no group, so that it can only replay the stored runs. Call this instead of
+   * {@link #bind}.
+   */
   public JournalReplays bindForReplay() {
     assemble(new DetachedGroup(config.group()));
     return components().runs.replays();
@@ -215,8 +243,18 @@ public final class WorkflowEngine implements StateMachine {
     Proposer proposer = new Proposer(group, ownership, runtime, latencies);
     Runs runs =
         new Runs(
-            config, capabilities, runtime, group, proposer, ownership, applier.reader(openBatch.store(Runs::readFailed)), listener, clock, latencies,
-            applier.meta().clusterId(), crashGuard);
+            config,
+            capabilities,
+            runtime,
+            group,
+            proposer,
+            ownership,
+            applier.reader(openBatch.store(Runs::readFailed)),
+            listener,
+            clock,
+            latencies,
+            applier.meta().clusterId(),
+            crashGuard);
     components =
         new BoundComponents(
             group,
@@ -227,7 +265,15 @@ public final class WorkflowEngine implements StateMachine {
             new DueAlarm<>(runtime, proposer, clock, Command.QueueDue::new),
             new DueAlarm<>(runtime, proposer, clock, Command.RevokePermits::new),
             new FormatUpgrader(runtime, proposer, capabilities, clock),
-            new ReplayGate(replayCheck, config, runtime, reader, runs.replays(), capabilities, peerChannel, new GatedNode()));
+            new ReplayGate(
+                replayCheck,
+                config,
+                runtime,
+                reader,
+                runs.replays(),
+                capabilities,
+                peerChannel,
+                new GatedNode()));
   }
 
   private @Nullable Runs runs() {
@@ -236,14 +282,18 @@ public final class WorkflowEngine implements StateMachine {
   }
 
   /**
-   * Whether this node has a replica of the run in memory, which implies that the run is open. Does not read the store.
+   * Whether this node has a replica of the run in memory, which implies that the run is open. Does
+   * not read the store.
    */
   public boolean isAwake(String workflowId, long run) {
     Runs bound = runs();
     return bound != null && bound.isAwake(workflowId, run);
   }
 
-  /** Hands off up to {@code slots} slots to another process. Only slots with no work in flight are chosen. */
+  /**
+   * Hands off up to {@code slots} slots to another process. Only slots with no work in flight are
+   * chosen.
+   */
   void handOffSlots(Holder to, int slots, BitSet of) {
     components().runs.handOffSlots(to, slots, of);
   }
@@ -256,7 +306,8 @@ public final class WorkflowEngine implements StateMachine {
     return now;
   }
 
-  // ------------------------------------------------------------------------------------------- any thread
+  // ------------------------------------------------------------------------------------------- any
+  // thread
 
   /** Returns the entry point for requests that change state. */
   public EngineRequests requests() {
@@ -283,7 +334,10 @@ public final class WorkflowEngine implements StateMachine {
     return latencies;
   }
 
-  /** Sets the callback that forwards the divergences of this node's replicas to the leader. It must be fast. */
+  /**
+   * Sets the callback that forwards the divergences of this node's replicas to the leader. It must
+   * be fast.
+   */
   public void setDivergenceReporter(Consumer<Request.Diverged> reporter) {
     components().runs.setDivergenceReporter(reporter);
   }
@@ -294,18 +348,23 @@ public final class WorkflowEngine implements StateMachine {
   }
 
   /**
-   * Returns the names and addresses of the members, as applied on this node. The revision is 0 if they never changed.
+   * Returns the names and addresses of the members, as applied on this node. The revision is 0 if
+   * they never changed.
    */
   public Roster roster() {
     return roster;
   }
 
-  /** The cluster's random ID as applied on this node; empty until the first leader has assigned it. */
+  /**
+   * The cluster's random ID as applied on this node; empty until the first leader has assigned it.
+   */
   public String clusterId() {
     return clusterId;
   }
 
-  /** Sets the task that runs on the apply thread whenever the roster has changed. It must be fast. */
+  /**
+   * Sets the task that runs on the apply thread whenever the roster has changed. It must be fast.
+   */
   public void onRosterChanged(Runnable task) {
     onRosterChanged = task;
   }
@@ -321,7 +380,8 @@ public final class WorkflowEngine implements StateMachine {
   }
 
   /**
-   * Protects the node against runs that kill its process; see {@link CrashGuard}. Call this before {@link #bind}.
+   * Protects the node against runs that kill its process; see {@link CrashGuard}. Call this before
+   * {@link #bind}.
    *
    * @param safeMode whether to execute no workflow code at all
    */
@@ -351,15 +411,18 @@ public final class WorkflowEngine implements StateMachine {
     return components().gate;
   }
 
-  /** Whether no run has started yet and the initial distribution of slots across the nodes is still in progress. */
+  /**
+   * Whether no run has started yet and the initial distribution of slots across the nodes is still
+   * in progress.
+   */
   public boolean isInitialAssignmentPending() {
     return openRuns + endedRuns == 0 && capabilities.isDistributingSlots();
   }
 
   /**
-   * Raises the format of a group in which no run has started, without waiting for members that have never been up. A
-   * newly bootstrapped cluster can then use every feature of this release, and include its cluster ID in idempotency
-   * keys, before its last node has started.
+   * Raises the format of a group in which no run has started, without waiting for members that have
+   * never been up. A newly bootstrapped cluster can then use every feature of this release, and
+   * include its cluster ID in idempotency keys, before its last node has started.
    *
    * @return whether the group is new, that is, has no runs
    */
@@ -386,7 +449,9 @@ public final class WorkflowEngine implements StateMachine {
     return snapshotsInstalled;
   }
 
-  /** Returns the latency from proposing a command on this node to applying it here, in microseconds. */
+  /**
+   * Returns the latency from proposing a command on this node to applying it here, in microseconds.
+   */
   public LogStats.Histogram commandMicros() {
     return components().proposer.latencyMicros();
   }
@@ -432,15 +497,16 @@ public final class WorkflowEngine implements StateMachine {
   }
 
   /**
-   * Whether the calling thread is applying entries or writing their results, and so holds the lock of the open batch.
+   * Whether the calling thread is applying entries or writing their results, and so holds the lock
+   * of the open batch.
    */
   public boolean isCurrentThreadApplying() {
     return openBatch.isHeldByCurrentThread();
   }
 
   /**
-   * Starts no more at-most-once side effects, and returns whether those in flight have finished; see
-   * {@link Runs#tryDrain}.
+   * Starts no more at-most-once side effects, and returns whether those in flight have finished;
+   * see {@link Runs#tryDrain}.
    */
   public boolean tryDrain() {
     Runs bound = runs();
@@ -456,14 +522,16 @@ public final class WorkflowEngine implements StateMachine {
   }
 
   /**
-   * Transfers leadership to {@code node}. Following the rule <b>Transfer</b>, side effects are stopped first and never
-   * restart in this term. Always request a transfer through this method, not directly from the group.
+   * Transfers leadership to {@code node}. Following the rule <b>Transfer</b>, side effects are
+   * stopped first and never restart in this term. Always request a transfer through this method,
+   * not directly from the group.
    */
   public void transferLeadership(long node) {
     BoundComponents now = components;
     if (now == null || stopped) {
       throw new RefusedException(
-          RefusedException.Code.UNAVAILABLE, "node " + config.node() + " is not running; ask another one");
+          RefusedException.Code.UNAVAILABLE,
+          "node " + config.node() + " is not running; ask another one");
     }
     leadership.transfer(now.group, now.proposer, now.runs, node);
   }
@@ -501,8 +569,10 @@ public final class WorkflowEngine implements StateMachine {
     public void setGated(boolean gated) {
       ownership().setGated(gated);
       if (!gated && components().proposer.isLeader()) {
-        // Only the apply thread may change ownership, so give it an entry to apply. Waking no run has no effect.
-        byte[] noOp = CommandCodec.encode(new Command.Wake(clock.nowMs(), RunInfo.Origin.NO_RUN, 0));
+        // Only the apply thread may change ownership, so give it an entry to apply. Waking no run
+        // has no effect.
+        byte[] noOp =
+            CommandCodec.encode(new Command.Wake(clock.nowMs(), RunInfo.Origin.NO_RUN, 0));
         components().group.propose(noOp, Group.ProposalListener.IGNORE);
       }
     }
@@ -517,7 +587,8 @@ public final class WorkflowEngine implements StateMachine {
     }
   }
 
-  // --------------------------------------------------------------------------------------- state machine
+  // --------------------------------------------------------------------------------------- state
+  // machine
 
   @Override
   public SnapshotMetadata applied() {
@@ -536,9 +607,11 @@ public final class WorkflowEngine implements StateMachine {
   }
 
   /**
-   * Like {@link #apply(List)}, with an option for callers that inspect the underlying store directly.
+   * Like {@link #apply(List)}, with an option for callers that inspect the underlying store
+   * directly.
    *
-   * @param writesAtOnce whether to write the entries to the store before notifying any listener; see {@link OpenBatch}
+   * @param writesAtOnce whether to write the entries to the store before notifying any listener;
+   *     see {@link OpenBatch}
    */
   public void apply(List<Committed> batch, boolean writesAtOnce) {
     if (stopped || batch.isEmpty()) {
@@ -562,7 +635,8 @@ public final class WorkflowEngine implements StateMachine {
     durability.recordWritten(applier.applied().index(), bytes);
     if (applier.hasChangedGroup()) {
       if (roster.revision() != applier.roster().revision()) {
-        // Flush now: without its peers' addresses, a node could not fetch the state that it loses in a crash.
+        // Flush now: without its peers' addresses, a node could not fetch the state that it loses
+        // in a crash.
         durability.flushNow();
       }
       onGroupChanged();
@@ -597,7 +671,11 @@ public final class WorkflowEngine implements StateMachine {
       }
       case Applied.Advanced advanced -> {
         for (JournalEntry entry : advanced.entries()) {
-          listener.checkpointApplied(config.node(), advanced.info().workflowId(), entry.position(), entry.author().epoch());
+          listener.checkpointApplied(
+              config.node(),
+              advanced.info().workflowId(),
+              entry.position(),
+              entry.author().epoch());
         }
       }
       case Applied.RequestHandled requested -> requests.onApplied(requested);
@@ -619,7 +697,8 @@ public final class WorkflowEngine implements StateMachine {
         components().queueAlarm.setDeadline(due.queue(), due.dueMs());
         latencies.queueSeen(due.queue());
       }
-      case Applied.HolderHeartbeat seen -> components().holderAlarm.setDeadline(seen.holder(), seen.expiryMs());
+      case Applied.HolderHeartbeat seen ->
+          components().holderAlarm.setDeadline(seen.holder(), seen.expiryMs());
       default -> {}
     }
   }
@@ -636,7 +715,10 @@ public final class WorkflowEngine implements StateMachine {
     components().holderAlarm.restored(deadlinesMs);
   }
 
-  /** Whether this process owned the run when it ended, so that only one node records the run's latency. */
+  /**
+   * Whether this process owned the run when it ended, so that only one node records the run's
+   * latency.
+   */
   private boolean ownedAtEnd(Applied.Ended ended) {
     Ownership ownership = components().ownership;
     return ownership.owners().isInEffect()
@@ -653,7 +735,8 @@ public final class WorkflowEngine implements StateMachine {
     asleepRuns = applier.meta().asleepRuns();
     clusterId = applier.meta().clusterId();
     waits.onAppliedUpTo(appliedIndex);
-    requests.onAppliedUpTo(appliedIndex, applier.applied().term(), openRuns - applier.waitingRuns());
+    requests.onAppliedUpTo(
+        appliedIndex, applier.applied().term(), openRuns - applier.waitingRuns());
   }
 
   /** Propagates the applied membership, roster and format to the components that depend on them. */
@@ -694,7 +777,9 @@ public final class WorkflowEngine implements StateMachine {
   private void activateIfReady() {
     Runs bound = components().runs;
     long term = leadership.term();
-    if (leadership.role().leads() && !components().proposer.isLeader() && applier.applied().term() == term) {
+    if (leadership.role().leads()
+        && !components().proposer.isLeader()
+        && applier.applied().term() == term) {
       bound.activate(term);
       components().scheduler.activate();
       components().queueAlarm.activate();
@@ -742,7 +827,10 @@ public final class WorkflowEngine implements StateMachine {
     return StateImage.view(keys, store, applier.applied());
   }
 
-  /** Returns a view of the current state that a backup can read in chunks. May be called on any thread. */
+  /**
+   * Returns a view of the current state that a backup can read in chunks. May be called on any
+   * thread.
+   */
   public SnapshotView backupView() {
     return StateImage.view(keys, store);
   }
@@ -758,7 +846,8 @@ public final class WorkflowEngine implements StateMachine {
     return durability.durableIndex();
   }
 
-  // -------------------------------------------------------------------------------------------- shutdown
+  // --------------------------------------------------------------------------------------------
+  // shutdown
 
   /** Stops the engine: side effects are interrupted, threads unwind, and pending requests fail. */
   public void close() {
@@ -766,11 +855,14 @@ public final class WorkflowEngine implements StateMachine {
     try {
       openBatch.write();
     } catch (StorageException failed) {
-      // The store reports the failure again when it is closed, and the unwritten entries are still in the log.
+      // The store reports the failure again when it is closed, and the unwritten entries are still
+      // in the log.
     }
   }
 
-  /** Stops as if the process had been killed: threads are abandoned, and nothing more is proposed. */
+  /**
+   * Stops as if the process had been killed: threads are abandoned, and nothing more is proposed.
+   */
   public void kill() {
     stop(true);
   }
@@ -783,7 +875,8 @@ public final class WorkflowEngine implements StateMachine {
       now.ownership.stop();
       now.runs.stop(abandon);
     }
-    NodeStoppedException why = new NodeStoppedException("node " + config.node() + " was stopped; ask another one");
+    NodeStoppedException why =
+        new NodeStoppedException("node " + config.node() + " was stopped; ask another one");
     requests.stop(why);
     waits.stop(why);
     index.close();

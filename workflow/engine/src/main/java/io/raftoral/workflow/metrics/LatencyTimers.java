@@ -17,30 +17,59 @@ import java.util.function.Function;
 import java.util.stream.LongStream;
 
 /**
- * Records a node's latencies in Micrometer timers with histogram buckets. Buckets can be summed across nodes to
- * compute cluster-wide quantiles.
+ * Records a node's latencies in Micrometer timers with histogram buckets. Buckets can be summed
+ * across nodes to compute cluster-wide quantiles.
  */
 final class LatencyTimers implements LatencyRecorder {
   /** The limit on distinct workflow types in tags. */
   static final int MAX_TYPES = 100;
 
-  /** The limit on distinct effect names in tags. It applies per type, so that one type cannot crowd out the others. */
+  /**
+   * The limit on distinct effect names in tags. It applies per type, so that one type cannot crowd
+   * out the others.
+   */
   static final int MAX_EFFECTS = 25;
 
   /** Buckets for requests, side effects and pauses: 1 ms to 5 minutes. */
   private static final Duration[] REQUEST_BUCKETS =
-      millis(1, 2, 5, 10, 20, 50, 100, 200, 500, 1_000, 2_000, 5_000, 10_000, 30_000, 60_000, 300_000);
+      millis(
+          1, 2, 5, 10, 20, 50, 100, 200, 500, 1_000, 2_000, 5_000, 10_000, 30_000, 60_000, 300_000);
 
   /** Buckets for disk and network latencies: 0.1 ms to 10 seconds. */
   private static final Duration[] IO_BUCKETS =
-      LongStream.of(100, 200, 500, 1_000, 2_000, 5_000, 10_000, 20_000, 50_000, 100_000, 500_000, 2_000_000, 10_000_000)
+      LongStream.of(
+              100,
+              200,
+              500,
+              1_000,
+              2_000,
+              5_000,
+              10_000,
+              20_000,
+              50_000,
+              100_000,
+              500_000,
+              2_000_000,
+              10_000_000)
           .mapToObj(micros -> Duration.ofNanos(1_000 * micros))
           .toArray(Duration[]::new);
 
   /** Buckets for runs: 10 ms to 30 days. */
   private static final Duration[] RUN_BUCKETS =
       millis(
-          10, 50, 200, 1_000, 5_000, 20_000, 60_000, 300_000, 1_800_000, 10_800_000, 86_400_000, 604_800_000, 2_592_000_000L);
+          10,
+          50,
+          200,
+          1_000,
+          5_000,
+          20_000,
+          60_000,
+          300_000,
+          1_800_000,
+          10_800_000,
+          86_400_000,
+          604_800_000,
+          2_592_000_000L);
 
   private final MeterRegistry registry;
   private final Tags common;
@@ -66,15 +95,25 @@ final class LatencyTimers implements LatencyRecorder {
    *
    * @param onNewQueue called once for each queue name
    */
-  LatencyTimers(MeterRegistry registry, Tags common, Consumer<String> onNewQueue, Consumer<String> onNewTask) {
+  LatencyTimers(
+      MeterRegistry registry,
+      Tags common,
+      Consumer<String> onNewQueue,
+      Consumer<String> onNewTask) {
     this.onNewQueue = onNewQueue;
     this.onNewTask = onNewTask;
     this.registry = registry;
     this.common = common;
     commands =
-        timer("raftoral.raft.commit", "Latency from proposing a command until this node applies it", IO_BUCKETS, Tags.empty());
+        timer(
+            "raftoral.raft.commit",
+            "Latency from proposing a command until this node applies it",
+            IO_BUCKETS,
+            Tags.empty());
     syncs = timer("raftoral.log.fsync", "Latency of log syncs", IO_BUCKETS, Tags.empty());
-    pauses = timer("raftoral.process.pause", "Duration of process pauses", REQUEST_BUCKETS, Tags.empty());
+    pauses =
+        timer(
+            "raftoral.process.pause", "Duration of process pauses", REQUEST_BUCKETS, Tags.empty());
   }
 
   private static Duration[] millis(long... bounds) {
@@ -94,8 +133,8 @@ final class LatencyTimers implements LatencyRecorder {
   }
 
   /**
-   * Replaces {@code computeIfAbsent}, which may lock even if the key is present. Side effects share these maps with
-   * the node's own threads.
+   * Replaces {@code computeIfAbsent}, which may lock even if the key is present. Side effects share
+   * these maps with the node's own threads.
    */
   private static <K, V> V getOrCreate(Map<K, V> map, K key, Function<K, V> make) {
     V known = map.get(key);
@@ -115,7 +154,9 @@ final class LatencyTimers implements LatencyRecorder {
             new Key("effect", type, known, name(end)),
             key ->
                 timer(
-                    "raftoral.engine.effect", "Duration of side effect attempts on this node", REQUEST_BUCKETS,
+                    "raftoral.engine.effect",
+                    "Duration of side effect attempts on this node",
+                    REQUEST_BUCKETS,
                     Tags.of("type", key.first(), "effect", key.second(), "outcome", key.third())))
         .record(nanos, TimeUnit.NANOSECONDS);
   }
@@ -127,7 +168,9 @@ final class LatencyTimers implements LatencyRecorder {
             new Key("run", types.bounded(workflowType), name(status), ""),
             key ->
                 timer(
-                    "raftoral.engine.run", "Duration of runs that ended while this node owned them", RUN_BUCKETS,
+                    "raftoral.engine.run",
+                    "Duration of runs that ended while this node owned them",
+                    RUN_BUCKETS,
                     Tags.of("type", key.first(), "status", key.second())))
         .record(millis, TimeUnit.MILLISECONDS);
   }
@@ -139,7 +182,9 @@ final class LatencyTimers implements LatencyRecorder {
             new Key("request", operation, outcome, ""),
             key ->
                 timer(
-                    "raftoral.client.request", "Latency of client requests to this node", REQUEST_BUCKETS,
+                    "raftoral.client.request",
+                    "Latency of client requests to this node",
+                    REQUEST_BUCKETS,
                     Tags.of("operation", key.first(), "outcome", key.second())))
         .record(nanos, TimeUnit.NANOSECONDS);
   }
@@ -174,8 +219,9 @@ final class LatencyTimers implements LatencyRecorder {
   }
 
   /**
-   * Limits the cardinality of a tag whose values come from application code. Each value creates long-lived time
-   * series. If effect names contain IDs, later names are lost instead of the metrics database being overloaded.
+   * Limits the cardinality of a tag whose values come from application code. Each value creates
+   * long-lived time series. If effect names contain IDs, later names are lost instead of the
+   * metrics database being overloaded.
    */
   static final class TagValues {
     /** Replaces all new values once the limit is reached. */

@@ -20,9 +20,10 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves backups of this node's state from a limited number of open snapshot views. A view is released when it has
- * been idle for {@link #IDLE_TIMEOUT_MS}, or when it has been read to the end and a new backup needs the capacity. An open
- * view retains the disk space of all data that is overwritten meanwhile.
+ * Serves backups of this node's state from a limited number of open snapshot views. A view is
+ * released when it has been idle for {@link #IDLE_TIMEOUT_MS}, or when it has been read to the end
+ * and a new backup needs the capacity. An open view retains the disk space of all data that is
+ * overwritten meanwhile.
  */
 final class BackupServer implements AutoCloseable {
   /** How many backups may be read concurrently. */
@@ -120,7 +121,8 @@ final class BackupServer implements AutoCloseable {
     if (capacity.tryAcquire()) {
       return;
     }
-    // A fully read view is kept only in case the client retries its last part, so it can be released now.
+    // A fully read view is kept only in case the client retries its last part, so it can be
+    // released now.
     views.forEach(
         (name, held) -> {
           if (held.fullyRead) {
@@ -130,7 +132,10 @@ final class BackupServer implements AutoCloseable {
     if (!capacity.tryAcquire()) {
       throw new RefusedException(
           RefusedException.Code.OVERLOADED,
-          members.self().name() + " is serving " + MAX_OPEN_VIEWS + " backups already: try again when one has finished");
+          members.self().name()
+              + " is serving "
+              + MAX_OPEN_VIEWS
+              + " backups already: try again when one has finished");
     }
   }
 
@@ -145,7 +150,9 @@ final class BackupServer implements AutoCloseable {
     try {
       part = held == null ? null : held.read(cursor);
     } catch (IllegalArgumentException e) {
-      throw new RefusedException(RefusedException.Code.BAD_REQUEST, "no part of backup " + name + " starts at the requested cursor");
+      throw new RefusedException(
+          RefusedException.Code.BAD_REQUEST,
+          "no part of backup " + name + " starts at the requested cursor");
     }
     if (part == null) {
       return backupGone();
@@ -157,7 +164,10 @@ final class BackupServer implements AutoCloseable {
     return new Answer.BackupPart("", EMPTY, EMPTY, EMPTY);
   }
 
-  /** Returns the other member that holds {@code view}; null if this node holds it or no member matches. */
+  /**
+   * Returns the other member that holds {@code view}; null if this node holds it or no member
+   * matches.
+   */
   @Nullable ClusterMember remoteHolder(String view) {
     for (ClusterMember member : members.all()) {
       if (!members.isSelf(member) && view.startsWith(member.id() + "/")) {
@@ -167,9 +177,15 @@ final class BackupServer implements AutoCloseable {
     return null;
   }
 
-  /** Forwards the request to the node that holds the view. If that fails, the backup is reported as gone. */
-  CompletableFuture<Answer> forward(ClusterMember holder, Request.TakeBackup request, Deadline deadline) {
-    return members.request(holder.id(), request, deadline.leftMs() * 3 / 4).exceptionally(failure -> backupGone());
+  /**
+   * Forwards the request to the node that holds the view. If that fails, the backup is reported as
+   * gone.
+   */
+  CompletableFuture<Answer> forward(
+      ClusterMember holder, Request.TakeBackup request, Deadline deadline) {
+    return members
+        .request(holder.id(), request, deadline.leftMs() * 3 / 4)
+        .exceptionally(failure -> backupGone());
   }
 
   private void scheduleExpiry(String name, long delayMs) {

@@ -10,14 +10,17 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
-/** Warns before this node's TLS certificate expires. After expiry, nodes and clients refuse to connect to it. */
+/**
+ * Warns before this node's TLS certificate expires. After expiry, nodes and clients refuse to
+ * connect to it.
+ */
 final class CertificateMonitor implements AutoCloseable {
   /** How long before expiry the warnings start. */
   static final Duration WARNING_PERIOD = Duration.ofDays(30);
 
   /**
-   * A short-lived certificate is renewed automatically, so its warnings start only when the remaining validity is
-   * below its lifetime divided by this value.
+   * A short-lived certificate is renewed automatically, so its warnings start only when the
+   * remaining validity is below its lifetime divided by this value.
    */
   static final int LIFETIME_DIVISOR = 5;
 
@@ -37,7 +40,10 @@ final class CertificateMonitor implements AutoCloseable {
   CertificateMonitor(EngineRuntime runtime, String node, Security security) {
     this.runtime = runtime;
     this.node = node;
-    tls = security instanceof Security.Tls protection && protection.context().identity() != null ? protection.context() : null;
+    tls =
+        security instanceof Security.Tls protection && protection.context().identity() != null
+            ? protection.context()
+            : null;
   }
 
   void start() {
@@ -50,11 +56,13 @@ final class CertificateMonitor implements AutoCloseable {
     if (closed) {
       return;
     }
-    // Runs on the background thread because it reads the disk: a replaced certificate is reloaded before any warning.
+    // Runs on the background thread because it reads the disk: a replaced certificate is reloaded
+    // before any warning.
     runtime.runInBackground(
         () -> {
           List<String> warnings = warnings();
-          if (!warnings.isEmpty() && runtime.nowMs() - lastWarningMs >= WARNING_INTERVAL.toMillis()) {
+          if (!warnings.isEmpty()
+              && runtime.nowMs() - lastWarningMs >= WARNING_INTERVAL.toMillis()) {
             lastWarningMs = runtime.nowMs();
             log.warn("Node {}: {}", node, warnings.getFirst());
           }
@@ -80,15 +88,23 @@ final class CertificateMonitor implements AutoCloseable {
     }
     context.refresh();
     long leftMs = context.expiresAtMs() - runtime.nowMs();
-    long soonMs = Math.min(WARNING_PERIOD.toMillis(), (context.expiresAtMs() - context.beginsAtMs()) / LIFETIME_DIVISOR);
+    long soonMs =
+        Math.min(
+            WARNING_PERIOD.toMillis(),
+            (context.expiresAtMs() - context.beginsAtMs()) / LIFETIME_DIVISOR);
     if (leftMs > soonMs) {
       return List.of();
     }
     String end = Instant.ofEpochMilli(context.expiresAtMs()).toString();
     return List.of(
         leftMs <= 0
-            ? "its certificate ended on " + end + ": nodes and clients can no longer connect to it; replace it"
-            : "its certificate ends on " + end + ", in " + formatDuration(Duration.ofMillis(leftMs))
+            ? "its certificate ended on "
+                + end
+                + ": nodes and clients can no longer connect to it; replace it"
+            : "its certificate ends on "
+                + end
+                + ", in "
+                + formatDuration(Duration.ofMillis(leftMs))
                 + ": replace it; the node reloads it automatically");
   }
 

@@ -22,11 +22,13 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Detects clock skew by comparing this node's wall clock with those of the other voters, so that a wrong clock does
- * not shift workflow time. A leader with a skewed clock transfers leadership to a node whose clock is correct. If
- * there is none, it keeps leading and uses the median of the voters' clocks.
+ * Detects clock skew by comparing this node's wall clock with those of the other voters, so that a
+ * wrong clock does not shift workflow time. A leader with a skewed clock transfers leadership to a
+ * node whose clock is correct. If there is none, it keeps leading and uses the median of the
+ * voters' clocks.
  *
- * <p>The check runs periodically on the runtime's timer thread, and again whenever this node is about to lead.
+ * <p>The check runs periodically on the runtime's timer thread, and again whenever this node is
+ * about to lead.
  */
 final class ClockSkewMonitor implements AutoCloseable {
   private static final Logger log = QueuedLog.of(ClockSkewMonitor.class);
@@ -37,8 +39,9 @@ final class ClockSkewMonitor implements AutoCloseable {
   private static final long STARTUP_CHECK_INTERVAL_MS = 20;
 
   /**
-   * How long a leader waits for the clocks of a majority before it trusts its own. A leader is connected to a
-   * majority, so the missing voters must run release 0.1.0, which does not report its clock.
+   * How long a leader waits for the clocks of a majority before it trusts its own. A leader is
+   * connected to a majority, so the missing voters must run release 0.1.0, which does not report
+   * its clock.
    */
   private static final long QUORUM_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
@@ -62,7 +65,10 @@ final class ClockSkewMonitor implements AutoCloseable {
   @GuardedBy("this")
   private boolean awaitingQuorum;
 
-  /** The last term in which a leadership transfer was requested. The engine sees the transfer through. */
+  /**
+   * The last term in which a leadership transfer was requested. The engine sees the transfer
+   * through.
+   */
   @GuardedBy("this")
   private long transferredTerm;
 
@@ -112,18 +118,24 @@ final class ClockSkewMonitor implements AutoCloseable {
     List<String> warnings = new ArrayList<>();
     ClockMedian now = median;
     if (now.isSkewed()) {
-      warnings.add("its clock is " + describeSkew(now) + " the others': correct it; until then, workflows use the median of the voters' clocks");
+      warnings.add(
+          "its clock is "
+              + describeSkew(now)
+              + " the others': correct it; until then, workflows use the median of the voters' clocks");
     }
     long aheadMs = clock.aheadMs();
     if (aheadMs > ClockMedian.MAX_SKEW_MS) {
       warnings.add(
-          "workflow time is " + formatDuration(aheadMs) + " ahead because a clock was wrong: it runs a tenth slower until it matches real time");
+          "workflow time is "
+              + formatDuration(aheadMs)
+              + " ahead because a clock was wrong: it runs a tenth slower until it matches real time");
     }
     return warnings;
   }
 
   private static String describeSkew(ClockMedian vote) {
-    return formatDuration(Math.abs(vote.aheadMs())) + (vote.aheadMs() < 0 ? " ahead of" : " behind");
+    return formatDuration(Math.abs(vote.aheadMs()))
+        + (vote.aheadMs() < 0 ? " ahead of" : " behind");
   }
 
   private static String formatDuration(long ms) {
@@ -144,7 +156,9 @@ final class ClockSkewMonitor implements AutoCloseable {
       log.debug("Node {} could not compare its clock", members.self().name(), e);
     }
     boolean early = runtime.nanoTime() - startedNanos < QUORUM_TIMEOUT_NANOS;
-    var _ = runtime.schedule(!all && early ? STARTUP_CHECK_INTERVAL_MS : CHECK_INTERVAL_MS, this::checkPeriodically);
+    var _ =
+        runtime.schedule(
+            !all && early ? STARTUP_CHECK_INTERVAL_MS : CHECK_INTERVAL_MS, this::checkPeriodically);
   }
 
   /** Compares the clocks and reacts to skew. Returns whether the clocks of all voters are known. */
@@ -158,7 +172,9 @@ final class ClockSkewMonitor implements AutoCloseable {
       }
     }
     OptionalLong time =
-        clock.appliedMs() == 0 ? OptionalLong.empty() : OptionalLong.of(clock.nowMs() - runtime.nowMs());
+        clock.appliedMs() == 0
+            ? OptionalLong.empty()
+            : OptionalLong.of(clock.nowMs() - runtime.nowMs());
     ClockMedian now = ClockMedian.of(voters.size(), heard, time);
     median = now;
     if (now.known()) {
@@ -170,7 +186,10 @@ final class ClockSkewMonitor implements AutoCloseable {
     if (now.isSkewed() != wasSkewed) {
       wasSkewed = now.isSkewed();
       if (wasSkewed) {
-        log.warn("The clock of node {} is {} the others': correct it", members.self().name(), describeSkew(now));
+        log.warn(
+            "The clock of node {} is {} the others': correct it",
+            members.self().name(),
+            describeSkew(now));
       } else {
         log.info("The clock of node {} is no longer skewed", members.self().name());
       }
@@ -178,13 +197,18 @@ final class ClockSkewMonitor implements AutoCloseable {
     engine.ownership().lease().setDrainReason("clock", now.isSkewed());
     RoleChange role = engine.leadership().role();
     // A leader ignores a transfer request until its engine is active.
-    if (now.isSkewed() && role.leads() && transferredTerm != role.term() && engine.status().active()) {
+    if (now.isSkewed()
+        && role.leads()
+        && transferredTerm != role.term()
+        && engine.status().active()) {
       group.status(raft -> runtime.schedule(0, () -> transferLeadership(raft, now)));
     }
     return heard.size() == voters.size() && !voters.isEmpty();
   }
 
-  /** Makes a leader trust its own clock once it has waited too long for the clocks of a majority. */
+  /**
+   * Makes a leader trust its own clock once it has waited too long for the clocks of a majority.
+   */
   @GuardedBy("this")
   private void trustOwnClockAfterTimeout() {
     long nowNanos = runtime.nanoTime();
@@ -202,12 +226,17 @@ final class ClockSkewMonitor implements AutoCloseable {
     long successor = claimSuccessor(raft, now);
     if (successor != Message.NOBODY && !closed) {
       log.warn(
-          "Node {} transfers leadership to {}, whose clock is correct", members.self().name(), members.nameOf(successor));
+          "Node {} transfers leadership to {}, whose clock is correct",
+          members.self().name(),
+          members.nameOf(successor));
       engine.transferLeadership(successor);
     }
   }
 
-  /** Chooses the next leader; returns none if a transfer was already requested in this term or no node qualifies. */
+  /**
+   * Chooses the next leader; returns none if a transfer was already requested in this term or no
+   * node qualifies.
+   */
   private synchronized long claimSuccessor(Status raft, ClockMedian now) {
     if (transferredTerm == raft.term()) {
       return Message.NOBODY;
@@ -224,7 +253,9 @@ final class ClockSkewMonitor implements AutoCloseable {
     // The next check tries again: the other nodes may be lagging or down for now.
     if (warnedTerm != raft.term()) {
       warnedTerm = raft.term();
-      log.warn("Node {} remains leader although its clock is skewed: no other node can take over", members.self().name());
+      log.warn(
+          "Node {} remains leader although its clock is skewed: no other node can take over",
+          members.self().name());
     }
     return Message.NOBODY;
   }
@@ -251,8 +282,9 @@ final class ClockSkewMonitor implements AutoCloseable {
      *
      * @param voters the number of voters
      * @param heard the known clock offsets of voters, including this node's if it is a voter
-     * @param group the offset of workflow time, if there is one yet. It breaks a tie in favour of the clock that has
-     *     not jumped. Without it the earlier clock wins, because workflow time can jump forward later but never back
+     * @param group the offset of workflow time, if there is one yet. It breaks a tie in favour of
+     *     the clock that has not jumped. Without it the earlier clock wins, because workflow time
+     *     can jump forward later but never back
      */
     static ClockMedian of(int voters, List<Long> heard, OptionalLong group) {
       if (heard.size() <= voters / 2) {
@@ -266,7 +298,10 @@ final class ClockSkewMonitor implements AutoCloseable {
       return new ClockMedian(true, clocks.get((clocks.size() - 1) / 2));
     }
 
-    /** Whether a clock that is {@code otherAheadMs} ahead of this node's is within the tolerance of the median. */
+    /**
+     * Whether a clock that is {@code otherAheadMs} ahead of this node's is within the tolerance of
+     * the median.
+     */
     boolean agreesWith(long otherAheadMs) {
       return known && Math.abs(otherAheadMs - aheadMs) <= MAX_SKEW_MS;
     }

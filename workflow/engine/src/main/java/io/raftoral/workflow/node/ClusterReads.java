@@ -25,13 +25,17 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves reads that involve other nodes: those that the owner or leader answers better, and those sent to all members.
+ * Serves reads that involve other nodes: those that the owner or leader answers better, and those
+ * sent to all members.
  */
 final class ClusterReads {
   /** How long a node has to respond before it is reported as unreachable. */
   private static final long NODE_TIMEOUT_MS = 3_000;
 
-  /** How long a status request waits for the state digest. Less than nodes wait for each other's status. */
+  /**
+   * How long a status request waits for the state digest. Less than nodes wait for each other's
+   * status.
+   */
   private static final long DIGEST_TIMEOUT_MS = 1_000;
 
   /** How long this node waits to catch up on membership changes. */
@@ -42,8 +46,11 @@ final class ClusterReads {
 
   private final Executor workers;
 
-  /** The digest computation in flight. Concurrent callers share it because it reads the whole state. */
-  private final AtomicReference<@Nullable CompletableFuture<StateImage.Digest>> digestInFlight = new AtomicReference<>();
+  /**
+   * The digest computation in flight. Concurrent callers share it because it reads the whole state.
+   */
+  private final AtomicReference<@Nullable CompletableFuture<StateImage.Digest>> digestInFlight =
+      new AtomicReference<>();
 
   /** The latest digest; empty until the first one is computed. */
   private volatile StateImage.Digest lastDigest = new StateImage.Digest(0, "");
@@ -56,36 +63,57 @@ final class ClusterReads {
   }
 
   /**
-   * Forwards a read about what runs are doing to the owner or leader. A shadow usually waits at the same point as the
-   * owner's replica, but it cannot tell whether that replica is progressing, and a blocked shadow would report its own
-   * problem.
+   * Forwards a read about what runs are doing to the owner or leader. A shadow usually waits at the
+   * same point as the owner's replica, but it cannot tell whether that replica is progressing, and
+   * a blocked shadow would report its own problem.
    *
    * @param local this node's response, which is used if the other node has no better one
-   * @return {@code localStatus}, or null if the request was forwarded and is completed asynchronously
+   * @return {@code localStatus}, or null if the request was forwarded and is completed
+   *     asynchronously
    */
-  @Nullable Answer forwardIfBetterInformed(Request.Read request, Answer local, RequestServer.PendingRequest pending) {
+  @Nullable Answer forwardIfBetterInformed(
+      Request.Read request, Answer local, RequestServer.PendingRequest pending) {
     if (reportsOldCodeUnused(request, local)) {
-      Futures.whenDone(confirmOldCodeUnused(request, local, pending.deadline()), pending.answer()::complete, failure -> pending.answer().complete(local));
+      Futures.whenDone(
+          confirmOldCodeUnused(request, local, pending.deadline()),
+          pending.answer()::complete,
+          failure -> pending.answer().complete(local));
       return null;
     }
     RoleChange role = replica.role();
-    long best = request instanceof Request.Describe describe ? replica.owner(describe.workflowId()) : role.leader();
-    if (best == members.self().id() || best == Message.NOBODY || !needsAuthoritativeView(request, local)) {
+    long best =
+        request instanceof Request.Describe describe
+            ? replica.owner(describe.workflowId())
+            : role.leader();
+    if (best == members.self().id()
+        || best == Message.NOBODY
+        || !needsAuthoritativeView(request, local)) {
       return local;
     }
     // Half of the time is reserved for falling back to the local response.
     Futures.whenDone(
         members.request(best, request, pending.deadline().leftMs() / 2),
-        response -> pending.answer().complete(response instanceof Answer.Refused || isFromOlderRelease(response, local) ? local : response),
+        response ->
+            pending
+                .answer()
+                .complete(
+                    response instanceof Answer.Refused || isFromOlderRelease(response, local)
+                        ? local
+                        : response),
         failure -> pending.answer().complete(local));
     return null;
   }
 
   private static boolean reportsOldCodeUnused(Request.Read request, Answer local) {
     return switch (request) {
-      case Request.ListRuns list -> SearchConditions.asksForChange(list.filter()) && local instanceof Answer.Listed listed && isEmpty(listed.page());
+      case Request.ListRuns list ->
+          SearchConditions.asksForChange(list.filter())
+              && local instanceof Answer.Listed listed
+              && isEmpty(listed.page());
       case Request.Search search ->
-          SearchConditions.asksForChange(search.search().filter()) && local instanceof Answer.Matches found && found.page().matches().isEmpty()
+          SearchConditions.asksForChange(search.search().filter())
+              && local instanceof Answer.Matches found
+              && found.page().matches().isEmpty()
               && found.page().nextPageToken().isEmpty();
       default -> false;
     };
@@ -96,19 +124,35 @@ final class ClusterReads {
   }
 
   /**
-   * Confirms with all nodes that no run needs the old code of a change. A node that still has the older code would let
-   * more runs pass the changed point, and only some nodes have the code of certain runs.
+   * Confirms with all nodes that no run needs the old code of a change. A node that still has the
+   * older code would let more runs pass the changed point, and only some nodes have the code of
+   * certain runs.
    *
    * @return the response of a node that disagrees, or {@code localStatus} if none does
    */
-  private CompletableFuture<Answer> confirmOldCodeUnused(Request.Read request, Answer local, Deadline deadline) {
-    return requestFromAll(CompletableFuture.completedFuture(local), request, deadline, answer -> answer, member -> local)
-        .thenApply(all -> all.stream().filter(answer -> !reportsOldCodeUnused(request, answer)).findFirst().orElse(local));
+  private CompletableFuture<Answer> confirmOldCodeUnused(
+      Request.Read request, Answer local, Deadline deadline) {
+    return requestFromAll(
+            CompletableFuture.completedFuture(local),
+            request,
+            deadline,
+            answer -> answer,
+            member -> local)
+        .thenApply(
+            all ->
+                all.stream()
+                    .filter(answer -> !reportsOldCodeUnused(request, answer))
+                    .findFirst()
+                    .orElse(local));
   }
 
-  /** Forwards a query to the workflow's owner if this node lacks the code. Returns whether it was forwarded. */
+  /**
+   * Forwards a query to the workflow's owner if this node lacks the code. Returns whether it was
+   * forwarded.
+   */
   boolean forwardIfCodeMissing(Request.Query query, RequestServer.PendingRequest pending) {
-    long owner = replica.lacksCode(query.workflowId()) ? replica.owner(query.workflowId()) : Message.NOBODY;
+    long owner =
+        replica.lacksCode(query.workflowId()) ? replica.owner(query.workflowId()) : Message.NOBODY;
     if (owner == members.self().id() || owner == Message.NOBODY) {
       return false;
     }
@@ -121,7 +165,8 @@ final class ClusterReads {
 
   private static boolean needsAuthoritativeView(Request.Read request, Answer local) {
     return request instanceof Request.ListRuns list && list.filter().stuckFor() != null
-        || local instanceof Answer.Described described && described.description().summary().endedAt() == null;
+        || local instanceof Answer.Described described
+            && described.description().summary().endedAt() == null;
   }
 
   /** Whether the remote response comes from an older release that does not report activities. */
@@ -133,13 +178,20 @@ final class ClusterReads {
         && !mine.description().activities().isEmpty();
   }
 
-  /** Returns every node's replica of a run, ordered by node name; {@code localStatus} is this node's. */
-  CompletableFuture<List<RunReplica>> replicas(Request.Replicas request, RunReplica local, Deadline deadline) {
+  /**
+   * Returns every node's replica of a run, ordered by node name; {@code localStatus} is this
+   * node's.
+   */
+  CompletableFuture<List<RunReplica>> replicas(
+      Request.Replicas request, RunReplica local, Deadline deadline) {
     return requestFromAll(
         CompletableFuture.completedFuture(local),
         request,
         deadline,
-        answer -> answer instanceof Answer.Replicas one && one.replicas().size() == 1 ? one.replicas().getFirst() : null,
+        answer ->
+            answer instanceof Answer.Replicas one && one.replicas().size() == 1
+                ? one.replicas().getFirst()
+                : null,
         member -> new RunReplica(member.name(), RunReplica.State.UNREACHABLE, null));
   }
 
@@ -152,7 +204,9 @@ final class ClusterReads {
     return brief ? replica.status(lastDigest) : digest().thenCompose(replica::status);
   }
 
-  /** Computes the state digest, falling back to the previous one after {@link #DIGEST_TIMEOUT_MS}. */
+  /**
+   * Computes the state digest, falling back to the previous one after {@link #DIGEST_TIMEOUT_MS}.
+   */
   private CompletableFuture<StateImage.Digest> digest() {
     CompletableFuture<StateImage.Digest> running = new CompletableFuture<>();
     CompletableFuture<StateImage.Digest> before = digestInFlight.compareAndExchange(null, running);
@@ -164,7 +218,9 @@ final class ClusterReads {
         running.completeExceptionally(e);
       }
     }
-    return (before == null ? running : before).copy().completeOnTimeout(lastDigest, DIGEST_TIMEOUT_MS, TimeUnit.MILLISECONDS);
+    return (before == null ? running : before)
+        .copy()
+        .completeOnTimeout(lastDigest, DIGEST_TIMEOUT_MS, TimeUnit.MILLISECONDS);
   }
 
   private void digest(CompletableFuture<StateImage.Digest> running) {
@@ -177,9 +233,9 @@ final class ClusterReads {
   }
 
   /**
-   * Returns the status of all nodes, ordered by name. Nodes that do not respond in time are listed as unreachable. A
-   * read barrier ensures that a client sees its own membership changes on any node. If no leader is reachable, the
-   * local member list is used.
+   * Returns the status of all nodes, ordered by name. Nodes that do not respond in time are listed
+   * as unreachable. A read barrier ensures that a client sees its own membership changes on any
+   * node. If no leader is reachable, the local member list is used.
    */
   CompletableFuture<ClusterStatus> clusterStatus(boolean brief, Deadline deadline) {
     long patienceMs = Math.max(1, Math.min(CATCH_UP_TIMEOUT_MS, deadline.leftMs() / 4));
@@ -225,9 +281,13 @@ final class ClusterReads {
               ? local
               : members
                   .request(member.id(), request, timeoutMs)
-                  .thenApply(answer -> Objects.requireNonNullElseGet(read.apply(answer), () -> missing.apply(member)));
+                  .thenApply(
+                      answer ->
+                          Objects.requireNonNullElseGet(
+                              read.apply(answer), () -> missing.apply(member)));
       responses.add(
-          response.completeOnTimeout(missing.apply(member), timeoutMs, TimeUnit.MILLISECONDS)
+          response
+              .completeOnTimeout(missing.apply(member), timeoutMs, TimeUnit.MILLISECONDS)
               .exceptionally(failure -> missing.apply(member)));
     }
     return CompletableFuture.allOf(responses.toArray(CompletableFuture[]::new))

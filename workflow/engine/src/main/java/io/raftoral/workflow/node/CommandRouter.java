@@ -15,12 +15,12 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Routes one command to the node that executes it, the leader or the workflow's owner, and retries until the deadline.
- * Commands are idempotent by ID, so a retry is safe even if an earlier attempt may have been executed. In that case a
- * timeout is reported as an unknown outcome.
+ * Routes one command to the node that executes it, the leader or the workflow's owner, and retries
+ * until the deadline. Commands are idempotent by ID, so a retry is safe even if an earlier attempt
+ * may have been executed. In that case a timeout is reported as an unknown outcome.
  *
- * <p>A command is forwarded one hop. A node that receives a forwarded command and is not its destination rejects it,
- * and the first node retries.
+ * <p>A command is forwarded one hop. A node that receives a forwarded command and is not its
+ * destination rejects it, and the first node retries.
  */
 final class CommandRouter {
   /** How often to check whether a node that has not responded yet still owns the workflow. */
@@ -51,7 +51,11 @@ final class CommandRouter {
   private volatile @Nullable String lastFailure;
 
   CommandRouter(
-      Request.Command request, RequestServer.PendingRequest pending, Replica replica, Members members, RequestThreads threads) {
+      Request.Command request,
+      RequestServer.PendingRequest pending,
+      Replica replica,
+      Members members,
+      RequestThreads threads) {
     this.request = request;
     originalRequest = pending.request();
     forwarded = pending.forwarded();
@@ -92,14 +96,18 @@ final class CommandRouter {
       refuseForwarded();
     } else if (destination == Message.NOBODY) {
       String why = replica.noDestinationReason(request);
-      lastFailure = why == null ? members.self().name() + " knows no node that can execute it" : why;
+      lastFailure =
+          why == null ? members.self().name() + " knows no node that can execute it" : why;
       scheduleRetry();
     } else {
       forward(destination);
     }
   }
 
-  /** Identifies the retries of a command. Repeated signals have different request IDs, but would get stuck in the same way. */
+  /**
+   * Identifies the retries of a command. Repeated signals have different request IDs, but would get
+   * stuck in the same way.
+   */
   private record RetryKey(Class<?> command, String workflowId) {}
 
   private void executeLocally() {
@@ -107,7 +115,13 @@ final class CommandRouter {
     String stuckAt = threads.stuckWorkers().location(key);
     if (stuckAt != null) {
       // Each retry would leak one more thread.
-      String why = "an earlier attempt of " + request.shown() + " is stuck on " + members.self().name() + " at " + stuckAt;
+      String why =
+          "an earlier attempt of "
+              + request.shown()
+              + " is stuck on "
+              + members.self().name()
+              + " at "
+              + stuckAt;
       completeOrRetry(new Answer.Refused(Refusal.UNAVAILABLE, why));
       return;
     }
@@ -144,8 +158,10 @@ final class CommandRouter {
     boolean previouslyMaybeExecuted = maybeExecuted;
     maybeExecuted = true;
     String name = members.nameOf(destination) + " at " + members.addressOf(destination);
-    CompletableFuture<Answer> response = members.request(destination, originalRequest, deadline.leftMs());
-    // The response and the check for a new owner race to set this flag. The winner decides what happens next.
+    CompletableFuture<Answer> response =
+        members.request(destination, originalRequest, deadline.leftMs());
+    // The response and the check for a new owner race to set this flag. The winner decides what
+    // happens next.
     AtomicBoolean settled = new AtomicBoolean();
     Futures.whenDone(
         response,
@@ -166,10 +182,12 @@ final class CommandRouter {
   }
 
   /**
-   * Schedules a check that retries the command if the workflow has a new owner. A node whose applier hangs stays
-   * connected but never responds, and it loses its workflows long before the request's deadline.
+   * Schedules a check that retries the command if the workflow has a new owner. A node whose
+   * applier hangs stays connected but never responds, and it loses its workflows long before the
+   * request's deadline.
    */
-  private void scheduleOwnerCheck(long destination, String name, CompletableFuture<Answer> response, AtomicBoolean settled) {
+  private void scheduleOwnerCheck(
+      long destination, String name, CompletableFuture<Answer> response, AtomicBoolean settled) {
     Supplier<@Nullable Answer> look =
         () -> {
           long present = replica.destination(request);
@@ -191,9 +209,11 @@ final class CommandRouter {
         });
   }
 
-  private void onForwardFailure(String destination, Throwable failure, boolean previouslyMaybeExecuted) {
+  private void onForwardFailure(
+      String destination, Throwable failure, boolean previouslyMaybeExecuted) {
     if (failure instanceof InvalidProtocolBufferException) {
-      lastFailure = destination + " sent a response that this node cannot decode: " + failure.getMessage();
+      lastFailure =
+          destination + " sent a response that this node cannot decode: " + failure.getMessage();
       scheduleRetry();
       return;
     }
@@ -212,16 +232,19 @@ final class CommandRouter {
   }
 
   /**
-   * Retries after transient failures, such as a leader change or a stopping node. Any other response goes to the
-   * client.
+   * Retries after transient failures, such as a leader change or a stopping node. Any other
+   * response goes to the client.
    */
   private void completeOrRetry(Answer reply) {
     if (!(reply instanceof Answer.Refused refused)) {
       answer.complete(reply);
       return;
     }
-    if (refused.refusal() == Refusal.UNKNOWN_TYPE && !wasAnnounced && request instanceof Request.CreateSchedule) {
-      // The leader accepts a schedule of a type that it lacks once this node has announced the type.
+    if (refused.refusal() == Refusal.UNKNOWN_TYPE
+        && !wasAnnounced
+        && request instanceof Request.CreateSchedule) {
+      // The leader accepts a schedule of a type that it lacks once this node has announced the
+      // type.
       lastFailure = refused.message();
       scheduleRetry();
       return;
@@ -234,8 +257,11 @@ final class CommandRouter {
       // This attempt was not executed, but an earlier one may have been.
       case OVERLOADED ->
           answer.complete(
-              maybeExecuted ? new Answer.Refused(Refusal.OUTCOME_UNKNOWN, refused.message()) : refused);
-      case UNKNOWN_WORKFLOW, UNKNOWN_TYPE, ID_IN_USE, BAD_REQUEST, RUN_ENDED, LIMIT_EXCEEDED -> answer.complete(refused);
+              maybeExecuted
+                  ? new Answer.Refused(Refusal.OUTCOME_UNKNOWN, refused.message())
+                  : refused);
+      case UNKNOWN_WORKFLOW, UNKNOWN_TYPE, ID_IN_USE, BAD_REQUEST, RUN_ENDED, LIMIT_EXCEEDED ->
+          answer.complete(refused);
     }
   }
 
@@ -245,16 +271,22 @@ final class CommandRouter {
   }
 
   private void refuseForwarded() {
-    String message = members.self().name() + " is not the leader or owner that executes this command";
-    answer.complete(new Answer.Refused(maybeExecuted ? Refusal.OUTCOME_UNKNOWN : Refusal.NO_LEADER, message));
+    String message =
+        members.self().name() + " is not the leader or owner that executes this command";
+    answer.complete(
+        new Answer.Refused(maybeExecuted ? Refusal.OUTCOME_UNKNOWN : Refusal.NO_LEADER, message));
   }
 
   private Answer timeoutResponse() {
-    String last = "; last: " + (lastFailure == null ? members.self().name() + " knows no leader" : lastFailure);
+    String last =
+        "; last: "
+            + (lastFailure == null ? members.self().name() + " knows no leader" : lastFailure);
     return maybeExecuted
         ? new Answer.Refused(
-            Refusal.OUTCOME_UNKNOWN, request.shown() + " was not confirmed in time, and may have been carried out" + last)
-        : new Answer.Refused(Refusal.NO_LEADER, "no leader accepted " + request.shown() + " in time" + last);
+            Refusal.OUTCOME_UNKNOWN,
+            request.shown() + " was not confirmed in time, and may have been carried out" + last)
+        : new Answer.Refused(
+            Refusal.NO_LEADER, "no leader accepted " + request.shown() + " in time" + last);
   }
 
   private static boolean isOutcomeUnknown(Answer answer) {

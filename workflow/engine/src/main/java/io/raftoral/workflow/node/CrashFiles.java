@@ -14,8 +14,9 @@ import java.nio.file.StandardCopyOption;
 import org.slf4j.Logger;
 
 /**
- * Keeps the crash records of a node in its data directory. The table is a memory-mapped file that is never synced: the operating
- * system keeps its pages when the process dies. A disk error is logged and only weakens quarantine, so a node with a full disk starts.
+ * Keeps the crash records of a node in its data directory. The table is a memory-mapped file that
+ * is never synced: the operating system keeps its pages when the process dies. A disk error is
+ * logged and only weakens quarantine, so a node with a full disk starts.
  */
 final class CrashFiles implements CrashStore {
   private static final Logger LOG = QueuedLog.of(CrashFiles.class);
@@ -42,7 +43,8 @@ final class CrashFiles implements CrashStore {
   @Override
   public LongBuffer newTable() {
     try {
-      // A new file, because threads of an earlier node in this JVM may still have the old one mapped.
+      // A new file, because threads of an earlier node in this JVM may still have the old one
+      // mapped.
       Files.deleteIfExists(table);
       try (RandomAccessFile file = new RandomAccessFile(table.toFile(), "rw")) {
         // Allocates the blocks now. A write to a mapped hole would fail when the disk is full.
@@ -50,7 +52,10 @@ final class CrashFiles implements CrashStore {
         return file.getChannel().map(FileChannel.MapMode.READ_WRITE, 0, TABLE_BYTES).asLongBuffer();
       }
     } catch (IOException e) {
-      LOG.warn("Cannot create {}, so a crash of this process will not count towards quarantine", table, e);
+      LOG.warn(
+          "Cannot create {}, so a crash of this process will not count towards quarantine",
+          table,
+          e);
       return LongBuffer.allocate(TABLE_BYTES / Long.BYTES);
     }
   }
@@ -71,7 +76,10 @@ final class CrashFiles implements CrashStore {
       }
       Files.move(temporary, suspects, StandardCopyOption.ATOMIC_MOVE);
     } catch (IOException e) {
-      LOG.warn("Cannot write {}, so the next process will not know which runs are quarantined now", suspects, e);
+      LOG.warn(
+          "Cannot write {}, so the next process will not know which runs are quarantined now",
+          suspects,
+          e);
     }
   }
 

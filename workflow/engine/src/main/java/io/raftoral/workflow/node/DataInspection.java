@@ -15,8 +15,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A read-only report on the contents of a node's data directory. The node may be running; the report then shows its
- * last durable state.
+ * A read-only report on the contents of a node's data directory. The node may be running; the
+ * report then shows its last durable state.
  *
  * @param groups in ascending order of group ID
  */
@@ -36,8 +36,8 @@ public record DataInspection(Identity identity, List<GroupData> groups) {
    *
    * @param verify whether to also read all data and verify its checksums
    * @param progress receives the progress of the verification, on the calling thread
-   * @throws io.raftoral.storage.StorageException if the directory is not a data directory, is corrupt, or has a newer
-   *     format
+   * @throws io.raftoral.storage.StorageException if the directory is not a data directory, is
+   *     corrupt, or has a newer format
    */
   public static DataInspection of(Path directory, boolean verify, Inspector.Progress progress) {
     return Inspector.inspect(

@@ -24,17 +24,24 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Monitors this node's free disk space and reports it to the other nodes. On the leader it also follows the
- * {@link LowDiskAction}. It has its own thread, so that a hanging disk delays nothing else.
+ * Monitors this node's free disk space and reports it to the other nodes. On the leader it also
+ * follows the {@link LowDiskAction}. It has its own thread, so that a hanging disk delays nothing
+ * else.
  */
 final class DiskSpaceMonitor implements AutoCloseable {
-  /** A node with less free space than this should not lead: the write-ahead log alone may need this much. */
+  /**
+   * A node with less free space than this should not lead: the write-ahead log alone may need this
+   * much.
+   */
   static final long LOW_SPACE_BYTES = 256 << 20;
 
   /** On a small disk, the threshold is the disk size divided by this value, if that is lower. */
   static final int LOW_SPACE_DIVISOR = 8;
 
-  /** Unlimited retention causes a warning when free space falls below the disk size divided by this value. */
+  /**
+   * Unlimited retention causes a warning when free space falls below the disk size divided by this
+   * value.
+   */
   static final int RETENTION_WARNING_DIVISOR = 4;
 
   private static final long MIB = 1 << 20;
@@ -61,7 +68,10 @@ final class DiskSpaceMonitor implements AutoCloseable {
   /** Why this node rejects new workflows; null if it accepts them. */
   private volatile @Nullable String refusal;
 
-  /** The last term in which a leadership transfer was requested. The engine sees the transfer through. */
+  /**
+   * The last term in which a leadership transfer was requested. The engine sees the transfer
+   * through.
+   */
   private long transferredTerm;
 
   /**
@@ -70,7 +80,12 @@ final class DiskSpaceMonitor implements AutoCloseable {
    * @param unlimitedRetention whether ended runs are never deleted
    */
   DiskSpaceMonitor(
-      DataDirectory directory, NodeEnvironment.DiskSpace space, Members members, Group group, WorkflowEngine engine, NettyTransport transport,
+      DataDirectory directory,
+      NodeEnvironment.DiskSpace space,
+      Members members,
+      Group group,
+      WorkflowEngine engine,
+      NettyTransport transport,
       boolean unlimitedRetention) {
     this.directory = directory;
     this.unlimitedRetention = unlimitedRetention;
@@ -79,7 +94,8 @@ final class DiskSpaceMonitor implements AutoCloseable {
     this.group = group;
     this.engine = engine;
     this.transport = transport;
-    thread = Thread.ofPlatform().daemon().name(members.self().name() + "-disk").unstarted(this::run);
+    thread =
+        Thread.ofPlatform().daemon().name(members.self().name() + "-disk").unstarted(this::run);
   }
 
   void start() {
@@ -98,7 +114,10 @@ final class DiskSpaceMonitor implements AutoCloseable {
       warnings.add(directoryMissingWarning());
     }
     if (condition.diskLow()) {
-      warnings.add("only " + formatSize(condition.freeDiskBytes()) + " of disk left: the node stops when the disk is full");
+      warnings.add(
+          "only "
+              + formatSize(condition.freeDiskBytes())
+              + " of disk left: the node stops when the disk is full");
     }
     if (needsRetention && !condition.diskLow()) {
       warnings.add(retentionWarning());
@@ -111,13 +130,19 @@ final class DiskSpaceMonitor implements AutoCloseable {
   }
 
   private String directoryMissingWarning() {
-    return "its data directory " + directory.path() + " was removed or replaced while the node was running, so its data will be lost when it stops:"
+    return "its data directory "
+        + directory.path()
+        + " was removed or replaced while the node was running, so its data will be lost when it stops:"
         + " restart it if the other nodes are healthy; otherwise take a backup first";
   }
 
   private String retentionWarning() {
-    return "less than a quarter of the disk is left, " + formatSize(condition.freeDiskBytes()) + ", and runs that have ended are kept for"
-        + " ever, " + engine.status().endedRuns() + " so far: set a retention on every node";
+    return "less than a quarter of the disk is left, "
+        + formatSize(condition.freeDiskBytes())
+        + ", and runs that have ended are kept for"
+        + " ever, "
+        + engine.status().endedRuns()
+        + " so far: set a retention on every node";
   }
 
   private void run() {
@@ -138,21 +163,32 @@ final class DiskSpaceMonitor implements AutoCloseable {
     engine.ownership().lease().setDrainReason("disk", condition.diskLow());
     RoleChange role = engine.leadership().role();
     if (!role.leads()) {
-      updateRefusal(engine.ownership().ownsAnyWorkflows() ? LowDiskAction.quorumRefusal(voters(), this::conditionOf, members::nameOf) : null);
+      updateRefusal(
+          engine.ownership().ownsAnyWorkflows()
+              ? LowDiskAction.quorumRefusal(voters(), this::conditionOf, members::nameOf)
+              : null);
       return;
     }
     try {
       CompletableFuture<Status> status = new CompletableFuture<>();
       group.status(status::complete);
       LowDiskAction advice =
-          LowDiskAction.of(condition, status.get(CHECK_INTERVAL_MS, TimeUnit.MILLISECONDS), transport::condition, members::nameOf);
+          LowDiskAction.of(
+              condition,
+              status.get(CHECK_INTERVAL_MS, TimeUnit.MILLISECONDS),
+              transport::condition,
+              members::nameOf);
       updateRefusal(advice.refusal());
       // A leader does not transfer leadership until its engine is active.
-      if (advice.successor() != Message.NOBODY && transferredTerm != role.term() && engine.status().active()) {
+      if (advice.successor() != Message.NOBODY
+          && transferredTerm != role.term()
+          && engine.status().active()) {
         transferredTerm = role.term();
         log.warn(
             "Node {} has only {} of disk left, and transfers leadership to {}, which has {}",
-            members.self().name(), formatSize(condition.freeDiskBytes()), members.nameOf(advice.successor()),
+            members.self().name(),
+            formatSize(condition.freeDiskBytes()),
+            members.nameOf(advice.successor()),
             formatSize(transport.condition(advice.successor()).freeDiskBytes()));
         engine.transferLeadership(advice.successor());
       }
@@ -179,10 +215,14 @@ final class DiskSpaceMonitor implements AutoCloseable {
     try {
       NodeEnvironment.DiskUsage room = space.usage();
       long low = Math.min(LOW_SPACE_BYTES, room.totalBytes() / LOW_SPACE_DIVISOR);
-      // Hysteresis: the condition clears at 1.5 times the threshold, so that it does not flap as space is freed.
-      condition = new NodeCondition(room.freeBytes(), room.freeBytes() < (wasLow ? low + low / 2 : low));
+      // Hysteresis: the condition clears at 1.5 times the threshold, so that it does not flap as
+      // space is freed.
+      condition =
+          new NodeCondition(room.freeBytes(), room.freeBytes() < (wasLow ? low + low / 2 : low));
       needsRetention =
-          unlimitedRetention && room.freeBytes() < room.totalBytes() / RETENTION_WARNING_DIVISOR && engine.status().endedRuns() > 0;
+          unlimitedRetention
+              && room.freeBytes() < room.totalBytes() / RETENTION_WARNING_DIVISOR
+              && engine.status().endedRuns() > 0;
     } catch (IOException e) {
       log.debug("Node {} cannot determine its free disk space", members.self().name(), e);
       condition = NodeCondition.SILENT;
@@ -193,7 +233,8 @@ final class DiskSpaceMonitor implements AutoCloseable {
     if (condition.diskLow() && !wasLow) {
       log.warn(
           "Node {} has only {} of disk left, and stops when that is gone: make room on the disk of its data directory",
-          members.self().name(), formatSize(condition.freeDiskBytes()));
+          members.self().name(),
+          formatSize(condition.freeDiskBytes()));
     } else if (wasLow && !condition.diskLow()) {
       log.info("Node {} has enough free disk space again", members.self().name());
     }
@@ -206,7 +247,8 @@ final class DiskSpaceMonitor implements AutoCloseable {
     if (why != null && !wasRefusing) {
       log.warn("Node {} refuses new workflows for now: {}", members.self().name(), why);
     } else if (why == null && wasRefusing) {
-      log.info("Node {} no longer refuses new workflows for lack of disk space", members.self().name());
+      log.info(
+          "Node {} no longer refuses new workflows for lack of disk space", members.self().name());
     }
   }
 
@@ -221,8 +263,9 @@ final class DiskSpaceMonitor implements AutoCloseable {
   }
 
   /**
-   * The leader's response to low disk space. A node stops abruptly when its log cannot grow, so the leader transfers
-   * leadership before that. If a transfer would not help, new workflows are rejected so that open ones can finish.
+   * The leader's response to low disk space. A node stops abruptly when its log cannot grow, so the
+   * leader transfers leadership before that. If a transfer would not help, new workflows are
+   * rejected so that open ones can finish.
    *
    * @param successor the node to transfer leadership to; {@link Message#NOBODY} for none
    * @param refusal why new workflows are rejected; null if they are accepted
@@ -232,8 +275,8 @@ final class DiskSpaceMonitor implements AutoCloseable {
     static final LowDiskAction NONE = new LowDiskAction(Message.NOBODY, null);
 
     /**
-     * A successor needs twice the leader's free space plus this margin, so that leadership cannot cycle among nodes
-     * whose disks are all nearly full.
+     * A successor needs twice the leader's free space plus this margin, so that leadership cannot
+     * cycle among nodes whose disks are all nearly full.
      */
     static final long SUCCESSOR_MARGIN_BYTES = 64 * MIB;
 
@@ -246,34 +289,56 @@ final class DiskSpaceMonitor implements AutoCloseable {
      * @param names returns the name of a node
      */
     static LowDiskAction of(
-        NodeCondition own, Status raft, LongFunction<NodeCondition> others, LongFunction<@Nullable String> names) {
+        NodeCondition own,
+        Status raft,
+        LongFunction<NodeCondition> others,
+        LongFunction<@Nullable String> names) {
       if (own.diskLow()) {
         long successor = successor(own, raft, others);
         return successor != Message.NOBODY
             ? new LowDiskAction(successor, null)
             : new LowDiskAction(
                 Message.NOBODY,
-                "the leader " + names.apply(raft.node()) + " has only " + formatSize(own.freeDiskBytes())
+                "the leader "
+                    + names.apply(raft.node())
+                    + " has only "
+                    + formatSize(own.freeDiskBytes())
                     + " of disk left, and no other voter is known to have clearly more");
       }
       return new LowDiskAction(
-          Message.NOBODY, quorumRefusal(raft.confState().voters(), id -> id == raft.node() ? own : others.apply(id), names));
+          Message.NOBODY,
+          quorumRefusal(
+              raft.confState().voters(), id -> id == raft.node() ? own : others.apply(id), names));
     }
 
-    /** Returns a reason to reject new workflows if the voters with enough space are no majority; otherwise null. */
+    /**
+     * Returns a reason to reject new workflows if the voters with enough space are no majority;
+     * otherwise null.
+     */
     static @Nullable String quorumRefusal(
-        List<Long> voters, LongFunction<NodeCondition> conditions, LongFunction<@Nullable String> names) {
+        List<Long> voters,
+        LongFunction<NodeCondition> conditions,
+        LongFunction<@Nullable String> names) {
       List<Long> full = voters.stream().filter(id -> conditions.apply(id).diskLow()).toList();
       if (voters.size() - full.size() > voters.size() / 2) {
         return null;
       }
       return "most voters are low on disk space: "
           + String.join(
-              ", ", full.stream().map(id -> names.apply(id) + " " + formatSize(conditions.apply(id).freeDiskBytes())).toList());
+              ", ",
+              full.stream()
+                  .map(
+                      id ->
+                          names.apply(id) + " " + formatSize(conditions.apply(id).freeDiskBytes()))
+                  .toList());
     }
 
-    /** Returns the eligible voter with the most free space; none if no voter has clearly more than this node. */
-    private static long successor(NodeCondition own, Status raft, LongFunction<NodeCondition> others) {
+    /**
+     * Returns the eligible voter with the most free space; none if no voter has clearly more than
+     * this node.
+     */
+    private static long successor(
+        NodeCondition own, Status raft, LongFunction<NodeCondition> others) {
       long least = 2 * own.freeDiskBytes() + SUCCESSOR_MARGIN_BYTES;
       return MemberChanges.successors(raft)
           .map(Status.Peer::node)

@@ -13,7 +13,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import org.slf4j.Logger;
 
-/** Sends this node's divergence reports to the leader, retrying while the leader is unavailable. Thread-safe. */
+/**
+ * Sends this node's divergence reports to the leader, retrying while the leader is unavailable.
+ * Thread-safe.
+ */
 final class DivergenceReporter {
   /** The limit on queued reports. */
   static final int MAX_QUEUED_REPORTS = 1_000;
@@ -22,18 +25,20 @@ final class DivergenceReporter {
 
   private final Function<Request.Diverged, CompletableFuture<Answer>> toLeader;
   private final RequestThreads threads;
-  private final BlockingQueue<Request.Diverged> diverged = new ArrayBlockingQueue<>(MAX_QUEUED_REPORTS);
+  private final BlockingQueue<Request.Diverged> diverged =
+      new ArrayBlockingQueue<>(MAX_QUEUED_REPORTS);
   private final AtomicBoolean sending = new AtomicBoolean();
 
-  DivergenceReporter(Function<Request.Diverged, CompletableFuture<Answer>> toLeader, RequestThreads threads) {
+  DivergenceReporter(
+      Function<Request.Diverged, CompletableFuture<Answer>> toLeader, RequestThreads threads) {
     this.toLeader = toLeader;
     this.threads = threads;
   }
 
   /**
-   * Queues a divergence report; reports are sent one at a time. A faulty release can make every open run diverge at
-   * once. Reports that do not fit in the queue are dropped: those divergences are still logged and counted locally,
-   * and are reported if they recur.
+   * Queues a divergence report; reports are sent one at a time. A faulty release can make every
+   * open run diverge at once. Reports that do not fit in the queue are dropped: those divergences
+   * are still logged and counted locally, and are reported if they recur.
    */
   void enqueue(Request.Diverged report) {
     if (diverged.offer(report)) {
@@ -63,13 +68,15 @@ final class DivergenceReporter {
             threads.schedule(Deadline.pauseMs(retries), () -> sendNext(retries + 1));
             return;
           }
-          if (response instanceof Answer.Refused refused && refused.refusal() != Refusal.UNKNOWN_WORKFLOW) {
+          if (response instanceof Answer.Refused refused
+              && refused.refusal() != Refusal.UNKNOWN_WORKFLOW) {
             log.warn("The cluster rejected {}: {}", report.shown(), refused.message());
           }
           advance();
         },
         failure -> {
-          // Not retried: an unavailable leader is a refusal, so this failure may be caused by the report itself.
+          // Not retried: an unavailable leader is a refusal, so this failure may be caused by the
+          // report itself.
           log.warn("Cannot send {} to the leader", report.shown(), failure);
           advance();
         });

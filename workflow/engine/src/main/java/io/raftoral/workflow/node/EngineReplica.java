@@ -36,7 +36,10 @@ import org.jspecify.annotations.Nullable;
 
 /** The production {@link Replica}, backed by the workflow engine and its Raft group. */
 final class EngineReplica implements Replica {
-  /** A request for a replica's state waits up to a second for its replay. Other nodes wait three for the response. */
+  /**
+   * A request for a replica's state waits up to a second for its replay. Other nodes wait three for
+   * the response.
+   */
   private static final int MAX_REPLAY_CHECKS = 50;
 
   private static final long REPLAY_CHECK_NANOS = 20_000_000;
@@ -44,13 +47,22 @@ final class EngineReplica implements Replica {
   /** How long the first workflow starts in a new cluster wait for members that are down. */
   private static final long DOWN_MEMBER_TIMEOUT_MS = 1_000;
 
-  /** How long those starts wait for the initial slot assignment. Cold JVMs may need more than a second. */
+  /**
+   * How long those starts wait for the initial slot assignment. Cold JVMs may need more than a
+   * second.
+   */
   private static final long SLOT_ASSIGNMENT_TIMEOUT_MS = 3_000;
 
-  /** How long those starts wait for the announcements of members that are up, which a slow disk can delay. */
+  /**
+   * How long those starts wait for the announcements of members that are up, which a slow disk can
+   * delay.
+   */
   private static final long ANNOUNCEMENT_TIMEOUT_MS = 30_000;
 
-  /** Log output that stalls this long causes a status warning, because it cannot be reported in the log. */
+  /**
+   * Log output that stalls this long causes a status warning, because it cannot be reported in the
+   * log.
+   */
   private static final long LOG_STALL_WARNING_SECONDS = 5;
 
   private final WorkflowEngine engine;
@@ -66,6 +78,7 @@ final class EngineReplica implements Replica {
 
   /** When a start was first delayed by the initial slot assignment. */
   private volatile long slotWaitStartNanos;
+
   private final Group group;
   private final Members members;
   private final MemberChanges changes;
@@ -124,8 +137,10 @@ final class EngineReplica implements Replica {
     if (command instanceof Request.ChangeMember change) {
       return MembershipRequests.execute(changes, change);
     }
-    if (command instanceof Request.ChangeSchedule && !engine.ownership().owners().types().isEmpty()) {
-      // Another node may have created the schedule and acknowledged it before this node has applied it.
+    if (command instanceof Request.ChangeSchedule
+        && !engine.ownership().owners().types().isEmpty()) {
+      // Another node may have created the schedule and acknowledged it before this node has applied
+      // it.
       return readBarrier().thenComposeAsync(_ -> engine.requests().execute(command), workers);
     }
     RefusedException early = canStartRuns(command) ? checkBootstrapComplete() : null;
@@ -133,9 +148,14 @@ final class EngineReplica implements Replica {
       // The run would miss the versions and markers that this process brings.
       early =
           new RefusedException(
-              RefusedException.Code.UNAVAILABLE, "node " + members.self().name() + " has not announced its workflow types yet; try again");
+              RefusedException.Code.UNAVAILABLE,
+              "node "
+                  + members.self().name()
+                  + " has not announced its workflow types yet; try again");
     }
-    return early == null ? engine.requests().execute(command) : CompletableFuture.failedFuture(early);
+    return early == null
+        ? engine.requests().execute(command)
+        : CompletableFuture.failedFuture(early);
   }
 
   @Override
@@ -160,7 +180,9 @@ final class EngineReplica implements Replica {
 
   @Override
   public long destination(Request.Command command) {
-    return engine.requests().isForOwner(command) ? owner(engine.requests().ownerSlot(command)) : role().leader();
+    return engine.requests().isForOwner(command)
+        ? owner(engine.requests().ownerSlot(command))
+        : role().leader();
   }
 
   @Override
@@ -204,9 +226,9 @@ final class EngineReplica implements Replica {
   }
 
   /**
-   * Delays the first starts in a new cluster until its members have announced their releases. A run keeps the format
-   * in which it starts, and a client may be faster than the last member. Members that stay down are assumed to run the
-   * same release as the others.
+   * Delays the first starts in a new cluster until its members have announced their releases. A run
+   * keeps the format in which it starts, and a client may be faster than the last member. Members
+   * that stay down are assumed to run the same release as the others.
    *
    * @return a retryable rejection, or null if runs may start
    */
@@ -226,12 +248,13 @@ final class EngineReplica implements Replica {
       return null;
     }
     return new RefusedException(
-        RefusedException.Code.UNAVAILABLE, "the cluster is new, and not all members have announced their release yet; try again");
+        RefusedException.Code.UNAVAILABLE,
+        "the cluster is new, and not all members have announced their release yet; try again");
   }
 
   /**
-   * Delays the first starts until each node has its share of the slots. Otherwise the leader would own an initial
-   * burst.
+   * Delays the first starts until each node has its share of the slots. Otherwise the leader would
+   * own an initial burst.
    */
   private @Nullable RefusedException checkSlotsAssigned() {
     if (!engine.isInitialAssignmentPending()) {
@@ -245,7 +268,9 @@ final class EngineReplica implements Replica {
       startsAdmitted = true;
       return null;
     }
-    return new RefusedException(RefusedException.Code.UNAVAILABLE, "the cluster is new, and its slots are still being assigned to the nodes; try again");
+    return new RefusedException(
+        RefusedException.Code.UNAVAILABLE,
+        "the cluster is new, and its slots are still being assigned to the nodes; try again");
   }
 
   /** Whether a member is running and can be expected to announce itself. */
@@ -263,8 +288,12 @@ final class EngineReplica implements Replica {
   @Override
   public Answer read(Request.Read request) {
     Answer answer = engine.views().answer(request);
-    return answer instanceof Answer.Described described && described.description().summary().endedAt() == null
-        ? new Answer.Described(described.description().withOwner(members.nameOf(owner(described.description().summary().workflowId()))))
+    return answer instanceof Answer.Described described
+            && described.description().summary().endedAt() == null
+        ? new Answer.Described(
+            described
+                .description()
+                .withOwner(members.nameOf(owner(described.description().summary().workflowId()))))
         : answer;
   }
 
@@ -279,7 +308,8 @@ final class EngineReplica implements Replica {
       return engine.waits().await(wait);
     }
     CompletableFuture<RunEnd> end = engine.waits().awaitEnd(await.workflowId(), await.run());
-    CompletableFuture<Answer> readable = end.thenApplyAsync(found -> engine.views().toClientEncoding(found).answer(), workers);
+    CompletableFuture<Answer> readable =
+        end.thenApplyAsync(found -> engine.views().toClientEncoding(found).answer(), workers);
     // An abandoned wait is removed from the engine.
     Futures.whenEnded(readable, () -> end.cancel(false));
     return readable;
@@ -301,7 +331,8 @@ final class EngineReplica implements Replica {
           @Override
           public void failed() {
             barrier.completeExceptionally(
-                new RefusedException(RefusedException.Code.NO_LEADER, "no leader confirmed a read in time"));
+                new RefusedException(
+                    RefusedException.Code.NO_LEADER, "no leader confirmed a read in time"));
           }
         });
     return barrier;
@@ -333,7 +364,10 @@ final class EngineReplica implements Replica {
     return engine.views().replica(id);
   }
 
-  /** A replica that was just rebuilt or restarted looks healthy until its replay reaches the problem again. */
+  /**
+   * A replica that was just rebuilt or restarted looks healthy until its replay reaches the problem
+   * again.
+   */
   private void awaitReplay(String id) {
     for (int checks = 0; checks < MAX_REPLAY_CHECKS && engine.views().isReplaying(id); checks++) {
       LockSupport.parkNanos(REPLAY_CHECK_NANOS);
@@ -396,8 +430,16 @@ final class EngineReplica implements Replica {
 
   /** Returns all current warnings about this node for operators. */
   List<String> warnings() {
-    List<String> problems = engine.healthChecks().problems().stream().map(NodeProblem::message).toList();
-    return Stream.of(problems, disk.warnings(), clock.warnings(), certificates.warnings(), members.warnings(), transport.impostors(), logStallWarnings())
+    List<String> problems =
+        engine.healthChecks().problems().stream().map(NodeProblem::message).toList();
+    return Stream.of(
+            problems,
+            disk.warnings(),
+            clock.warnings(),
+            certificates.warnings(),
+            members.warnings(),
+            transport.impostors(),
+            logStallWarnings())
         .flatMap(List::stream)
         .toList();
   }
@@ -407,17 +449,24 @@ final class EngineReplica implements Replica {
     return seconds < LOG_STALL_WARNING_SECONDS
         ? List.of()
         : List.of(
-            "its log has taken no line for " + seconds + " s, and " + QueuedLog.dropped()
+            "its log has taken no line for "
+                + seconds
+                + " s, and "
+                + QueuedLog.dropped()
                 + " are lost: check for a full disk or a stalled log consumer");
   }
 
   /**
-   * Returns the role to display. A node that does not know yet that it votes is a learner: its vote cannot be relied
-   * on.
+   * Returns the role to display. A node that does not know yet that it votes is a learner: its vote
+   * cannot be relied on.
    */
   private static String role(Status raft, long self) {
-    boolean votes = raft.confState().voters().contains(self) || raft.confState().votersOutgoing().contains(self);
-    return votes && !raft.amnesic() || raft.role() == RoleName.LEADER ? name(raft.role()) : "learner";
+    boolean votes =
+        raft.confState().voters().contains(self)
+            || raft.confState().votersOutgoing().contains(self);
+    return votes && !raft.amnesic() || raft.role() == RoleName.LEADER
+        ? name(raft.role())
+        : "learner";
   }
 
   private static String name(RoleName role) {

@@ -35,7 +35,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
-/** Implements {@link io.raftoral.workflow.Replayer}: replays the runs in a file on an engine without a Raft group. */
+/**
+ * Implements {@link io.raftoral.workflow.Replayer}: replays the runs in a file on an engine without
+ * a Raft group.
+ */
 final class FileReplay {
   private static final String NODE_NAME = "replayer";
   private static final long DEFAULT_TIMEOUT_MS = 30_000;
@@ -59,7 +62,8 @@ final class FileReplay {
   }
 
   private static boolean hasDebugger() {
-    return ManagementFactory.getRuntimeMXBean().getInputArguments().stream().anyMatch(flag -> flag.contains("jdwp"));
+    return ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
+        .anyMatch(flag -> flag.contains("jdwp"));
   }
 
   ReplayReport run() {
@@ -71,7 +75,8 @@ final class FileReplay {
         delete(directory);
       }
     } catch (IOException | StorageException e) {
-      throw new ConfigurationException(request.file() + " cannot be unpacked into a temporary directory: " + e, e);
+      throw new ConfigurationException(
+          request.file() + " cannot be unpacked into a temporary directory: " + e, e);
     }
     return new ReplayReport(replayedRuns, failedRuns, failures);
   }
@@ -84,7 +89,8 @@ final class FileReplay {
               .withLimits(request.limits())
               .withInterceptors(request.interceptors())
               .withEnvelopes(Envelopes.of(request.valueCodec()));
-      WorkflowEngine engine = new WorkflowEngine(config, request.types(), store, runtime, NodeListener.NONE);
+      WorkflowEngine engine =
+          new WorkflowEngine(config, request.types(), store, runtime, NodeListener.NONE);
       try {
         replayRuns(new StateReader(keys, store), engine.bindForReplay());
       } finally {
@@ -96,7 +102,8 @@ final class FileReplay {
   }
 
   private Backup unpack(StateStore store) {
-    try (StateImage.Staging staging = new StateImage.Staging(keys, store, (StateImage.NewCluster) null)) {
+    try (StateImage.Staging staging =
+        new StateImage.Staging(keys, store, (StateImage.NewCluster) null)) {
       Backup header =
           request.export()
               ? BackupFile.readExport(request.file(), staging::add)
@@ -111,7 +118,10 @@ final class FileReplay {
   private void replayRuns(StateReader reader, JournalReplays replays) {
     String only = request.workflowId();
     if (request.export()) {
-      reader.scanRuns(0, 0, (run, _) -> (only == null || only.equals(run.workflowId())) && submit(replays, run));
+      reader.scanRuns(
+          0,
+          0,
+          (run, _) -> (only == null || only.equals(run.workflowId())) && submit(replays, run));
     } else if (only == null) {
       reader.scanOpenRuns(0, 0, (run, _) -> submit(replays, run));
     } else {
@@ -120,7 +130,9 @@ final class FileReplay {
     boolean expectsOneRun = request.export() || only != null;
     if (expectsOneRun && outstanding.isEmpty()) {
       throw new ConfigurationException(
-          request.file() + " contains no run" + (only == null ? "" : " of workflow \"" + only + "\""));
+          request.file()
+              + " contains no run"
+              + (only == null ? "" : " of workflow \"" + only + "\""));
     }
     while (!outstanding.isEmpty()) {
       record(outstanding.remove(), expectsOneRun);
@@ -131,18 +143,25 @@ final class FileReplay {
     if (outstanding.size() == MAX_OUTSTANDING) {
       record(outstanding.remove(), false);
     }
-    return outstanding.add(new Outstanding(run.withoutLargeInput(), replays.replay(run.slot(), run.run(), timeoutMs)));
+    return outstanding.add(
+        new Outstanding(run.withoutLargeInput(), replays.replay(run.slot(), run.run(), timeoutMs)));
   }
 
-  /** Waits for a replay. A type that runs only on some nodes may be missing, unless its run was asked for. */
+  /**
+   * Waits for a replay. A type that runs only on some nodes may be missing, unless its run was
+   * asked for.
+   */
   private void record(Outstanding replay, boolean required) {
     switch (replay.result().join()) {
       case ReplayResult.Replayed _ -> replayedRuns++;
       case ReplayResult.Blocked(RunProblem problem) -> fail(replay.run(), problem);
-      case ReplayResult.Inconclusive(String reason) -> fail(replay.run(), RunProblem.of(RunProblem.Kind.STUCK, reason));
+      case ReplayResult.Inconclusive(String reason) ->
+          fail(replay.run(), RunProblem.of(RunProblem.Kind.STUCK, reason));
       case ReplayResult.Skipped _ -> {
         if (required) {
-          fail(replay.run(), RunProblem.of(RunProblem.Kind.BLOCKED_ON_VERSION, "its type is not registered"));
+          fail(
+              replay.run(),
+              RunProblem.of(RunProblem.Kind.BLOCKED_ON_VERSION, "its type is not registered"));
         }
       }
     }

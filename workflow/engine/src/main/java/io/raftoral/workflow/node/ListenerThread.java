@@ -10,12 +10,15 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Calls the user's listener on a dedicated thread, in event order, because a listener may block indefinitely, for
- * example when it logs. Only checkpoint events are delivered on the apply thread, since there may be 100,000 per
- * second. Exceptions from the listener are logged.
+ * Calls the user's listener on a dedicated thread, in event order, because a listener may block
+ * indefinitely, for example when it logs. Only checkpoint events are delivered on the apply thread,
+ * since there may be 100,000 per second. Exceptions from the listener are logged.
  */
 final class ListenerThread implements NodeListener, AutoCloseable {
-  /** The limit on undelivered events. Beyond it the listener is assumed to hang, and events are dropped. */
+  /**
+   * The limit on undelivered events. Beyond it the listener is assumed to hang, and events are
+   * dropped.
+   */
   static final int MAX_QUEUED_EVENTS = 10_000;
 
   /** How long a stopping node waits for its listener. */
@@ -31,7 +34,9 @@ final class ListenerThread implements NodeListener, AutoCloseable {
 
   ListenerThread(String node, NodeListener listener) {
     this.listener = listener;
-    thread = Workers.occasional(MAX_QUEUED_EVENTS, Thread.ofPlatform().daemon().name(node + "-listener").factory());
+    thread =
+        Workers.occasional(
+            MAX_QUEUED_EVENTS, Thread.ofPlatform().daemon().name(node + "-listener").factory());
   }
 
   @Override
@@ -82,7 +87,9 @@ final class ListenerThread implements NodeListener, AutoCloseable {
           });
     } catch (RejectedExecutionException e) {
       if (!thread.isShutdown()) {
-        log.warn("Listener {} is not keeping up, so an event was dropped", listener.getClass().getName());
+        log.warn(
+            "Listener {} is not keeping up, so an event was dropped",
+            listener.getClass().getName());
       }
     }
   }
@@ -115,7 +122,9 @@ final class ListenerThread implements NodeListener, AutoCloseable {
     }
     try {
       if (!thread.awaitTermination(SHUTDOWN_TIMEOUT_MS, TimeUnit.MILLISECONDS)) {
-        log.warn("Listener {} has not returned; the node stops without waiting for it", listener.getClass().getName());
+        log.warn(
+            "Listener {} has not returned; the node stops without waiting for it",
+            listener.getClass().getName());
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

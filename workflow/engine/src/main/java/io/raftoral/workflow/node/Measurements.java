@@ -26,11 +26,14 @@ import java.util.stream.Stream;
  * @param leaderChanges how many leader changes this node has observed
  * @param snapshotsInstalled how many received snapshots have replaced this node's state
  * @param proposalMicros the latency from proposing a command until it is applied, both on this node
- * @param refusedStarts how many starts by this node's clients were rejected, by {@linkplain #refusalCauses cause}
+ * @param refusedStarts how many starts by this node's clients were rejected, by {@linkplain
+ *     #refusalCauses cause}
  * @param condition the free disk space
- * @param clockSkewSeconds how far this node's wall clock is ahead of the voters' median; NaN if unknown
+ * @param clockSkewSeconds how far this node's wall clock is ahead of the voters' median; NaN if
+ *     unknown
  * @param timeAheadSeconds how far workflow time is ahead of real time
- * @param certificateRemainingSeconds the remaining validity of this node's certificate; NaN if it has none
+ * @param certificateRemainingSeconds the remaining validity of this node's certificate; NaN if it
+ *     has none
  * @param queues the queues by name
  * @param tasks the open tasks of this node
  * @param expiredLeases how many leases of workers have expired, by task name

@@ -20,14 +20,20 @@ import java.util.concurrent.CompletionException;
 import java.util.function.LongFunction;
 import java.util.function.LongSupplier;
 
-/** The member table of a workflow node, which also sends requests to members and authorizes theirs. Thread-safe. */
+/**
+ * The member table of a workflow node, which also sends requests to members and authorizes theirs.
+ * Thread-safe.
+ */
 final class Members extends MemberTable {
   private final LongFunction<RequestChannel> channels;
   private final LongFunction<RequestChannel> controlChannels;
   private final Reachability reachability = new Reachability();
   private volatile LongSupplier leader = () -> Message.NOBODY;
 
-  /** Creates the table; {@code channels} and {@code controlChannels} return the two channels to a member. */
+  /**
+   * Creates the table; {@code channels} and {@code controlChannels} return the two channels to a
+   * member.
+   */
   Members(
       String cluster,
       String origin,
@@ -43,14 +49,16 @@ final class Members extends MemberTable {
 
   static Map<String, NetworkAddress> addresses(Map<String, HostPort> peers) {
     Map<String, NetworkAddress> addresses = new TreeMap<>();
-    peers.forEach((name, address) -> addresses.put(name, new NetworkAddress(address.host(), address.port())));
+    peers.forEach(
+        (name, address) -> addresses.put(name, new NetworkAddress(address.host(), address.port())));
     return addresses;
   }
 
   /**
-   * Whether the holder of a certificate may make this request. Announcements and an owner's proposals are accepted
-   * only from the node that they name, and divergence reports only from members. Otherwise a client could make the
-   * cluster wait for a workflow type that no node lacks, or write to any journal.
+   * Whether the holder of a certificate may make this request. Announcements and an owner's
+   * proposals are accepted only from the node that they name, and divergence reports only from
+   * members. Otherwise a client could make the cluster wait for a workflow type that no node lacks,
+   * or write to any journal.
    */
   boolean isAuthorized(CertificateIdentity caller, Request request) {
     return switch (request) {
@@ -61,24 +69,33 @@ final class Members extends MemberTable {
     };
   }
 
-  /** Whether members send this request to keep the cluster working. Such requests do not share the limits of clients. */
+  /**
+   * Whether members send this request to keep the cluster working. Such requests do not share the
+   * limits of clients.
+   */
   static boolean isControl(Request request) {
-    return request instanceof Request.OfOwner || request instanceof Request.Announce || request instanceof Request.Diverged;
+    return request instanceof Request.OfOwner
+        || request instanceof Request.Announce
+        || request instanceof Request.Diverged;
   }
 
-  /** From now on, requests for an unreachable owner are relayed through the node that {@code current} returns. */
+  /**
+   * From now on, requests for an unreachable owner are relayed through the node that {@code
+   * current} returns.
+   */
   void relayThroughLeader(LongSupplier current) {
     leader = current;
   }
 
   /**
-   * Sends a request to another node, which responds itself without forwarding it. Fails with the channel's error, or
-   * with {@link InvalidProtocolBufferException} if this node cannot decode the response.
+   * Sends a request to another node, which responds itself without forwarding it. Fails with the
+   * channel's error, or with {@link InvalidProtocolBufferException} if this node cannot decode the
+   * response.
    *
-   * <p>If the request is for a workflow's owner that this node cannot reach, it goes to the leader, which forwards it.
-   * Every owner reaches the leader, or it loses its workflows. A read takes that route as soon as the direct one
-   * fails. A command takes it when the caller retries, because the caller has to know that the first attempt may have
-   * been executed.
+   * <p>If the request is for a workflow's owner that this node cannot reach, it goes to the leader,
+   * which forwards it. Every owner reaches the leader, or it loses its workflows. A read takes that
+   * route as soon as the direct one fails. A command takes it when the caller retries, because the
+   * caller has to know that the first attempt may have been executed.
    */
   CompletableFuture<Answer> request(long node, Request request, long timeoutMs) {
     if (reachability.isUnreachable(node) && canRelay(node, request)) {
@@ -91,7 +108,9 @@ final class Members extends MemberTable {
     return send(node, new ClientCodec.Call(request, true), timeoutMs)
         .exceptionallyCompose(
             failure ->
-                Reachability.isNetworkFailure(failure) && !deadline.isOver() && canRelay(node, request)
+                Reachability.isNetworkFailure(failure)
+                        && !deadline.isOver()
+                        && canRelay(node, request)
                     ? relay(node, request, deadline.leftMs())
                     : CompletableFuture.failedFuture(failure));
   }
@@ -102,13 +121,23 @@ final class Members extends MemberTable {
 
   private boolean canRelay(long node, Request request) {
     long via = leader.getAsLong();
-    boolean forOwner = isOwnerRead(request) || request.plain() instanceof Request.Command command && command.isForOwner();
-    return forOwner && via != Message.NOBODY && via != node && via != self().id() && !reachability.isUnreachable(via);
+    boolean forOwner =
+        isOwnerRead(request)
+            || request.plain() instanceof Request.Command command && command.isForOwner();
+    return forOwner
+        && via != Message.NOBODY
+        && via != node
+        && via != self().id()
+        && !reachability.isUnreachable(via);
   }
 
   private CompletableFuture<Answer> relay(long node, Request request, long timeoutMs) {
     if (reachability.claimProbe(node)) {
-      var _ = send(node, new ClientCodec.Call(new Request.AskMembers(false), true), Reachability.PROBE_MS);
+      var _ =
+          send(
+              node,
+              new ClientCodec.Call(new Request.AskMembers(false), true),
+              Reachability.PROBE_MS);
     }
     return send(leader.getAsLong(), new ClientCodec.Call(request, false, true), timeoutMs);
   }

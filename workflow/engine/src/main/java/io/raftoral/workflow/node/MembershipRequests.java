@@ -38,15 +38,21 @@ record MembershipRequests(
   private static final Logger log = QueuedLog.of(MembershipRequests.class);
 
   /**
-   * Determines this node's identity from its settings, its data directory or the cluster that it joins.
+   * Determines this node's identity from its settings, its data directory or the cluster that it
+   * joins.
    *
-   * @throws ConfigurationException if the cluster to join does not know this node or does not respond
+   * @throws ConfigurationException if the cluster to join does not know this node or does not
+   *     respond
    */
   static NodeIdentity identity(NodeSettings settings) {
     return settings.join().isEmpty()
-        ? NodeIdentity.ofInitialMember(settings.cluster(), settings.name(), Members.addresses(settings.peers()))
+        ? NodeIdentity.ofInitialMember(
+            settings.cluster(), settings.name(), Members.addresses(settings.peers()))
         : NodeIdentity.ofJoiningNode(
-            settings.cluster(), settings.name(), settings.dataDir(), linearizable -> discover(settings, linearizable));
+            settings.cluster(),
+            settings.name(),
+            settings.dataDir(),
+            linearizable -> discover(settings, linearizable));
   }
 
   private static NodeIdentity.ClusterInfo discover(NodeSettings settings, boolean linearizable) {
@@ -54,16 +60,24 @@ record MembershipRequests(
     String problem = "";
     try (Requester cluster =
         RemoteClient.requester(
-            settings.join(), settings.cluster(), Certificates.security(settings.tls(), settings.insecure()))) {
+            settings.join(),
+            settings.cluster(),
+            Certificates.security(settings.tls(), settings.insecure()))) {
       // The responding node may not have applied the addition yet.
       do {
         Answer answer = cluster.ask(new Request.AskMembers(linearizable), deadline);
-        if (answer instanceof Answer.Members known && known.roster().member(settings.name()).isPresent()) {
+        if (answer instanceof Answer.Members known
+            && known.roster().member(settings.name()).isPresent()) {
           return new NodeIdentity.ClusterInfo(known.roster(), known.founders(), known.origin());
         }
         problem =
-            "it does not know " + settings.name() + ": add it first, with `raftoral cluster add " + settings.name() + "="
-                + settings.advertise() + "` or RaftoralClient.addNode";
+            "it does not know "
+                + settings.name()
+                + ": add it first, with `raftoral cluster add "
+                + settings.name()
+                + "="
+                + settings.advertise()
+                + "` or RaftoralClient.addNode";
         Thread.sleep(100);
       } while (!deadline.isOver());
     } catch (RaftoralException e) {
@@ -74,10 +88,18 @@ record MembershipRequests(
       problem = "the thread that started the node was interrupted";
     }
     throw new ConfigurationException(
-        "node " + settings.name() + " cannot join the cluster at " + settings.join() + ": " + problem);
+        "node "
+            + settings.name()
+            + " cannot join the cluster at "
+            + settings.join()
+            + ": "
+            + problem);
   }
 
-  /** Executes a membership change on the leader. Fails with a {@link RefusedException} whose code says whether to retry. */
+  /**
+   * Executes a membership change on the leader. Fails with a {@link RefusedException} whose code
+   * says whether to retry.
+   */
   static CompletableFuture<Answer> execute(MemberChanges changes, Request.ChangeMember change) {
     CompletableFuture<@Nullable Void> done =
         switch (change.kind()) {
@@ -89,7 +111,9 @@ record MembershipRequests(
     Futures.whenDone(
         done,
         _ -> answer.complete(new Answer.Accepted()),
-        failure -> answer.completeExceptionally(failure instanceof MemberChangeException e ? refusal(e) : failure));
+        failure ->
+            answer.completeExceptionally(
+                failure instanceof MemberChangeException e ? refusal(e) : failure));
     return answer;
   }
 
@@ -119,9 +143,15 @@ record MembershipRequests(
   @Override
   public void removed(List<String> remainingMembers) {
     String message =
-        "node " + settings.name() + " was removed from cluster " + settings.cluster() + ", whose members are now "
-            + String.join(", ", remainingMembers) + ": connect to one of them, and stop this node; its data directory "
-            + settings.dataDir() + " is no longer needed, and its name is not used again";
+        "node "
+            + settings.name()
+            + " was removed from cluster "
+            + settings.cluster()
+            + ", whose members are now "
+            + String.join(", ", remainingMembers)
+            + ": connect to one of them, and stop this node; its data directory "
+            + settings.dataDir()
+            + " is no longer needed, and its name is not used again";
     log.warn("This {}", message);
     server.stop(message);
     listener.removed(settings.name());

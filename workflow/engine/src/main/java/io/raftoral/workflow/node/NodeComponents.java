@@ -46,20 +46,23 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The components of a node, opened in dependency order and closed in reverse. The data directory comes first because
- * its lock excludes other processes. The stores, engine and driver follow. The port comes last because it admits
- * requests.
+ * The components of a node, opened in dependency order and closed in reverse. The data directory
+ * comes first because its lock excludes other processes. The stores, engine and driver follow. The
+ * port comes last because it admits requests.
  */
 final class NodeComponents {
   /** The ID of the node's only Raft group. */
   static final long GROUP = NodeAssembly.GROUP;
 
-  /** The limit on waits for results, as a multiple of the request limit. A wait costs only memory. */
+  /**
+   * The limit on waits for results, as a multiple of the request limit. A wait costs only memory.
+   */
   private static final int WAITS_PER_REQUEST = 16;
 
   /**
-   * How long a shadow may delay reading its journal; eight times as long if hundreds of workflows are busy. The steps
-   * taken in that time cost one thread wakeup instead of one each. The delay stays below the default election timeout.
+   * How long a shadow may delay reading its journal; eight times as long if hundreds of workflows
+   * are busy. The steps taken in that time cost one thread wakeup instead of one each. The delay
+   * stays below the default election timeout.
    */
   private static final int SHADOW_LAG_MS = 50;
 
@@ -104,33 +107,52 @@ final class NodeComponents {
     try {
       NodeIdentity self = MembershipRequests.identity(settings);
       long id = self.identity().nodeId();
-      storage = assembly.openStorage(settings.dataDir(), self.identity(), LogLayout.valueOf(settings.logStore().name()));
+      storage =
+          assembly.openStorage(
+              settings.dataDir(), self.identity(), LogLayout.valueOf(settings.logStore().name()));
       DataDirectory directory = storage.directory();
       logStore = storage.log();
       stateStore =
+          open("state store", RocksStateStore.open(directory.statePath()), RocksStateStore::close);
+      runtime =
           open(
-              "state store",
-              RocksStateStore.open(directory.statePath()),
-              RocksStateStore::close);
-      runtime = open("runtime", new VirtualThreadRuntime(settings.name(), environment.wallClock()), VirtualThreadRuntime::close);
+              "runtime",
+              new VirtualThreadRuntime(settings.name(), environment.wallClock()),
+              VirtualThreadRuntime::close);
       engine =
           open(
               "engine",
-              new WorkflowEngine(engineConfig(settings, new Holder(id, directory.nextLife(System.currentTimeMillis()))), settings.types(), stateStore, runtime, listener),
+              new WorkflowEngine(
+                  engineConfig(
+                      settings, new Holder(id, directory.nextLife(System.currentTimeMillis()))),
+                  settings.types(),
+                  stateStore,
+                  runtime,
+                  listener),
               WorkflowEngine::close);
       settings.types().forEach(NodeComponents::preloadCodeIdentity);
       engine.clock().enableSkewCheck();
       logStore.onSync(engine.latencies()::logSynced);
       Roster known = engine.roster();
       Roster founders = known.revision() == 0 ? self.roster().get() : known;
-      members = new Members(settings.cluster(), directory.identity().origin(), id, settings.peers(), founders, this::channel, this::controlChannel);
+      members =
+          new Members(
+              settings.cluster(),
+              directory.identity().origin(),
+              id,
+              settings.peers(),
+              founders,
+              this::channel,
+              this::controlChannel);
       NodeAssembly.Options options = options(settings);
       replication = assembly.openReplication(storage, options, members, engine, onFailure);
       transport = replication.transport();
       transport.wallClock(environment.wallClock());
       driver = replication.driver();
       group = replication.group();
-      engine.peerChannel((node, request) -> members.request(node, request, timeoutMs(request, settings.electionTimeout())));
+      engine.peerChannel(
+          (node, request) ->
+              members.request(node, request, timeoutMs(request, settings.electionTimeout())));
       engine.guardAgainstCrashes(new CrashFiles(directory.path()), settings.safeMode());
       engine.setReplayCheck(settings.replayCheck());
       engine.bind(group);
@@ -143,12 +165,28 @@ final class NodeComponents {
               new RequestThreads(settings.name(), settings.maxConcurrentRequests() + maxWaits),
               RequestThreads::close);
       EngineMembership membership = new EngineMembership(engine);
-      MemberChanges changes = new MemberChanges(membership, group, members, founders, requestThreads::schedule);
+      MemberChanges changes =
+          new MemberChanges(membership, group, members, founders, requestThreads::schedule);
       NodeEnvironment.DiskSpace given = environment.space();
-      NodeEnvironment.DiskSpace room = given == null ? NodeEnvironment.DiskSpace.of(directory) : given;
-      disk = open("disk watch", new DiskSpaceMonitor(directory, room, members, group, engine, transport, settings.retention() == null && settings.retentionRules().isEmpty()), DiskSpaceMonitor::close);
+      NodeEnvironment.DiskSpace room =
+          given == null ? NodeEnvironment.DiskSpace.of(directory) : given;
+      disk =
+          open(
+              "disk watch",
+              new DiskSpaceMonitor(
+                  directory,
+                  room,
+                  members,
+                  group,
+                  engine,
+                  transport,
+                  settings.retention() == null && settings.retentionRules().isEmpty()),
+              DiskSpaceMonitor::close);
       clock =
-          open("clock watch", new ClockSkewMonitor(runtime, members, group, engine, transport), ClockSkewMonitor::close);
+          open(
+              "clock watch",
+              new ClockSkewMonitor(runtime, members, group, engine, transport),
+              ClockSkewMonitor::close);
       certificates =
           open(
               "certificate watch",
@@ -159,11 +197,25 @@ final class NodeComponents {
               "pause watch",
               new PauseMonitor(settings.name(), settings.electionTimeout(), engine.latencies()),
               PauseMonitor::close);
-      userCode = open("user code watch", new UserCodeMonitor(runtime, engine, group, members, requestThreads), UserCodeMonitor::close);
+      userCode =
+          open(
+              "user code watch",
+              new UserCodeMonitor(runtime, engine, group, members, requestThreads),
+              UserCodeMonitor::close);
       replica =
           new EngineReplica(
-              engine, group, members, changes, directory.identity(), disk, clock, certificates, transport, console,
-              settings.labels(), requestThreads.workers());
+              engine,
+              group,
+              members,
+              changes,
+              directory.identity(),
+              disk,
+              clock,
+              certificates,
+              transport,
+              console,
+              settings.labels(),
+              requestThreads.workers());
       server =
           new RequestServer(
               replica,
@@ -177,8 +229,10 @@ final class NodeComponents {
         transport.connectAhead();
       }
       members.listensOn(transport.localAddress().getPort());
-      MembershipRequests requests = new MembershipRequests(settings, listener, members, transport, server, requestThreads);
-      MembershipRefresher refresher = new MembershipRefresher(members, membership, requestThreads::schedule, requests);
+      MembershipRequests requests =
+          new MembershipRequests(settings, listener, members, transport, server, requestThreads);
+      MembershipRefresher refresher =
+          new MembershipRefresher(members, membership, requestThreads::schedule, requests);
       engine.onRosterChanged(() -> refresher.learned(engine.roster()));
       clock.start();
       replication.host().start(driver);
@@ -186,7 +240,8 @@ final class NodeComponents {
       certificates.start();
       pauses.start();
       userCode.start();
-      new NodeReporter(members.self(), engine, server, requestThreads).start(!settings.join().isEmpty());
+      new NodeReporter(members.self(), engine, server, requestThreads)
+          .start(!settings.join().isEmpty());
       new RejoinLogger(members, group, requestThreads).scheduleCheck();
       refresher.start();
       complete = true;
@@ -219,7 +274,8 @@ final class NodeComponents {
         clock.skewSeconds(),
         clock.workflowTimeAheadSeconds(),
         certificates.remainingSeconds(),
-        engine.views().queues().stream().collect(Collectors.toMap(QueueDescription::name, queue -> queue)),
+        engine.views().queues().stream()
+            .collect(Collectors.toMap(QueueDescription::name, queue -> queue)),
         engine.requests().tasks().status(),
         engine.requests().tasks().expiredLeases(),
         replica.warnings().size(),
@@ -260,17 +316,26 @@ final class NodeComponents {
 
   private RequestChannel channel(long node) {
     RequestChannel channel = NodeAssembly.requestChannel(transport, node);
-    // The fast path avoids the map's locks, which workflow threads would share with the timer that renews the owner
+    // The fast path avoids the map's locks, which workflow threads would share with the timer that
+    // renews the owner
     // lease.
     WatchedChannel known = channels.get(node);
     return known != null && known.watches(channel)
         ? known
-        : channels.compute(node, (_, before) -> before != null && before.watches(channel) ? before : new WatchedChannel(channel));
+        : channels.compute(
+            node,
+            (_, before) ->
+                before != null && before.watches(channel) ? before : new WatchedChannel(channel));
   }
 
-  /** A late response to a lease renewal still extends the grace period, so it is awaited for that long. */
+  /**
+   * A late response to a lease renewal still extends the grace period, so it is awaited for that
+   * long.
+   */
   private static long timeoutMs(Request.OfOwner request, Duration electionTimeout) {
-    return request instanceof Request.AskPermit ? new LeaseTimes(electionTimeout.toMillis()).graceMs() : electionTimeout.toMillis() / 2;
+    return request instanceof Request.AskPermit
+        ? new LeaseTimes(electionTimeout.toMillis()).graceMs()
+        : electionTimeout.toMillis() / 2;
   }
 
   private RequestChannel controlChannel(long node) {
@@ -278,8 +343,8 @@ final class NodeComponents {
   }
 
   /**
-   * Reads the fingerprint and release of the code now, because a deployment may replace its files while this process
-   * runs.
+   * Reads the fingerprint and release of the code now, because a deployment may replace its files
+   * while this process runs.
    */
   private static void preloadCodeIdentity(WorkflowType<?, ?> type) {
     var _ = CodePrint.of(type.code());
@@ -291,12 +356,19 @@ final class NodeComponents {
         .withShadowLagMs(SHADOW_LAG_MS)
         .withSharing(
             new EngineConfig.Sharing(
-                settings.owners().equals(Owners.EVERY_NODE), self, settings.electionTimeout().toMillis(), settings.labels()))
+                settings.owners().equals(Owners.EVERY_NODE),
+                self,
+                settings.electionTimeout().toMillis(),
+                settings.labels()))
         .withLimits(settings.limits())
         .withInterceptors(settings.interceptors())
         .withEnvelopes(Envelopes.of(settings.valueCodec()))
         .withRetention(
-            new RetentionPolicy(settings.retention() == null ? EngineConfig.KEEP_FOREVER : settings.retention().toMillis(), settings.retentionRules()));
+            new RetentionPolicy(
+                settings.retention() == null
+                    ? EngineConfig.KEEP_FOREVER
+                    : settings.retention().toMillis(),
+                settings.retentionRules()));
   }
 
   private static NodeAssembly.Options options(NodeSettings settings) {

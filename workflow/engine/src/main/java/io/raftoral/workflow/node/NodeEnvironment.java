@@ -9,7 +9,8 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The disk space and wall clock that a node observes. Tests replace them to simulate a full disk or clock skew.
+ * The disk space and wall clock that a node observes. Tests replace them to simulate a full disk or
+ * clock skew.
  *
  * @param space the source of disk space readings; null to query the operating system
  * @param wallClock returns milliseconds since the Unix epoch
@@ -24,12 +25,13 @@ record NodeEnvironment(@Nullable DiskSpace space, LongSupplier wallClock) {
     DiskUsage usage() throws IOException;
 
     /**
-     * Monitors the file systems of the log and the state, usually the same one, and reports the one with less free
-     * space.
+     * Monitors the file systems of the log and the state, usually the same one, and reports the one
+     * with less free space.
      */
     static DiskSpace of(DataDirectory directory) throws IOException {
       List<FileStore> stores =
-          List.of(Files.getFileStore(directory.logPath()), Files.getFileStore(directory.statePath()));
+          List.of(
+              Files.getFileStore(directory.logPath()), Files.getFileStore(directory.statePath()));
       return () -> {
         DiskUsage least = new DiskUsage(Long.MAX_VALUE, Long.MAX_VALUE);
         for (FileStore store : stores) {

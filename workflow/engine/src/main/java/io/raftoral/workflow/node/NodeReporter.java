@@ -13,12 +13,18 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
 
-/** Reports this node's workflow types and divergences to the leader, retrying until they are accepted. */
+/**
+ * Reports this node's workflow types and divergences to the leader, retrying until they are
+ * accepted.
+ */
 final class NodeReporter {
   private static final Logger log = QueuedLog.of(NodeReporter.class);
   private static final long RECHECK_INTERVAL_MS = 10_000;
 
-  /** After a rollback, the local state may show this build until the node has applied the announcement of the next. */
+  /**
+   * After a rollback, the local state may show this build until the node has applied the
+   * announcement of the next.
+   */
   private static final long LOCAL_CHECK_INTERVAL_MS = 1_000;
 
   private final WorkflowEngine engine;
@@ -29,37 +35,45 @@ final class NodeReporter {
   private final String name;
   private final Request.Announce announcement;
 
-  NodeReporter(ClusterMember self, WorkflowEngine engine, RequestServer server, RequestThreads threads) {
+  NodeReporter(
+      ClusterMember self, WorkflowEngine engine, RequestServer server, RequestThreads threads) {
     this.engine = engine;
     this.server = server;
     this.threads = threads;
     this.self = self;
     node = self.id();
     name = self.name();
-    announcement = new Request.Announce(node, name, engine.views().announcedTypes(), UUID.randomUUID().toString());
+    announcement =
+        new Request.Announce(
+            node, name, engine.views().announcedTypes(), UUID.randomUUID().toString());
   }
 
   /**
    * Starts reporting.
    *
-   * @param joined whether this node joined an existing cluster as a learner, and so has to request its promotion
+   * @param joined whether this node joined an existing cluster as a learner, and so has to request
+   *     its promotion
    */
   void start(boolean joined) {
     announce(0);
     engine.setDivergenceReporter(new DivergenceReporter(server::sendToLeader, threads)::enqueue);
     if (joined) {
-      new LearnerPromotion(self, new EngineMembership(engine), threads::schedule, this::requestPromotion).start();
+      new LearnerPromotion(
+              self, new EngineMembership(engine), threads::schedule, this::requestPromotion)
+          .start();
     }
   }
 
   /**
-   * Announces this node's workflow types unless the cluster already knows them. Runs start only in versions that every
-   * member has. The check repeats because the local state may be stale, and an announcement from the previous process
-   * generation may be applied late.
+   * Announces this node's workflow types unless the cluster already knows them. Runs start only in
+   * versions that every member has. The check repeats because the local state may be stale, and an
+   * announcement from the previous process generation may be applied late.
    */
   private void announce(int retries) {
     if (engine.views().nodes().stream()
-        .anyMatch(announced -> announced.node() == node && announced.types().equals(announcement.types()))) {
+        .anyMatch(
+            announced ->
+                announced.node() == node && announced.types().equals(announcement.types()))) {
       threads.schedule(LOCAL_CHECK_INTERVAL_MS, () -> announce(retries));
       return;
     }
@@ -71,7 +85,9 @@ final class NodeReporter {
             log.debug("Node {} could not announce its workflow types yet: {}", name, response);
           }
           // The task is dropped if the node is stopping.
-          threads.schedule(accepted ? RECHECK_INTERVAL_MS : Deadline.pauseMs(retries), () -> announce(accepted ? retries : retries + 1));
+          threads.schedule(
+              accepted ? RECHECK_INTERVAL_MS : Deadline.pauseMs(retries),
+              () -> announce(accepted ? retries : retries + 1));
         },
         failure -> {
           log.warn("Node {} cannot announce its workflow types", name, failure);
@@ -82,6 +98,10 @@ final class NodeReporter {
   private CompletableFuture<Optional<String>> requestPromotion() {
     return server
         .sendToLeader(new Request.ChangeMember(Request.ChangeMember.Kind.PROMOTE, name, "", true))
-        .thenApply(answer -> answer instanceof Answer.Refused refused ? Optional.of(refused.message()) : Optional.empty());
+        .thenApply(
+            answer ->
+                answer instanceof Answer.Refused refused
+                    ? Optional.of(refused.message())
+                    : Optional.empty());
   }
 }

@@ -33,11 +33,13 @@ import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Starts nodes for {@link io.raftoral.workflow.NodeBuilder} and restores data directories from backups. A restored
- * directory contains the state and an empty log that continues from the state's index.
+ * Starts nodes for {@link io.raftoral.workflow.NodeBuilder} and restores data directories from
+ * backups. A restored directory contains the state and an empty log that continues from the state's
+ * index.
  *
- * <p>Every node of a new cluster is restored from the same backup, so all start with the same log prefix, as if they
- * had received a snapshot. The configuration in the state is replaced by the members of the new cluster.
+ * <p>Every node of a new cluster is restored from the same backup, so all start with the same log
+ * prefix, as if they had received a snapshot. The configuration in the state is replaced by the
+ * members of the new cluster.
  */
 public final class NodeStarter implements NodeProvider {
   /** For the service loader. */
@@ -54,24 +56,28 @@ public final class NodeStarter implements NodeProvider {
   }
 
   /**
-   * Restores a backup into an empty directory to bootstrap a new cluster, whose origin is the backup's ID. The whole
-   * backup is verified before anything is written.
+   * Restores a backup into an empty directory to bootstrap a new cluster, whose origin is the
+   * backup's ID. The whole backup is verified before anything is written.
    */
   @Override
   public Backup restore(Restored node, Path file) {
     Identity owner = identity(node);
     Backup backup = BackupFile.read(file, part -> {});
     ConfState members = ConfState.ofVoters(List.copyOf(owner.initialMembers().values()));
-    HardState initialState = new HardState(backup.term() + NewCluster.FENCING_TOKEN_GAP, Message.NOBODY, backup.index());
-    String clusterId = backup.cluster().equals(owner.cluster()) ? null : clusterId(backup, owner.cluster());
+    HardState initialState =
+        new HardState(backup.term() + NewCluster.FENCING_TOKEN_GAP, Message.NOBODY, backup.index());
+    String clusterId =
+        backup.cluster().equals(owner.cluster()) ? null : clusterId(backup, owner.cluster());
     NewCluster founding = new NewCluster(members, clusterId);
-    restoreDirectory(node.dataDir(), owner.withOrigin(backup.id()), file, backup, founding, initialState);
+    restoreDirectory(
+        node.dataDir(), owner.withOrigin(backup.id()), file, backup, founding, initialState);
     return backup;
   }
 
   /**
-   * Derives the ID of a cluster that is restored under a different {@code name}. Such a copy may run alongside the
-   * original, so its side effects must be distinguishable. All its nodes derive the same ID without communicating.
+   * Derives the ID of a cluster that is restored under a different {@code name}. Such a copy may
+   * run alongside the original, so its side effects must be distinguishable. All its nodes derive
+   * the same ID without communicating.
    */
   private static String clusterId(Backup backup, String name) {
     byte[] both = (backup.id() + "/" + name).getBytes(StandardCharsets.UTF_8);
@@ -85,11 +91,17 @@ public final class NodeStarter implements NodeProvider {
     Backup backup = BackupFile.read(file, part -> {});
     if (!backup.cluster().equals(owner.cluster())) {
       throw new ConfigurationException(
-          "backup " + file + " is of cluster '" + backup.cluster() + "', not of '" + owner.cluster()
+          "backup "
+              + file
+              + " is of cluster '"
+              + backup.cluster()
+              + "', not of '"
+              + owner.cluster()
               + "': a node can only rejoin the cluster that it belonged to");
     }
     HardState amnesic = new HardState(backup.term(), Message.NOBODY, backup.index()).withAmnesia();
-    restoreDirectory(node.dataDir(), owner.withOrigin(backup.origin()), file, backup, null, amnesic);
+    restoreDirectory(
+        node.dataDir(), owner.withOrigin(backup.origin()), file, backup, null, amnesic);
     return backup;
   }
 
@@ -104,7 +116,12 @@ public final class NodeStarter implements NodeProvider {
   }
 
   private static void restoreDirectory(
-      Path directory, Identity owner, Path file, Backup backup, @Nullable NewCluster founding, HardState hardState) {
+      Path directory,
+      Identity owner,
+      Path file,
+      Backup backup,
+      @Nullable NewCluster founding,
+      HardState hardState) {
     try {
       DataDirectory.fill(
           directory,
@@ -114,11 +131,13 @@ public final class NodeStarter implements NodeProvider {
             initializeLog(data, hardState, applied);
           });
     } catch (StorageException e) {
-      throw new ConfigurationException("backup " + file + " was not restored: " + e.getMessage(), e);
+      throw new ConfigurationException(
+          "backup " + file + " was not restored: " + e.getMessage(), e);
     }
   }
 
-  private static void initializeLog(DataDirectory data, HardState hardState, SnapshotMetadata metadata) {
+  private static void initializeLog(
+      DataDirectory data, HardState hardState, SnapshotMetadata metadata) {
     DiskLogStore store = DiskLogStore.open(data.logPath(), LogLayout.SEGMENTS);
     try {
       store.open(NodeComponents.GROUP);
@@ -147,12 +166,18 @@ public final class NodeStarter implements NodeProvider {
   private static SnapshotMetadata restoreState(
       DataDirectory data, Path file, Backup backup, @Nullable NewCluster founding) {
     RocksStateStore store = RocksStateStore.open(data.statePath());
-    try (StateImage.Staging staging = new StateImage.Staging(new KeyLayout(NodeComponents.GROUP), store, founding)) {
+    try (StateImage.Staging staging =
+        new StateImage.Staging(new KeyLayout(NodeComponents.GROUP), store, founding)) {
       BackupFile.read(file, staging::add);
       SnapshotMetadata applied = staging.stagedMetadata();
       if (applied.index() != backup.index() || applied.term() != backup.indexTerm()) {
         throw new ConfigurationException(
-            "backup " + file + " claims to be at index " + backup.index() + ", but its state is at " + applied);
+            "backup "
+                + file
+                + " claims to be at index "
+                + backup.index()
+                + ", but its state is at "
+                + applied);
       }
       staging.install();
       return applied;

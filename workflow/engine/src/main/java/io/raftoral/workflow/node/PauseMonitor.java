@@ -7,11 +7,12 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 
 /**
- * Detects process pauses by measuring how late a sleeping thread wakes up. A node that pauses for an election timeout
- * loses leadership, and nothing else in its log would explain why.
+ * Detects process pauses by measuring how late a sleeping thread wakes up. A node that pauses for
+ * an election timeout loses leadership, and nothing else in its log would explain why.
  *
- * <p>The monotonic clock stops while a machine is suspended, so the process sees only a forward jump of the wall
- * clock. Such a jump therefore counts as a pause, although the clock may just have been set.
+ * <p>The monotonic clock stops while a machine is suspended, so the process sees only a forward
+ * jump of the wall clock. Such a jump therefore counts as a pause, although the clock may just have
+ * been set.
  */
 final class PauseMonitor implements AutoCloseable {
   /** Shorter pauses are normal for operating systems and garbage collectors, and are ignored. */
@@ -63,8 +64,8 @@ final class PauseMonitor implements AutoCloseable {
   }
 
   /**
-   * Records a pause if a sleep took too long: {@code nanos} on the monotonic clock, {@code dayNanos} on the wall
-   * clock.
+   * Records a pause if a sleep took too long: {@code nanos} on the monotonic clock, {@code
+   * dayNanos} on the wall clock.
    */
   void recordSleep(long nanos, long wallClockNanos, long nowNanos) {
     boolean clockJumped = wallClockNanos - nanos >= MIN_CLOCK_JUMP_NANOS;
@@ -73,7 +74,8 @@ final class PauseMonitor implements AutoCloseable {
       return;
     }
     latencies.processPaused(lateNanos);
-    if (lateNanos >= warningThresholdNanos && nowNanos - lastWarningNanos >= WARNING_INTERVAL_NANOS) {
+    if (lateNanos >= warningThresholdNanos
+        && nowNanos - lastWarningNanos >= WARNING_INTERVAL_NANOS) {
       lastWarningNanos = nowNanos;
       log.warn(
           clockJumped
@@ -81,7 +83,8 @@ final class PauseMonitor implements AutoCloseable {
                   + " suspended, or the clock was set"
               : "The process of node {} was paused for {} ms, and the others may have elected another leader: look for"
                   + " garbage collection, swapping, or CPU throttling",
-          node, TimeUnit.NANOSECONDS.toMillis(lateNanos));
+          node,
+          TimeUnit.NANOSECONDS.toMillis(lateNanos));
     }
   }
 

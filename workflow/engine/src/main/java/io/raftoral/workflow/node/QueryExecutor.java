@@ -24,19 +24,24 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Runs queries on their own bounded set of platform threads, so that a query that never returns cannot stop other requests.
+ * Runs queries on their own bounded set of platform threads, so that a query that never returns
+ * cannot stop other requests.
  *
- * <p>A query that is still running at its request's deadline fails with a refusal that clients do not retry, and its thread is
- * interrupted. Java cannot stop a thread that ignores the interrupt, so bulkheads limit the damage: one query of one workflow uses at
- * most one thread, and one query of one workflow type at most {@value #THREADS_PER_QUERY}. While timed-out threads fill a bulkhead,
- * further calls fail immediately. Thread-safe; called on platform threads only.
+ * <p>A query that is still running at its request's deadline fails with a refusal that clients do
+ * not retry, and its thread is interrupted. Java cannot stop a thread that ignores the interrupt,
+ * so bulkheads limit the damage: one query of one workflow uses at most one thread, and one query
+ * of one workflow type at most {@value #THREADS_PER_QUERY}. While timed-out threads fill a
+ * bulkhead, further calls fail immediately. Thread-safe; called on platform threads only.
  */
 final class QueryExecutor implements AutoCloseable {
   static final int MAX_THREADS = 16;
   static final int THREADS_PER_QUERY = 4;
   static final int MAX_WAITING = 1_024;
 
-  /** A query is not blamed for a missed deadline unless it has run this long: most of the time may have gone into waiting. */
+  /**
+   * A query is not blamed for a missed deadline unless it has run this long: most of the time may
+   * have gone into waiting.
+   */
   static final long MIN_RUN_MS = 1_000;
 
   private static final long INTERRUPT_GRACE_MS = 250;
@@ -61,7 +66,9 @@ final class QueryExecutor implements AutoCloseable {
   QueryExecutor(String node, RequestThreads timers) {
     this.node = node;
     this.timers = timers;
-    pool = Executors.newCachedThreadPool(Thread.ofPlatform().daemon().name(node + "-queries-", 1).factory());
+    pool =
+        Executors.newCachedThreadPool(
+            Thread.ofPlatform().daemon().name(node + "-queries-", 1).factory());
   }
 
   /** One request for a query. */
@@ -106,7 +113,9 @@ final class QueryExecutor implements AutoCloseable {
         }
         return thread != null && ranMs() >= MIN_RUN_MS
             ? timeoutRefusal()
-            : new Answer.Refused(Refusal.OVERLOADED, node + " could not finish " + this + " before the deadline; try again later");
+            : new Answer.Refused(
+                Refusal.OVERLOADED,
+                node + " could not finish " + this + " before the deadline; try again later");
       }
     }
 
@@ -116,7 +125,13 @@ final class QueryExecutor implements AutoCloseable {
 
     private Answer timeoutRefusal() {
       return new Answer.Refused(
-          Refusal.BAD_REQUEST, this + " timed out on " + node + " after " + ranMs() + " ms. A query must not loop or block; the node's log has its location");
+          Refusal.BAD_REQUEST,
+          this
+              + " timed out on "
+              + node
+              + " after "
+              + ranMs()
+              + " ms. A query must not loop or block; the node's log has its location");
     }
 
     private boolean isSameQuery(QueryCall other) {
@@ -124,7 +139,8 @@ final class QueryExecutor implements AutoCloseable {
     }
 
     private boolean isSameTarget(QueryCall other) {
-      return query.name().equals(other.query.name()) && query.workflowId().equals(other.query.workflowId());
+      return query.name().equals(other.query.name())
+          && query.workflowId().equals(other.query.workflowId());
     }
 
     @Override
@@ -153,7 +169,9 @@ final class QueryExecutor implements AutoCloseable {
       waiting.removeIf(other -> other.answer.isDone());
     }
     if (waiting.size() >= MAX_WAITING) {
-      return new Answer.Refused(Refusal.OVERLOADED, MAX_WAITING + " queries are waiting on " + node + "; try again later");
+      return new Answer.Refused(
+          Refusal.OVERLOADED,
+          MAX_WAITING + " queries are waiting on " + node + "; try again later");
     }
     waiting.add(call);
     return null;
@@ -166,13 +184,22 @@ final class QueryExecutor implements AutoCloseable {
       return null;
     }
     List<QueryCall> stuck = running.stream().filter(other -> other.stuck).toList();
-    if (stuck.stream().anyMatch(call::isSameTarget) || stuck.stream().filter(call::isSameQuery).count() >= THREADS_PER_QUERY) {
+    if (stuck.stream().anyMatch(call::isSameTarget)
+        || stuck.stream().filter(call::isSameQuery).count() >= THREADS_PER_QUERY) {
       return new Answer.Refused(
-          Refusal.BAD_REQUEST, call + " was not run: an earlier call timed out and is still running on " + node + ". Fix the query and restart the node");
+          Refusal.BAD_REQUEST,
+          call
+              + " was not run: an earlier call timed out and is still running on "
+              + node
+              + ". Fix the query and restart the node");
     }
     return stuck.size() < MAX_THREADS
         ? null
-        : new Answer.Refused(Refusal.UNAVAILABLE, "all query threads of " + node + " are stuck in queries that timed out; restart the node");
+        : new Answer.Refused(
+            Refusal.UNAVAILABLE,
+            "all query threads of "
+                + node
+                + " are stuck in queries that timed out; restart the node");
   }
 
   @GuardedBy("this")
@@ -202,7 +229,8 @@ final class QueryExecutor implements AutoCloseable {
         call.startedNanos = System.nanoTime();
         code = Objects.requireNonNull(call.code);
       }
-      timers.schedule(Math.max(MIN_RUN_MS, call.deadline.leftMs()), call.finished, () -> expire(call));
+      timers.schedule(
+          Math.max(MIN_RUN_MS, call.deadline.leftMs()), call.finished, () -> expire(call));
       result = code.get();
     } catch (RuntimeException | Error e) {
       result = RequestThreads.refusal(e);
@@ -246,7 +274,11 @@ final class QueryExecutor implements AutoCloseable {
       timeout = call.timeoutRefusal();
     }
     call.answer.complete(timeout);
-    LOG.warn("On node {}, {} timed out at {} and was interrupted", node, call, ThreadStacks.location(stack));
+    LOG.warn(
+        "On node {}, {} timed out at {} and was interrupted",
+        node,
+        call,
+        ThreadStacks.location(stack));
     timers.schedule(INTERRUPT_GRACE_MS, call.finished, () -> markStuck(call));
   }
 
@@ -273,7 +305,11 @@ final class QueryExecutor implements AutoCloseable {
     problem =
         stuck.isEmpty()
             ? null
-            : stuck.size() + " of " + MAX_THREADS + " query threads still run after their timeout, such as " + stuck.getFirst()
+            : stuck.size()
+                + " of "
+                + MAX_THREADS
+                + " query threads still run after their timeout, such as "
+                + stuck.getFirst()
                 + ": fix the query and restart the node";
   }
 

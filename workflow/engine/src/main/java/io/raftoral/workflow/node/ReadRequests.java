@@ -16,8 +16,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves read-only requests. A read waits until this node has applied all previously acknowledged commands. A wait for
- * a run's result stays on the node that received it. No method blocks: disk reads run on {@link RequestThreads}.
+ * Serves read-only requests. A read waits until this node has applied all previously acknowledged
+ * commands. A wait for a run's result stays on the node that received it. No method blocks: disk
+ * reads run on {@link RequestThreads}.
  */
 final class ReadRequests {
   /** The delay before retrying a page of runs that this node cannot determine yet. */
@@ -51,7 +52,10 @@ final class ReadRequests {
       }
       case Request.TakeBackup backup -> backup(backup, pending);
       case Request.AskCluster ask -> {
-        respondWhenDone(clusterReads.clusterStatus(ask.brief(), pending.deadline()), pending, Answer.Cluster::new);
+        respondWhenDone(
+            clusterReads.clusterStatus(ask.brief(), pending.deadline()),
+            pending,
+            Answer.Cluster::new);
         failAtDeadline(pending, "timed out while querying the other nodes");
       }
       case Request.AcceptBuild accept -> acceptBuild(accept, pending);
@@ -73,8 +77,13 @@ final class ReadRequests {
 
   /** A query runs application code, so it gets a thread of the {@link QueryExecutor}. */
   private void query(Request.Query query, RequestServer.PendingRequest pending) {
-    QueryExecutor.QueryCall call = threads.queries().new QueryCall(query, pending.deadline(), pending.answer());
-    threads.completeAtDeadline(pending.deadline(), pending.answer(), () -> Objects.requireNonNullElseGet(call.atDeadline(), () -> timeoutResponse(NOT_CONFIRMED)));
+    QueryExecutor.QueryCall call =
+        threads.queries().new QueryCall(query, pending.deadline(), pending.answer());
+    threads.completeAtDeadline(
+        pending.deadline(),
+        pending.answer(),
+        () ->
+            Objects.requireNonNullElseGet(call.atDeadline(), () -> timeoutResponse(NOT_CONFIRMED)));
     afterBarrier(
         pending,
         () -> {
@@ -93,10 +102,14 @@ final class ReadRequests {
       replica.acceptBuild();
       pending.answer().complete(new Answer.Accepted());
     } else if (target == null || pending.forwarded()) {
-      String why = "\"" + request.node() + "\" is not a member of the cluster; raftoral cluster status lists the members";
+      String why =
+          "\""
+              + request.node()
+              + "\" is not a member of the cluster; raftoral cluster status lists the members";
       pending.answer().complete(new Answer.Refused(Refusal.BAD_REQUEST, why));
     } else {
-      Answer unreachable = new Answer.Refused(Refusal.UNAVAILABLE, "node " + target.name() + " is not reachable");
+      Answer unreachable =
+          new Answer.Refused(Refusal.UNAVAILABLE, "node " + target.name() + " is not reachable");
       Futures.whenDone(
           members.request(target.id(), request, pending.deadline().leftMs()),
           pending.answer()::complete,
@@ -132,11 +145,13 @@ final class ReadRequests {
     if (holder == null || pending.forwarded()) {
       threads.submit(pending.answer(), () -> backups.readNextPart(backup));
     } else {
-      respondWhenDone(backups.forward(holder, backup, pending.deadline()), pending, Function.identity());
+      respondWhenDone(
+          backups.forward(holder, backup, pending.deadline()), pending, Function.identity());
     }
   }
 
-  private @Nullable Answer replicas(Request.Replicas request, RequestServer.PendingRequest pending) {
+  private @Nullable Answer replicas(
+      Request.Replicas request, RequestServer.PendingRequest pending) {
     RunReplica own = replica.replica(request);
     if (pending.forwarded()) {
       return new Answer.Replicas(List.of(own));
@@ -145,7 +160,11 @@ final class ReadRequests {
         clusterReads.replicas(request, own, pending.deadline()),
         pending,
         all ->
-            all.stream().anyMatch(one -> one.state() != RunReplica.State.UNKNOWN && one.state() != RunReplica.State.UNREACHABLE)
+            all.stream()
+                    .anyMatch(
+                        one ->
+                            one.state() != RunReplica.State.UNKNOWN
+                                && one.state() != RunReplica.State.UNREACHABLE)
                 ? new Answer.Replicas(all)
                 : Answer.unknown(request.workflowId()));
     return null;
@@ -163,7 +182,9 @@ final class ReadRequests {
     // A wait for an ID that was never started fails immediately.
     Supplier<@Nullable Answer> unknown =
         () ->
-            wait instanceof Request.AwaitEnd end && !answer.isDone() && !replica.exists(end.workflowId(), end.run())
+            wait instanceof Request.AwaitEnd end
+                    && !answer.isDone()
+                    && !replica.exists(end.workflowId(), end.run())
                 ? Answer.unknown(end.workflowId())
                 : null;
     if (wait instanceof Request.AwaitEnd end && end.run() != Request.AwaitEnd.ANY) {
@@ -179,7 +200,8 @@ final class ReadRequests {
           });
       return;
     }
-    // Workflow IDs and request IDs can be reused. Without a barrier, a lagging node would return the previous result.
+    // Workflow IDs and request IDs can be reused. Without a barrier, a lagging node would return
+    // the previous result.
     AtomicBoolean begun = new AtomicBoolean();
     afterBarrier(
         pending,
@@ -190,7 +212,8 @@ final class ReadRequests {
         },
         0);
     if (wait instanceof Request.AwaitEnd) {
-      // If no leader confirms the barrier in half of the time, the local state is the best available.
+      // If no leader confirms the barrier in half of the time, the local state is the best
+      // available.
       threads.schedule(
           pending.deadline().leftMs() / 2,
           answer,
@@ -208,8 +231,8 @@ final class ReadRequests {
   }
 
   /**
-   * Reads the local state. Returns null if the response comes later: from another node, or from a retry because the
-   * matching runs are not known yet.
+   * Reads the local state. Returns null if the response comes later: from another node, or from a
+   * retry because the matching runs are not known yet.
    */
   private @Nullable Answer readLocally(Request.Read read, RequestServer.PendingRequest pending) {
     try {
@@ -220,7 +243,10 @@ final class ReadRequests {
       if (!goesThroughRuns || later.code() != RefusedException.Code.UNAVAILABLE) {
         throw later;
       }
-      threads.schedule(PAGE_RETRY_MS, pending.answer(), () -> threads.submit(pending.answer(), () -> readLocally(read, pending)));
+      threads.schedule(
+          PAGE_RETRY_MS,
+          pending.answer(),
+          () -> threads.submit(pending.answer(), () -> readLocally(read, pending)));
       return null;
     }
   }
@@ -235,7 +261,8 @@ final class ReadRequests {
    *
    * @param retries the number of failed barriers so far
    */
-  private void afterBarrier(RequestServer.PendingRequest pending, Supplier<@Nullable Answer> reading, int retries) {
+  private void afterBarrier(
+      RequestServer.PendingRequest pending, Supplier<@Nullable Answer> reading, int retries) {
     if (pending.answer().isDone()) {
       return;
     }
@@ -244,7 +271,10 @@ final class ReadRequests {
     Futures.whenDone(
         barrier,
         confirmed -> threads.submit(pending.answer(), reading),
-        failure -> threads.schedule(pending.deadline().pauseLeftMs(retries), () -> afterBarrier(pending, reading, retries + 1)));
+        failure ->
+            threads.schedule(
+                pending.deadline().pauseLeftMs(retries),
+                () -> afterBarrier(pending, reading, retries + 1)));
   }
 
   private void failAtDeadline(RequestServer.PendingRequest pending, String why) {
@@ -255,7 +285,8 @@ final class ReadRequests {
     return new Answer.Refused(Refusal.NO_LEADER, members.self().name() + ": " + why);
   }
 
-  private static <T> void respondWhenDone(CompletableFuture<T> future, RequestServer.PendingRequest pending, Function<T, Answer> view) {
+  private static <T> void respondWhenDone(
+      CompletableFuture<T> future, RequestServer.PendingRequest pending, Function<T, Answer> view) {
     Futures.whenDone(
         future,
         value -> pending.answer().complete(view.apply(value)),

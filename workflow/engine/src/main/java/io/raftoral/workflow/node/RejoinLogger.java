@@ -7,8 +7,9 @@ import io.raftoral.raft.message.Message;
 import org.slf4j.Logger;
 
 /**
- * Logs the progress of a node that starts with an empty directory while other nodes have data. Until the leader has
- * brought it up to date it neither votes nor serves requests, so operators need to know what it is waiting for.
+ * Logs the progress of a node that starts with an empty directory while other nodes have data.
+ * Until the leader has brought it up to date it neither votes nor serves requests, so operators
+ * need to know what it is waiting for.
  */
 final class RejoinLogger {
   private static final Logger log = QueuedLog.of(RejoinLogger.class);
@@ -30,7 +31,8 @@ final class RejoinLogger {
   }
 
   void scheduleCheck() {
-    threads.schedule(CHECK_INTERVAL_MS, () -> group.status(status -> threads.schedule(0, () -> check(status))));
+    threads.schedule(
+        CHECK_INTERVAL_MS, () -> group.status(status -> threads.schedule(0, () -> check(status))));
   }
 
   private void check(Status status) {
@@ -47,7 +49,9 @@ final class RejoinLogger {
       log.warn(
           "Node {} lacks data that cluster {} has: it fetches the missing entries from leader {}, and does not vote until it has"
               + " them",
-          name, members.cluster(), members.nameOf(status.leader()));
+          name,
+          members.cluster(),
+          members.nameOf(status.leader()));
     }
     checks++;
     if (checks % CHECKS_PER_WARNING == 0) {
@@ -61,7 +65,8 @@ final class RejoinLogger {
         log.warn(
             "Node {} is still waiting to be readmitted by leader {}. A leader of release 0.1.0 cannot do that: restart that node"
                 + " so that another one leads. A newer leader needs a majority without this node",
-            name, members.nameOf(status.leader()));
+            name,
+            members.nameOf(status.leader()));
       }
     }
     scheduleCheck();

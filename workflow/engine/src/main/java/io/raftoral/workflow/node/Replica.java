@@ -11,8 +11,9 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * This node's replica of the workflow group, as seen by request handlers. It is an interface so that request handling
- * can be tested without a cluster. Futures may complete on any thread, including threads that must not block.
+ * This node's replica of the workflow group, as seen by request handlers. It is an interface so
+ * that request handling can be tested without a cluster. Futures may complete on any thread,
+ * including threads that must not block.
  */
 interface Replica {
 
@@ -25,18 +26,21 @@ interface Replica {
   RoleChange role();
 
   /**
-   * Executes a command on this node, or fails with {@code NO_LEADER} if the node is not active. Reads the disk. The
-   * future completes when the command is applied.
+   * Executes a command on this node, or fails with {@code NO_LEADER} if the node is not active.
+   * Reads the disk. The future completes when the command is applied.
    */
   CompletableFuture<Answer> execute(Request.Command command);
 
   /**
-   * Returns the node that owns a workflow ID, whether or not the workflow exists. Returns {@code Message.NOBODY} if
-   * the owner is unknown, or if its process has ended and another is about to take over.
+   * Returns the node that owns a workflow ID, whether or not the workflow exists. Returns {@code
+   * Message.NOBODY} if the owner is unknown, or if its process has ended and another is about to
+   * take over.
    */
   long owner(String workflowId);
 
-  /** Returns the node that executes a command; {@code Message.NOBODY} if there is none at present. */
+  /**
+   * Returns the node that executes a command; {@code Message.NOBODY} if there is none at present.
+   */
   default long destination(Request.Command command) {
     return command.isForOwner() ? owner(command.workflowId()) : role().leader();
   }
@@ -51,7 +55,10 @@ interface Replica {
     return null;
   }
 
-  /** Whether this node lacks a workflow's code, so that another node must serve its queries. Reads the disk. */
+  /**
+   * Whether this node lacks a workflow's code, so that another node must serve its queries. Reads
+   * the disk.
+   */
   default boolean lacksCode(String workflowId) {
     return false;
   }
@@ -64,9 +71,13 @@ interface Replica {
   /** Serves a request from an owner on another node. */
   CompletableFuture<Answer> serve(Request.OfOwner request);
 
-  /** Serves a worker's request about this node's tasks. Does not block. Cancelling the future ends a long poll. */
+  /**
+   * Serves a worker's request about this node's tasks. Does not block. Cancelling the future ends a
+   * long poll.
+   */
   default CompletableFuture<Answer> serve(Request.OfWorker request) {
-    return CompletableFuture.completedFuture(new Answer.Refused(Answer.Refusal.UNAVAILABLE, request.node() + " has no tasks"));
+    return CompletableFuture.completedFuture(
+        new Answer.Refused(Answer.Refusal.UNAVAILABLE, request.node() + " has no tasks"));
   }
 
   /** Rejects a request whose JSON has fields that its type does not declare. Reads the disk. */
@@ -75,7 +86,10 @@ interface Replica {
   /** Serves a read from the locally applied state. Reads the disk. */
   Answer read(Request.Read request);
 
-  /** Completes when the awaited event is applied locally. Reads the disk. Cancelling the future ends the wait. */
+  /**
+   * Completes when the awaited event is applied locally. Reads the disk. Cancelling the future ends
+   * the wait.
+   */
   CompletableFuture<Answer> await(Request.Wait wait);
 
   /** Returns the members according to the locally applied state. */
@@ -84,14 +98,18 @@ interface Replica {
   /** Completes when this node has applied every command that was acknowledged before this call. */
   CompletableFuture<@Nullable Void> readBarrier();
 
-  /** Completes when this node has applied its log up to its own commit index, without contacting the leader. */
+  /**
+   * Completes when this node has applied its log up to its own commit index, without contacting the
+   * leader.
+   */
   CompletableFuture<@Nullable Void> localBarrier();
 
   /** Whether the locally applied state has a run with this ID. Reads the disk. */
   boolean exists(String id, long run);
 
   /**
-   * Applies the request's retry or skip decision, if any, and describes the local replica of the run. Reads the disk.
+   * Applies the request's retry or skip decision, if any, and describes the local replica of the
+   * run. Reads the disk.
    */
   RunReplica replica(Request.Replicas asked);
 

@@ -32,37 +32,43 @@ import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves the requests of in-process and network clients on any node. Commands are routed
- * to the node that executes them; all other requests are {@linkplain ReadRequests served locally}. Only in-process
- * clients block, on their own threads.
+ * Serves the requests of in-process and network clients on any node. Commands are routed to the
+ * node that executes them; all other requests are {@linkplain ReadRequests served locally}. Only
+ * in-process clients block, on their own threads.
  *
  * <p>Every request gets a response by its deadline, even if a component that it waits for fails.
  */
 final class RequestServer implements RequestHandler {
   /**
-   * A response must arrive before the client times out. The margin for that is the timeout divided by this value, and
-   * at most {@link #MAX_REPLY_MARGIN_MS}.
+   * A response must arrive before the client times out. The margin for that is the timeout divided
+   * by this value, and at most {@link #MAX_REPLY_MARGIN_MS}.
    */
   private static final int REPLY_MARGIN_DIVISOR = 10;
 
   private static final long MAX_REPLY_MARGIN_MS = 250;
 
   /**
-   * The cap on the timeout of a network request. The server is not notified when a client disconnects, so that
-   * client's waits count against the limit until they expire. A client that is still connected repeats its request.
+   * The cap on the timeout of a network request. The server is not notified when a client
+   * disconnects, so that client's waits count against the limit until they expire. A client that is
+   * still connected repeats its request.
    */
   static final long MAX_TIMEOUT_MS = 60_000;
 
-  /** How many control requests of members may be in flight. Each member has only a few at a time. */
+  /**
+   * How many control requests of members may be in flight. Each member has only a few at a time.
+   */
   private static final int MAX_CONTROL_REQUESTS = 1_024;
 
   /**
-   * How many long polls of workers may be in flight, and how many of their other requests. They have limits of their
-   * own, so that a flood of starts cannot make leases expire.
+   * How many long polls of workers may be in flight, and how many of their other requests. They
+   * have limits of their own, so that a flood of starts cannot make leases expire.
    */
   private static final int MAX_WORKER_REQUESTS = 4_096;
 
-  /** The timeout of a command that this node itself sends to the leader. The caller retries after it. */
+  /**
+   * The timeout of a command that this node itself sends to the leader. The caller retries after
+   * it.
+   */
   private static final Duration LEADER_COMMAND_TIMEOUT = Duration.ofSeconds(10);
 
   /** How long past the deadline an in-process client waits for its response. */
@@ -97,7 +103,8 @@ final class RequestServer implements RequestHandler {
    * @param forwarded whether another node forwarded it, in which case it is not forwarded again
    * @param answer completes by the deadline
    */
-  record PendingRequest(Request request, boolean forwarded, Deadline deadline, CompletableFuture<Answer> answer) {}
+  record PendingRequest(
+      Request request, boolean forwarded, Deadline deadline, CompletableFuture<Answer> answer) {}
 
   /** Why the server has stopped; null while it is running. */
   private volatile @Nullable String stopReason;
@@ -109,7 +116,12 @@ final class RequestServer implements RequestHandler {
    * @param maxWaits the limit on concurrent waits for results
    */
   RequestServer(
-      Replica replica, Members members, RequestThreads threads, int maxRequests, int maxWaits, LatencyRecorder latencies) {
+      Replica replica,
+      Members members,
+      RequestThreads threads,
+      int maxRequests,
+      int maxWaits,
+      LatencyRecorder latencies) {
     this.replica = replica;
     this.members = members;
     this.threads = threads;
@@ -133,7 +145,9 @@ final class RequestServer implements RequestHandler {
     }
     CertificateIdentity caller = reply.asker();
     if (caller != null && !members.isAuthorized(caller, call.request().plain())) {
-      String why = caller + " may not ask this: the request requires the certificate of the member that it comes from";
+      String why =
+          caller
+              + " may not ask this: the request requires the certificate of the member that it comes from";
       send(reply, new Answer.Refused(Refusal.BAD_REQUEST, why));
       return;
     }
@@ -142,7 +156,9 @@ final class RequestServer implements RequestHandler {
     Deadline deadline = Deadline.afterMs(Math.max(1, boundedMs - marginMs));
     Futures.whenDone(
         // The node that relays a request has counted it.
-        call.relayed() ? admit(call.request(), false, deadline) : serve(call.request(), call.forwarded(), deadline),
+        call.relayed()
+            ? admit(call.request(), false, deadline)
+            : serve(call.request(), call.forwarded(), deadline),
         answer -> send(reply, answer),
         failure -> send(reply, RequestThreads.refusal(failure)));
   }
@@ -157,15 +173,20 @@ final class RequestServer implements RequestHandler {
     long beganNanos = System.nanoTime();
     CompletableFuture<Answer> answer = admit(request, forwarded, deadline);
     if (!forwarded) {
-      Futures.whenDone(answer, done -> recordMetrics(request.plain(), done, System.nanoTime() - beganNanos), failure -> {});
+      Futures.whenDone(
+          answer,
+          done -> recordMetrics(request.plain(), done, System.nanoTime() - beganNanos),
+          failure -> {});
     }
     return answer;
   }
 
   private void recordMetrics(Request request, Answer answer, long nanos) {
     latencies.requestEnded(operation(request), outcome(answer), nanos);
-    if ((request instanceof Request.Start || request instanceof Request.StartAgain) && answer instanceof Answer.Refused refused) {
-      Objects.requireNonNull(refusedStarts.get(Measurements.causeTag(refused.refusal()))).increment();
+    if ((request instanceof Request.Start || request instanceof Request.StartAgain)
+        && answer instanceof Answer.Refused refused) {
+      Objects.requireNonNull(refusedStarts.get(Measurements.causeTag(refused.refusal())))
+          .increment();
     }
   }
 
@@ -184,7 +205,8 @@ final class RequestServer implements RequestHandler {
       case Request.ListRuns _ -> "list";
       case Request.History _ -> "history";
       case Request.TakeBackup _ -> "backup";
-      case Request.AskSchedules _, Request.CreateSchedule _, Request.ChangeSchedule _ -> "schedules";
+      case Request.AskSchedules _, Request.CreateSchedule _, Request.ChangeSchedule _ ->
+          "schedules";
       case Request.AskQueues _, Request.PutQueue _, Request.ChangeQueue _ -> "queues";
       case Request.AskCluster _, Request.AskNode _, Request.AskTasks _ -> "status";
       case Request.AwaitTasks _ -> "task_poll";
@@ -203,7 +225,10 @@ final class RequestServer implements RequestHandler {
     };
   }
 
-  /** Returns how many starts by this node's clients were rejected, by {@linkplain Measurements#refusalCauses cause}. */
+  /**
+   * Returns how many starts by this node's clients were rejected, by {@linkplain
+   * Measurements#refusalCauses cause}.
+   */
   SortedMap<String, Long> refusedStarts() {
     SortedMap<String, Long> read = new TreeMap<>();
     refusedStarts.forEach((cause, count) -> read.put(cause, count.sum()));
@@ -215,14 +240,21 @@ final class RequestServer implements RequestHandler {
     boolean control = Members.isControl(request);
     boolean worker = request instanceof Request.OfWorker;
     AtomicInteger ofWorkers = request instanceof Request.AwaitTasks ? workerPolls : workerRequests;
-    AtomicInteger count = control ? controlRequests : worker ? ofWorkers : waiting ? waits : requests;
-    int limit = control ? MAX_CONTROL_REQUESTS : worker ? MAX_WORKER_REQUESTS : waiting ? maxWaits : maxRequests;
+    AtomicInteger count =
+        control ? controlRequests : worker ? ofWorkers : waiting ? waits : requests;
+    int limit =
+        control
+            ? MAX_CONTROL_REQUESTS
+            : worker ? MAX_WORKER_REQUESTS : waiting ? maxWaits : maxRequests;
     if (count.incrementAndGet() > limit) {
       count.decrementAndGet();
       return CompletableFuture.completedFuture(
           new Answer.Refused(
               Refusal.OVERLOADED,
-              members.self().name() + " has " + limit + (waiting ? " waits for results" : " requests")
+              members.self().name()
+                  + " has "
+                  + limit
+                  + (waiting ? " waits for results" : " requests")
                   + " in flight, which is its limit: try again later"));
     }
     CompletableFuture<Answer> answer = new CompletableFuture<>();
@@ -257,7 +289,9 @@ final class RequestServer implements RequestHandler {
       boolean maybeExecuted = waiting.request().plain() instanceof Request.Command;
       waiting
           .answer()
-          .complete(new Answer.Refused(maybeExecuted ? Refusal.OUTCOME_UNKNOWN : Refusal.UNAVAILABLE, reason));
+          .complete(
+              new Answer.Refused(
+                  maybeExecuted ? Refusal.OUTCOME_UNKNOWN : Refusal.UNAVAILABLE, reason));
     }
   }
 
@@ -274,14 +308,18 @@ final class RequestServer implements RequestHandler {
               () -> {
                 replica.checkFields(strict.asked());
                 if (strict.asked() instanceof Request.Command command) {
-                  // Forwarded unchanged: this node may lack the type, and the destination may be able to check it.
+                  // Forwarded unchanged: this node may lack the type, and the destination may be
+                  // able to check it.
                   new CommandRouter(command.strictly(), call, replica, members, threads).run();
                 } else {
-                  dispatch(new PendingRequest(strict.asked(), call.forwarded(), call.deadline(), call.answer()));
+                  dispatch(
+                      new PendingRequest(
+                          strict.asked(), call.forwarded(), call.deadline(), call.answer()));
                 }
                 return null;
               });
-      case Request.Command command -> new CommandRouter(command, call, replica, members, threads).run();
+      case Request.Command command ->
+          new CommandRouter(command, call, replica, members, threads).run();
       case Request.OfOwner owner ->
           Futures.whenDone(
               replica.serve(owner),
@@ -294,15 +332,24 @@ final class RequestServer implements RequestHandler {
 
   /** Serves a worker's request, or forwards it to the node that it names. */
   private void serveWorker(Request.OfWorker request, PendingRequest call) {
-    Answer unavailable = new Answer.Refused(Refusal.UNAVAILABLE, members.self().name() + " got no response from " + request.node());
+    Answer unavailable =
+        new Answer.Refused(
+            Refusal.UNAVAILABLE, members.self().name() + " got no response from " + request.node());
     CompletableFuture<Answer> served = null;
     for (ClusterMember member : members.all()) {
       if (member.name().equals(request.node()) && (members.isSelf(member) || !call.forwarded())) {
-        served = members.isSelf(member) ? replica.serve(request) : members.request(member.id(), request, call.deadline().leftMs());
+        served =
+            members.isSelf(member)
+                ? replica.serve(request)
+                : members.request(member.id(), request, call.deadline().leftMs());
       }
     }
     if (served == null) {
-      call.answer().complete(new Answer.Refused(Refusal.UNAVAILABLE, members.self().name() + " cannot forward to " + request.node()));
+      call.answer()
+          .complete(
+              new Answer.Refused(
+                  Refusal.UNAVAILABLE,
+                  members.self().name() + " cannot forward to " + request.node()));
       return;
     }
     CompletableFuture<Answer> response = served;
@@ -313,13 +360,18 @@ final class RequestServer implements RequestHandler {
     }
   }
 
-  /** Sends one of this node's own commands to the current leader. It does not count against the request limits. */
+  /**
+   * Sends one of this node's own commands to the current leader. It does not count against the
+   * request limits.
+   */
   CompletableFuture<Answer> sendToLeader(Request.Command command) {
     String reason = stopReason;
     if (reason != null) {
       return CompletableFuture.completedFuture(new Answer.Refused(Refusal.UNAVAILABLE, reason));
     }
-    PendingRequest call = new PendingRequest(command, false, Deadline.after(LEADER_COMMAND_TIMEOUT), new CompletableFuture<>());
+    PendingRequest call =
+        new PendingRequest(
+            command, false, Deadline.after(LEADER_COMMAND_TIMEOUT), new CompletableFuture<>());
     new CommandRouter(command, call, replica, members, threads).run();
     return call.answer();
   }
@@ -331,7 +383,8 @@ final class RequestServer implements RequestHandler {
     reply.send(ClientCodec.encode(new ClientCodec.Reply(answer, address)));
   }
 
-  // ------------------------------------------------------------------------------- in-process clients
+  // ------------------------------------------------------------------------------- in-process
+  // clients
 
   /** Returns a requester that calls this server directly, without a socket. */
   Requester requester() {
@@ -368,7 +421,8 @@ final class RequestServer implements RequestHandler {
       if (reason != null && refused.refusal() != Refusal.OUTCOME_UNKNOWN) {
         throw new NodeStoppedException(reason);
       }
-      // The server retries internally where that helps, so only its own overload rejections are retried here. An
+      // The server retries internally where that helps, so only its own overload rejections are
+      // retried here. An
       // attempt that starts just before the deadline would end with an unknown outcome.
       long pauseMs = Deadline.pauseMs(retries);
       if (refused.refusal() != Refusal.OVERLOADED || deadline.leftMs() <= 2 * pauseMs) {
@@ -380,7 +434,8 @@ final class RequestServer implements RequestHandler {
 
   private static RaftoralException toException(Request request, Answer.Refused refused) {
     return request instanceof Request.AwaitEnd await && refused.refusal().retryable()
-        ? new RequestOutcomeUnknownException("result of \"" + await.workflowId() + "\": " + refused.message())
+        ? new RequestOutcomeUnknownException(
+            "result of \"" + await.workflowId() + "\": " + refused.message())
         : refused.refusal().toException(refused.message());
   }
 
@@ -406,15 +461,18 @@ final class RequestServer implements RequestHandler {
 
   private static RaftoralException interrupted(Request request, InterruptedException e) {
     Thread.currentThread().interrupt();
-    return new RequestOutcomeUnknownException("the thread was interrupted while it waited for " + describe(request), e);
+    return new RequestOutcomeUnknownException(
+        "the thread was interrupted while it waited for " + describe(request), e);
   }
 
   private static String describe(Request request) {
     return switch (request) {
       case Request.Strict strict -> describe(strict.asked());
       case Request.Command command -> command.shown();
-      case Request.AwaitUpdate update -> "the answer of an update of \"" + update.workflowId() + "\"";
-      case Request.Query query -> "the query \"" + query.name() + "\" of \"" + query.workflowId() + "\"";
+      case Request.AwaitUpdate update ->
+          "the answer of an update of \"" + update.workflowId() + "\"";
+      case Request.Query query ->
+          "the query \"" + query.name() + "\" of \"" + query.workflowId() + "\"";
       case Request.AwaitEnd await -> "the result of \"" + await.workflowId() + "\"";
       case Request.Describe describe -> "the description of \"" + describe.workflowId() + "\"";
       case Request.History history -> "the history of \"" + history.workflowId() + "\"";

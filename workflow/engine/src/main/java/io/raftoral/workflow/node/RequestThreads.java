@@ -19,9 +19,9 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * The threads that serve requests: one timer thread and a few workers that may block on the disk. They are platform
- * threads because a RocksDB call pins its thread, and so that requests are served even if workflows occupy all carrier
- * threads.
+ * The threads that serve requests: one timer thread and a few workers that may block on the disk.
+ * They are platform threads because a RocksDB call pins its thread, and so that requests are served
+ * even if workflows occupy all carrier threads.
  */
 final class RequestThreads implements AutoCloseable {
   private static final Logger log = QueuedLog.of(RequestThreads.class);
@@ -31,7 +31,8 @@ final class RequestThreads implements AutoCloseable {
 
   /** The response to a request that was not executed because the worker queue is full. */
   static final Answer.Refused OVERLOADED =
-      new Answer.Refused(Refusal.OVERLOADED, "too many requests are queued on this node: try again later");
+      new Answer.Refused(
+          Refusal.OVERLOADED, "too many requests are queued on this node: try again later");
 
   private final ScheduledThreadPoolExecutor timer;
   private final Workers workers;
@@ -39,8 +40,8 @@ final class RequestThreads implements AutoCloseable {
   private final QueryExecutor queries;
 
   /**
-   * Acquires the timer's lock on behalf of virtual threads. The request limits bound its queue: each request has only
-   * a few timers at once.
+   * Acquires the timer's lock on behalf of virtual threads. The request limits bound its queue:
+   * each request has only a few timers at once.
    */
   private final Workers timerDelegate;
 
@@ -51,17 +52,34 @@ final class RequestThreads implements AutoCloseable {
    * @param maxWaiting the limit on requests that wait for a worker
    */
   RequestThreads(String name, int maxWaiting) {
-    timer = new ScheduledThreadPoolExecutor(1, Thread.ofPlatform().daemon().name(name + "-request-timer").factory());
+    timer =
+        new ScheduledThreadPoolExecutor(
+            1, Thread.ofPlatform().daemon().name(name + "-request-timer").factory());
     timer.setRemoveOnCancelPolicy(true);
     timer.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
-    workers = new Workers(WORKERS, maxWaiting, Thread.ofPlatform().daemon().name(name + "-requests-", 1).factory());
-    timerDelegate = Workers.occasional(Integer.MAX_VALUE, Thread.ofPlatform().daemon().name(name + "-request-timer-setter").factory());
+    workers =
+        new Workers(
+            WORKERS,
+            maxWaiting,
+            Thread.ofPlatform().daemon().name(name + "-requests-", 1).factory());
+    timerDelegate =
+        Workers.occasional(
+            Integer.MAX_VALUE,
+            Thread.ofPlatform().daemon().name(name + "-request-timer-setter").factory());
     stuckWorkers = new StuckWorkers(workers);
     queries = new QueryExecutor(name, this);
-    var _ = timer.scheduleWithFixedDelay(stuckWorkers::check, StuckWorkers.CHECK_MS, StuckWorkers.CHECK_MS, TimeUnit.MILLISECONDS);
+    var _ =
+        timer.scheduleWithFixedDelay(
+            stuckWorkers::check,
+            StuckWorkers.CHECK_MS,
+            StuckWorkers.CHECK_MS,
+            TimeUnit.MILLISECONDS);
   }
 
-  /** Returns an executor for tasks that may block on the disk. It rejects tasks when its queue is full. */
+  /**
+   * Returns an executor for tasks that may block on the disk. It rejects tasks when its queue is
+   * full.
+   */
   Executor workers() {
     return task -> workers.execute(() -> stuckWorkers.run(null, task));
   }
@@ -76,20 +94,27 @@ final class RequestThreads implements AutoCloseable {
     return stuckWorkers;
   }
 
-  /** Runs {@code task} on a worker and completes {@code answer} with its result, unless that is null. */
+  /**
+   * Runs {@code task} on a worker and completes {@code answer} with its result, unless that is
+   * null.
+   */
   void submit(CompletableFuture<Answer> answer, Supplier<@Nullable Answer> task) {
     if (!trySubmit(answer, task)) {
       answer.complete(OVERLOADED);
     }
   }
 
-  /** Runs {@code task} like {@link #submit}, but returns false without running it if the queue is full. */
+  /**
+   * Runs {@code task} like {@link #submit}, but returns false without running it if the queue is
+   * full.
+   */
   boolean trySubmit(CompletableFuture<Answer> answer, Supplier<@Nullable Answer> task) {
     return trySubmit(null, answer, task);
   }
 
   /** Tries to run {@code task} on a worker, with a key for {@link StuckWorkers#location}. */
-  boolean trySubmit(@Nullable Object key, CompletableFuture<Answer> answer, Supplier<@Nullable Answer> task) {
+  boolean trySubmit(
+      @Nullable Object key, CompletableFuture<Answer> answer, Supplier<@Nullable Answer> task) {
     try {
       workers.execute(() -> stuckWorkers.run(key, () -> complete(answer, task)));
       return true;
@@ -117,20 +142,27 @@ final class RequestThreads implements AutoCloseable {
 
   /** Schedules a short, non-blocking task that is cancelled when {@code answer} completes. */
   void schedule(long delayMs, CompletableFuture<?> answer, Runnable task) {
-    // A stopping node has already failed its pending requests, so a rejected task needs no handling.
+    // A stopping node has already failed its pending requests, so a rejected task needs no
+    // handling.
     scheduleTimer(delayMs, answer, task, () -> {});
   }
 
-  /** Completes {@code answer} with the result of {@code fallback} if it is still pending at the deadline. */
-  void completeAtDeadline(Deadline deadline, CompletableFuture<Answer> answer, Supplier<Answer> fallback) {
+  /**
+   * Completes {@code answer} with the result of {@code fallback} if it is still pending at the
+   * deadline.
+   */
+  void completeAtDeadline(
+      Deadline deadline, CompletableFuture<Answer> answer, Supplier<Answer> fallback) {
     scheduleTimer(
         deadline.leftMs(),
         answer,
         () -> answer.complete(fallback.get()),
-        () -> answer.complete(new Answer.Refused(Refusal.UNAVAILABLE, "the node is being stopped")));
+        () ->
+            answer.complete(new Answer.Refused(Refusal.UNAVAILABLE, "the node is being stopped")));
   }
 
-  private void scheduleTimer(long delayMs, CompletableFuture<?> answer, Runnable task, Runnable stopped) {
+  private void scheduleTimer(
+      long delayMs, CompletableFuture<?> answer, Runnable task, Runnable stopped) {
     onPlatformThread(
         () -> {
           try {
@@ -143,8 +175,8 @@ final class RequestThreads implements AutoCloseable {
   }
 
   /**
-   * Runs {@code action} on a platform thread. The apply and network threads also take the timer's lock, and must not
-   * queue behind a virtual thread that is waiting for a carrier.
+   * Runs {@code action} on a platform thread. The apply and network threads also take the timer's
+   * lock, and must not queue behind a virtual thread that is waiting for a carrier.
    */
   private void onPlatformThread(Runnable action) {
     try {
@@ -173,7 +205,8 @@ final class RequestThreads implements AutoCloseable {
     }
     // A bug in Raftoral. The request may have been executed, and the client cannot fix the cause.
     log.error("A request failed in an unexpected way", cause);
-    return new Answer.Refused(Refusal.OUTCOME_UNKNOWN, "the node failed unexpectedly, see its log: " + cause);
+    return new Answer.Refused(
+        Refusal.OUTCOME_UNKNOWN, "the node failed unexpectedly, see its log: " + cause);
   }
 
   @Override

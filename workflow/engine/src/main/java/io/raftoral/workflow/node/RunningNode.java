@@ -38,15 +38,16 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * The implementation of {@link RaftoralNode}, which manages a node's lifecycle. A failed node keeps its port and
- * directory until it is closed, and rejects requests with the reason: an unresponsive node would be harder to
- * diagnose.
+ * The implementation of {@link RaftoralNode}, which manages a node's lifecycle. A failed node keeps
+ * its port and directory until it is closed, and rejects requests with the reason: an unresponsive
+ * node would be harder to diagnose.
  */
 final class RunningNode implements RaftoralNode, MetricsSource {
   private static final Logger log = QueuedLog.of(RunningNode.class);
 
   /**
-   * How many leadership transfers a closing leader attempts, for one election timeout each, before it stops anyway.
+   * How many leadership transfers a closing leader attempts, for one election timeout each, before
+   * it stops anyway.
    */
   private static final int TRANSFER_ATTEMPTS = 2;
 
@@ -72,7 +73,9 @@ final class RunningNode implements RaftoralNode, MetricsSource {
   /** The commit index that the driver loop last reported. */
   private volatile long commitIndex;
 
-  /** Whether this node has lost its data and does not vote yet, as the driver loop last reported. */
+  /**
+   * Whether this node has lost its data and does not vote yet, as the driver loop last reported.
+   */
   private volatile boolean rejoining;
 
   /** The latest measurements, which remain available after the node has stopped. */
@@ -92,14 +95,28 @@ final class RunningNode implements RaftoralNode, MetricsSource {
     STOPPED
   }
 
-  private RunningNode(NodeSettings settings, NodeEnvironment environment, ConsoleProvider.@Nullable Console console) {
+  private RunningNode(
+      NodeSettings settings,
+      NodeEnvironment environment,
+      ConsoleProvider.@Nullable Console console) {
     this.settings = settings;
     this.console = console;
     listener = new ListenerThread(settings.name(), settings.listener());
     CompletableFuture<RunningNode> started = new CompletableFuture<>();
     String consoleUrl = console == null ? null : console.url();
-    components = new NodeComponents(settings, listener, environment, consoleUrl, cause -> Futures.whenEnded(started, () -> onFailure(cause)));
-    client = new ProtocolClient(components.server.requester(), settings.clientTimeout(), settings.clientInterceptors(), settings.valueCodec());
+    components =
+        new NodeComponents(
+            settings,
+            listener,
+            environment,
+            consoleUrl,
+            cause -> Futures.whenEnded(started, () -> onFailure(cause)));
+    client =
+        new ProtocolClient(
+            components.server.requester(),
+            settings.clientTimeout(),
+            settings.clientInterceptors(),
+            settings.valueCodec());
     // A failure during assembly is handled only once the node is fully constructed.
     started.complete(this);
   }
@@ -107,7 +124,8 @@ final class RunningNode implements RaftoralNode, MetricsSource {
   /**
    * Starts a node.
    *
-   * @throws ConfigurationException if the port or the directory is unavailable; nothing is left open
+   * @throws ConfigurationException if the port or the directory is unavailable; nothing is left
+   *     open
    */
   public static RaftoralNode start(NodeSettings settings) {
     return start(settings, NodeEnvironment.REAL);
@@ -119,11 +137,18 @@ final class RunningNode implements RaftoralNode, MetricsSource {
   }
 
   /** Starts a node with a console, which is closed together with the node. */
-  static RaftoralNode start(NodeSettings settings, NodeEnvironment environment, ConsoleProvider.@Nullable Console console) {
+  static RaftoralNode start(
+      NodeSettings settings,
+      NodeEnvironment environment,
+      ConsoleProvider.@Nullable Console console) {
     RunningNode node = new RunningNode(settings, environment, console);
     log.info(
         "Node {} of cluster {} listens on {}, is reached at {}, and keeps its data in {}",
-        settings.name(), settings.cluster(), node.address(), node.components.members.self().address(), settings.dataDir());
+        settings.name(),
+        settings.cluster(),
+        node.address(),
+        node.components.members.self().address(),
+        settings.dataDir());
     return node;
   }
 
@@ -153,7 +178,10 @@ final class RunningNode implements RaftoralNode, MetricsSource {
       Status raft =
           state.get() == State.FAILED && known != null
               ? known.raft()
-              : requestRaftStatus().get(known == null ? FIRST_MEASURE_TIMEOUT_MS : MEASURE_TIMEOUT_MS, TimeUnit.MILLISECONDS);
+              : requestRaftStatus()
+                  .get(
+                      known == null ? FIRST_MEASURE_TIMEOUT_MS : MEASURE_TIMEOUT_MS,
+                      TimeUnit.MILLISECONDS);
       lastMeasurements = components.measurements(settings, raft);
     } catch (ExecutionException | TimeoutException | StorageException e) {
       if (known == null) {
@@ -166,7 +194,10 @@ final class RunningNode implements RaftoralNode, MetricsSource {
     return Objects.requireNonNull(lastMeasurements, "the node was measured once");
   }
 
-  /** Requests the Raft status, with at most one request in flight so that they do not pile up at a hung loop. */
+  /**
+   * Requests the Raft status, with at most one request in flight so that they do not pile up at a
+   * hung loop.
+   */
   @GuardedBy("this")
   private CompletableFuture<Status> requestRaftStatus() {
     CompletableFuture<Status> last = statusRequest;
@@ -182,7 +213,10 @@ final class RunningNode implements RaftoralNode, MetricsSource {
 
   @Override
   public synchronized boolean isResponsive() {
-    boolean hangs = statusRequest != null && !statusRequest.isDone() && System.nanoTime() - statusRequestedNanos > UNRESPONSIVE_AFTER_NANOS;
+    boolean hangs =
+        statusRequest != null
+            && !statusRequest.isDone()
+            && System.nanoTime() - statusRequestedNanos > UNRESPONSIVE_AFTER_NANOS;
     return state.get() == State.RUNNING && !hangs;
   }
 
@@ -196,7 +230,8 @@ final class RunningNode implements RaftoralNode, MetricsSource {
     Deadline deadline = Deadline.after(settings.clientTimeout());
     return switch (components.server.requester().ask(new Request.AskNode(), deadline)) {
       case Answer.Node node -> node.status();
-      case Answer other -> throw new IllegalStateException("unexpected response to a status request: " + other);
+      case Answer other ->
+          throw new IllegalStateException("unexpected response to a status request: " + other);
     };
   }
 
@@ -210,7 +245,9 @@ final class RunningNode implements RaftoralNode, MetricsSource {
         role.leader() == Message.NOBODY ? null : components.members.nameOf(role.leader()),
         role.leads(),
         role.term(),
-        role.leader() != Message.NOBODY && components.engine.leadership().appliedTerm() == role.term() && !rejoining,
+        role.leader() != Message.NOBODY
+            && components.engine.leadership().appliedTerm() == role.term()
+            && !rejoining,
         engine.appliedIndex(),
         Math.max(0, committed - engine.appliedIndex()),
         engine.openRuns(),
@@ -220,7 +257,10 @@ final class RunningNode implements RaftoralNode, MetricsSource {
         components.engine.replayGate().withholdsReadiness());
   }
 
-  /** Requests a fresh commit index and returns the last reported one. Waits only while none has been reported. */
+  /**
+   * Requests a fresh commit index and returns the last reported one. Waits only while none has been
+   * reported.
+   */
   private long refreshCommitIndex() {
     if (state.get() == State.RUNNING) {
       CompletableFuture<Status> raft = new CompletableFuture<>();
@@ -241,7 +281,8 @@ final class RunningNode implements RaftoralNode, MetricsSource {
   public void transferLeadership() {
     if (state.get() == State.RUNNING && !tryTransferLeadership()) {
       throw new RefusedException(
-          RefusedException.Code.UNAVAILABLE, "node " + name() + " still leads: no other node took over in time; try again");
+          RefusedException.Code.UNAVAILABLE,
+          "node " + name() + " still leads: no other node took over in time; try again");
     }
   }
 
@@ -258,7 +299,9 @@ final class RunningNode implements RaftoralNode, MetricsSource {
   }
 
   private static void await(BooleanSupplier condition, Deadline deadline) {
-    while (!condition.getAsBoolean() && !deadline.isOver() && !Thread.currentThread().isInterrupted()) {
+    while (!condition.getAsBoolean()
+        && !deadline.isOver()
+        && !Thread.currentThread().isInterrupted()) {
       LockSupport.parkNanos(POLL_INTERVAL_NANOS);
     }
   }
@@ -273,14 +316,17 @@ final class RunningNode implements RaftoralNode, MetricsSource {
     if (before == State.RUNNING) {
       // Stop side effects first, so that none is running at close even if the transfer fails.
       components.engine.stopEffects();
-      // Transfer before draining: this node no longer serves requests, and the others need a leader to renew their
+      // Transfer before draining: this node no longer serves requests, and the others need a leader
+      // to renew their
       // leases.
       boolean follows = tryTransferLeadership();
       Ownership ownership = components.engine.ownership();
       if (ownership.isShared()) {
         // Another closing node may transfer leadership to this one in the meantime.
         BooleanSupplier elected = () -> follows && components.engine.leadership().role().leads();
-        await(() -> elected.getAsBoolean() || components.engine.tryDrain(), Deadline.after(settings.electionTimeout()));
+        await(
+            () -> elected.getAsBoolean() || components.engine.tryDrain(),
+            Deadline.after(settings.electionTimeout()));
         if (elected.getAsBoolean()) {
           var _ = tryTransferLeadership();
         }
@@ -315,7 +361,8 @@ final class RunningNode implements RaftoralNode, MetricsSource {
   }
 
   /**
-   * Handles a fatal error of the driver, which has already stopped. Runs on the driver's thread and must not block.
+   * Handles a fatal error of the driver, which has already stopped. Runs on the driver's thread and
+   * must not block.
    */
   void onFailure(Throwable cause) {
     if (!state.compareAndSet(State.RUNNING, State.FAILED)) {
@@ -324,8 +371,12 @@ final class RunningNode implements RaftoralNode, MetricsSource {
     log.error(
         "Node {} has stopped, because continuing would be unsafe: {}. It serves nothing until it is restarted; its data"
             + " is in {}",
-        name(), cause.getMessage(), settings.dataDir(), cause);
-    components.server.stop("node " + name() + " has failed and must be restarted: " + cause.getMessage());
+        name(),
+        cause.getMessage(),
+        settings.dataDir(),
+        cause);
+    components.server.stop(
+        "node " + name() + " has failed and must be restarted: " + cause.getMessage());
     Thread.ofPlatform()
         .daemon()
         .name(name() + "-failed")
@@ -349,18 +400,25 @@ final class RunningNode implements RaftoralNode, MetricsSource {
         CompletableFuture<Status> status = new CompletableFuture<>();
         components.group.status(status::complete);
         Optional<Status.Peer> best =
-            status.get(settings.electionTimeout().toMillis(), TimeUnit.MILLISECONDS).successors().stream().findFirst();
+            status
+                .get(settings.electionTimeout().toMillis(), TimeUnit.MILLISECONDS)
+                .successors()
+                .stream()
+                .findFirst();
         if (best.isEmpty()) {
           break;
         }
         components.engine.transferLeadership(best.get().node());
-        // The core abandons a transfer after an election timeout. Another follower may be the best choice by then.
-        for (Deadline deadline = Deadline.after(settings.electionTimeout()); components.engine.leadership().role().leads() && !deadline.isOver(); ) {
+        // The core abandons a transfer after an election timeout. Another follower may be the best
+        // choice by then.
+        for (Deadline deadline = Deadline.after(settings.electionTimeout());
+            components.engine.leadership().role().leads() && !deadline.isOver(); ) {
           LockSupport.parkNanos(POLL_INTERVAL_NANOS);
         }
       }
     } catch (ExecutionException | TimeoutException e) {
-      log.info("Node {} cannot transfer leadership because its driver loop is unresponsive", name());
+      log.info(
+          "Node {} cannot transfer leadership because its driver loop is unresponsive", name());
     } catch (InterruptedException e) {
       // The caller does not want to wait. The cluster elects a new leader without a transfer.
       Thread.currentThread().interrupt();

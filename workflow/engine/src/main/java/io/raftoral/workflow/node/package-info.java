@@ -1,6 +1,6 @@
 /**
- * Assembles and runs a node, and serves the requests of in-process and network clients. A node consists of the data
- * directory, stores, transport, driver and engine.
+ * Assembles and runs a node, and serves the requests of in-process and network clients. A node
+ * consists of the data directory, stores, transport, driver and engine.
  *
  * <p>A request passes through these classes:
  *
@@ -11,8 +11,8 @@
  *   EngineReplica     passes it to the engine (EngineRequests) on that node
  * </pre>
  *
- * This package may depend on all others. Only {@code metrics} depends on it; the API loads it as a service
- * ({@link io.raftoral.workflow.NodeProvider}).
+ * This package may depend on all others. Only {@code metrics} depends on it; the API loads it as a
+ * service ({@link io.raftoral.workflow.NodeProvider}).
  */
 @ApiStatus.Internal
 @NullMarked

@@ -53,7 +53,12 @@ class MarkerScannerTest {
 
   @Test
   void ignoresComputedArguments() {
-    assertThat(markers((context, id) -> context.changed(id) || context.changed("a" + id) || context.version("b", id.length()) > 0))
+    assertThat(
+            markers(
+                (context, id) ->
+                    context.changed(id)
+                        || context.changed("a" + id)
+                        || context.version("b", id.length()) > 0))
         .isEmpty();
   }
 
@@ -73,13 +78,16 @@ class MarkerScannerTest {
 
   @Test
   void aParentDoesNotHaveTheMarkersOfItsChild() {
-    assertThat(MarkerScanner.markers(WorkflowType.of(Parent.class).code())).containsOnlyKeys("parent");
+    assertThat(MarkerScanner.markers(WorkflowType.of(Parent.class).code()))
+        .containsOnlyKeys("parent");
   }
 
   @Test
   void anAnnouncementKeepsAnyChangeIdAndSurvivesDamage() {
     TreeMap<TypeVersion, Build.Code> types = new TreeMap<>(Build.TYPE_ORDER);
-    types.put(new TypeVersion("w", 2), new Build.Code(-1, 7, true, new TreeMap<>(Map.of(" a b\n#code ", 3, "ü", 1))));
+    types.put(
+        new TypeVersion("w", 2),
+        new Build.Code(-1, 7, true, new TreeMap<>(Map.of(" a b\n#code ", 3, "ü", 1))));
     Build build = new Build(types);
     assertThat(Build.fromAnnouncement(build.toAnnouncement())).isEqualTo(build);
 

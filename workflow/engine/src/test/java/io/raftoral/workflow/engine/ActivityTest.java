@@ -60,7 +60,9 @@ class ActivityTest {
   }
 
   private static List<String> stuck(TestCluster three, int node, Duration time) {
-    return three.engine(node).views().list(RunFilter.ALL.withStuckFor(time)).runs().stream().map(RunSummary::workflowId).toList();
+    return three.engine(node).views().list(RunFilter.ALL.withStuckFor(time)).runs().stream()
+        .map(RunSummary::workflowId)
+        .toList();
   }
 
   @Test
@@ -76,7 +78,8 @@ class ActivityTest {
       assertThat(run.activities())
           .as("on n%s", node)
           .containsExactly(
-              new RunActivity("", "effect", "charge", 1, begun, begun.plusSeconds(300), "n1", null, "", null));
+              new RunActivity(
+                  "", "effect", "charge", 1, begun, begun.plusSeconds(300), "n1", null, "", null));
       assertThat(run.summary().activity()).isEqualTo(run.activities().getFirst());
       assertThat(stuck(three, node, Duration.ofSeconds(60))).containsExactly("w");
       assertThat(stuck(three, node, Duration.ofSeconds(61))).isEmpty();
@@ -164,14 +167,24 @@ class ActivityTest {
   @Test
   void whatAnEffectHasReportedIsShownByEveryNodeWhileItRuns() {
     TestCluster three =
-        started((context, input) -> context.all(List.of(() -> copy(context, List.of(7)), () -> copy(context, "x".repeat(9_000)))).toString());
+        started(
+            (context, input) ->
+                context
+                    .all(
+                        List.of(
+                            () -> copy(context, List.of(7)),
+                            () -> copy(context, "x".repeat(9_000))))
+                    .toString());
     three.world.block();
     three.advance(1_000);
     for (int node = 1; node <= 3; node++) {
       List<RunActivity> doing = three.describe(node, "w").activities();
       assertThat(doing.get(0).reported()).isNull();
       assertThat(doing.get(1).reported()).as("on n%s", node).isEqualTo("[7]");
-      assertThat(doing.get(2).reported()).startsWith("\"xxx").endsWith("(9002 bytes in all, too long to be shown)").hasSizeLessThan(RunActivity.MAX_REPORTED);
+      assertThat(doing.get(2).reported())
+          .startsWith("\"xxx")
+          .endsWith("(9002 bytes in all, too long to be shown)")
+          .hasSizeLessThan(RunActivity.MAX_REPORTED);
     }
   }
 
@@ -222,7 +235,9 @@ class ActivityTest {
 
   @Test
   void aRunThatSleepsStillSaysWhatItWaitsForAndIsNotStuck() {
-    TestCluster three = started((context, input) -> context.receive("go", String.class, Duration.ofDays(3)).orElse(""));
+    TestCluster three =
+        started(
+            (context, input) -> context.receive("go", String.class, Duration.ofDays(3)).orElse(""));
     three.settle();
     Instant begun = now(three);
     three.advance(1_000);
@@ -230,7 +245,18 @@ class ActivityTest {
     assertThat(three.engine(2).status().asleepRuns()).isEqualTo(1);
     for (int node = 1; node <= 3; node++) {
       assertThat(three.describe(node, "w").activities())
-          .containsExactly(new RunActivity("", "signal", "go", 0, begun, begun.plus(Duration.ofDays(3)), "", null, "", null));
+          .containsExactly(
+              new RunActivity(
+                  "",
+                  "signal",
+                  "go",
+                  0,
+                  begun,
+                  begun.plus(Duration.ofDays(3)),
+                  "",
+                  null,
+                  "",
+                  null));
     }
     three.advance(60_000);
     assertThat(stuck(three, 1, Duration.ZERO)).isEmpty();
@@ -245,13 +271,15 @@ class ActivityTest {
 
     assertThat(three.engine(2).status().asleepRuns()).isEqualTo(1);
     assertThat(stuck(three, 3, Duration.ofSeconds(20))).containsExactly("w");
-    assertThat(three.describe(3, "w").activities().getFirst().error()).contains("the bank is closed");
+    assertThat(three.describe(3, "w").activities().getFirst().error())
+        .contains("the bank is closed");
   }
 
   @Test
   void openRunsAreListedWhetherTheySleepOrNotAndPageByPage() {
     TestCluster three =
-        started((context, input) -> input.equals("in") ? context.receive("go", String.class) : input);
+        started(
+            (context, input) -> input.equals("in") ? context.receive("go", String.class) : input);
     for (int i = 0; i < 20; i++) {
       three.submit("w", "asleep-" + i, "\"in\"");
       three.submit("w", "over-" + i, "\"out\"");
@@ -281,7 +309,13 @@ class ActivityTest {
     TestCluster three = started((context, input) -> context.receive("go", String.class));
     three.settle();
     for (String name : List.of("goo", "og")) {
-      var _ = three.engine(1).requests().execute(new Request.Signal("w", name, name, "\"\"".getBytes(StandardCharsets.UTF_8), false));
+      var _ =
+          three
+              .engine(1)
+              .requests()
+              .execute(
+                  new Request.Signal(
+                      "w", name, name, "\"\"".getBytes(StandardCharsets.UTF_8), false));
     }
     three.settle();
 
@@ -292,7 +326,12 @@ class ActivityTest {
   @Test
   void aReplicaThatCannotGoOnSaysSo() {
     WorkflowType<String, String> type =
-        WorkflowType.of("w", 1, String.class, String.class, (context, input) -> context.receive("go", String.class));
+        WorkflowType.of(
+            "w",
+            1,
+            String.class,
+            String.class,
+            (context, input) -> context.receive("go", String.class));
     TestCluster three = TestCluster.unopened(3, config -> config, type);
     three.node(3).registered = List.of();
     three.open();
@@ -301,7 +340,9 @@ class ActivityTest {
     three.submit("w", "w", "\"in\"");
     three.settle();
 
-    assertThat(three.describe(1, "w").activities()).extracting(RunActivity::kind).containsExactly("signal");
+    assertThat(three.describe(1, "w").activities())
+        .extracting(RunActivity::kind)
+        .containsExactly("signal");
     RunActivity blocked = three.describe(3, "w").activities().getFirst();
     assertThat(blocked.kind()).isEqualTo("blocked");
     assertThat(blocked.node()).isEqualTo("n3");

@@ -18,7 +18,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Annotated code that does something else on each node: the report names the line that its author wrote. */
+/**
+ * Annotated code that does something else on each node: the report names the line that its author
+ * wrote.
+ */
 class AnnotatedDivergenceTest {
   /** Another number on each replica. */
   private static final AtomicInteger RUNS = new AtomicInteger();
@@ -75,7 +78,18 @@ class AnnotatedDivergenceTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"field", "increment", "list", "map", "sleep", "compute", "effect", "lambda", "helper"})
+  @ValueSource(
+      strings = {
+        "field",
+        "increment",
+        "list",
+        "map",
+        "sleep",
+        "compute",
+        "effect",
+        "lambda",
+        "helper"
+      })
   void namesTheLineOfTheWorkflow(String how) {
     TestCluster three = TestCluster.of(3, Registration.of(Careless.class, true, LintPolicy.NONE));
     three.elect(1);
@@ -84,10 +98,18 @@ class AnnotatedDivergenceTest {
     three.settle();
 
     List<RunProblem> problems =
-        List.of(2, 3).stream().map(node -> three.engine(node).views().replica("w").problem()).filter(Objects::nonNull).toList();
-    assertThat(problems).isNotEmpty().allSatisfy(each -> {
-      assertThat(each.line()).containsPattern("AnnotatedDivergenceTest\\$(Careless|Helper)\\..*\\(AnnotatedDivergenceTest.java:\\d+\\)");
-      assertThat(each.message()).contains(each.line());
-    });
+        List.of(2, 3).stream()
+            .map(node -> three.engine(node).views().replica("w").problem())
+            .filter(Objects::nonNull)
+            .toList();
+    assertThat(problems)
+        .isNotEmpty()
+        .allSatisfy(
+            each -> {
+              assertThat(each.line())
+                  .containsPattern(
+                      "AnnotatedDivergenceTest\\$(Careless|Helper)\\..*\\(AnnotatedDivergenceTest.java:\\d+\\)");
+              assertThat(each.message()).contains(each.line());
+            });
   }
 }

@@ -23,14 +23,21 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** What Java has, in annotated workflows: everything that javac makes of it has to survive weaving. */
-@SuppressWarnings({"NullAway", "UnnecessaryLambda", "UnusedVariable"}) // written as an application may write it
+/**
+ * What Java has, in annotated workflows: everything that javac makes of it has to survive weaving.
+ */
+@SuppressWarnings({
+  "NullAway",
+  "UnnecessaryLambda",
+  "UnusedVariable"
+}) // written as an application may write it
 class AnnotatedLanguageTest {
   private static final List<String> CALLS = new ArrayList<>();
 
   private TestCluster run(Class<?> type, String input, Object... dependencies) {
     CALLS.clear();
-    TestCluster cluster = TestCluster.of(3, Registration.of(type, true, LintPolicy.NONE, dependencies));
+    TestCluster cluster =
+        TestCluster.of(3, Registration.of(type, true, LintPolicy.NONE, dependencies));
     cluster.elect(1);
     cluster.settle();
     cluster.submit(type.getSimpleName(), "w", input);
@@ -124,7 +131,22 @@ class AnnotatedLanguageTest {
       boxed = boxed == null ? 1 : boxed + 1;
       local++;
       this.a = this.a = 7;
-      return a + " " + b + " " + c + " " + s + " " + flag + " " + stage + " " + boxed + " " + local + stage.last();
+      return a
+          + " "
+          + b
+          + " "
+          + c
+          + " "
+          + s
+          + " "
+          + flag
+          + " "
+          + stage
+          + " "
+          + boxed
+          + " "
+          + local
+          + stage.last();
     }
   }
 
@@ -134,7 +156,19 @@ class AnnotatedLanguageTest {
 
     assertThat(result(cluster)).isEqualTo("\"7 20 1.5 xy2 true DONE 1 1true\"");
     assertThat(journal(cluster))
-        .startsWith("a 1", "a 2", "a 3", "a 13", "b 20", "c 1.5", "s \"xy2\"", "flag true", "stage \"DONE\"", "boxed 1", "a 7", "a 7");
+        .startsWith(
+            "a 1",
+            "a 2",
+            "a 3",
+            "a 13",
+            "b 20",
+            "c 1.5",
+            "s \"xy2\"",
+            "flag true",
+            "stage \"DONE\"",
+            "boxed 1",
+            "a 7",
+            "a 7");
   }
 
   @DistributedWorkflow
@@ -254,11 +288,20 @@ class AnnotatedLanguageTest {
       int sum = reference.apply(item) + priceOf(item);
       List<Item> items = items(7L, 0.5, 2);
       Shape shape = shape();
-      int size = switch (shape) {
-        case Shape.Circle(int radius) -> radius;
-        case Shape.Square(int side) -> side * side;
-      };
-      return sum + " " + items.get(1).name() + " " + size + " " + exact() + " " + map().get("k").cents();
+      int size =
+          switch (shape) {
+            case Shape.Circle(int radius) -> radius;
+            case Shape.Square(int side) -> side * side;
+          };
+      return sum
+          + " "
+          + items.get(1).name()
+          + " "
+          + size
+          + " "
+          + exact()
+          + " "
+          + map().get("k").cents();
     }
   }
 
@@ -270,8 +313,15 @@ class AnnotatedLanguageTest {
     assertThat(result(cluster)).isEqualTo("\"10 i70.5 9 1.10 1\"");
     assertThat(CALLS)
         .containsExactly(
-            "nothing", "priceOf x nothing", "nested 1", "priceOf book priceOf", "priceOf book priceOf", "items", "shape");
-    assertThat(cluster.describe(3, "w").journal()).extracting(Checkpoint::name)
+            "nothing",
+            "priceOf x nothing",
+            "nested 1",
+            "priceOf book priceOf",
+            "priceOf book priceOf",
+            "items",
+            "shape");
+    assertThat(cluster.describe(3, "w").journal())
+        .extracting(Checkpoint::name)
         .startsWith("nothing", "priceOf", "priceOf", "all-items", "shape", "exact", "map");
   }
 
@@ -368,7 +418,15 @@ class AnnotatedLanguageTest {
 
     assertThat(result(cluster)).isEqualTo("\"s++!\"");
     assertThat(CALLS).containsExactly("s", "s+");
-    assertThat(journal(cluster)).startsWith("own 1", "next \"s+\"", "steps 1", "state \"s+\"", "next \"s++\"", "steps 2", "state \"s++\"");
+    assertThat(journal(cluster))
+        .startsWith(
+            "own 1",
+            "next \"s+\"",
+            "steps 1",
+            "state \"s+\"",
+            "next \"s++\"",
+            "steps 2",
+            "state \"s++\"");
   }
 
   @DistributedWorkflow
@@ -413,7 +471,10 @@ class AnnotatedLanguageTest {
 
     public void run() {
       count++;
-      deeper(() -> { throw new IllegalStateException(trace(new Throwable())); });
+      deeper(
+          () -> {
+            throw new IllegalStateException(trace(new Throwable()));
+          });
     }
 
     private void deeper(Runnable runnable) {
@@ -422,7 +483,11 @@ class AnnotatedLanguageTest {
 
     private static String trace(Throwable here) {
       StackTraceElement top = here.getStackTrace()[0];
-      return top.getFileName() + ":" + (top.getLineNumber() > 0) + ":" + top.getMethodName().startsWith("lambda$run");
+      return top.getFileName()
+          + ":"
+          + (top.getLineNumber() > 0)
+          + ":"
+          + top.getMethodName().startsWith("lambda$run");
     }
   }
 
@@ -431,8 +496,7 @@ class AnnotatedLanguageTest {
     TestCluster cluster = run(Failing.class, "null");
 
     assertThat(cluster.describe(1, "w").summary().status()).isEqualTo(RunStatus.FAILED);
-    assertThat(end(cluster).failureMessage())
-        .isEqualTo("AnnotatedLanguageTest.java:true:true");
+    assertThat(end(cluster).failureMessage()).isEqualTo("AnnotatedLanguageTest.java:true:true");
   }
 
   @DistributedWorkflow

@@ -3,7 +3,6 @@ package io.raftoral.workflow.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.workflow.RunDivergence;
-import io.raftoral.workflow.RunReplica;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.annotated.Registration;
@@ -116,14 +115,19 @@ class ArgumentsTest {
     three.advance(3_000);
     Holder owner = three.engine(1).ownership().owners().owner(KeyLayout.slot("w"));
     byte[] input = ('"' + how + '"').getBytes(StandardCharsets.UTF_8);
-    var _ = three.engine(owner == null ? 1 : (int) owner.node()).requests().execute(new Request.Start("Shop", 0, "w", input));
+    var _ =
+        three
+            .engine(owner == null ? 1 : (int) owner.node())
+            .requests()
+            .execute(new Request.Start("Shop", 0, "w", input));
     three.advance(1_000);
     assertThat(three.describe(1, "w").summary().status()).isEqualTo(RunStatus.COMPLETED);
     return three;
   }
 
   private static TestCluster cluster() {
-    return TestCluster.unopened(3, config -> config, Registration.of(Shop.class, true, LintPolicy.NONE));
+    return TestCluster.unopened(
+        3, config -> config, Registration.of(Shop.class, true, LintPolicy.NONE));
   }
 
   @ParameterizedTest
@@ -132,16 +136,30 @@ class ArgumentsTest {
     TestCluster three = run(cluster().open(), how);
     List<RunDivergence> divergences = three.describe(1, "w").divergences();
     assertThat(divergences).extracting(RunDivergence::node).containsExactlyInAnyOrder("n2", "n3");
-    assertThat(divergences).allSatisfy(each -> {
-      assertThat(each.problem().message()).contains("argument ", " of @SideEffect Shop.", "ArgumentsTest.java:");
-      assertThat(each.problem().line()).contains("ArgumentsTest$Shop.run(ArgumentsTest.java:");
-    });
+    assertThat(divergences)
+        .allSatisfy(
+            each -> {
+              assertThat(each.problem().message())
+                  .contains("argument ", " of @SideEffect Shop.", "ArgumentsTest.java:");
+              assertThat(each.problem().line())
+                  .contains("ArgumentsTest$Shop.run(ArgumentsTest.java:");
+            });
     assertThat(three.engine(2).status().blockedRuns()).isZero();
     assertThat(three.engine(2).status().divergences()).isEqualTo(1);
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"same", "object", "lambda", "connection", "inside", "thread", "order of a set", "mutated"})
+  @ValueSource(
+      strings = {
+        "same",
+        "object",
+        "lambda",
+        "connection",
+        "inside",
+        "thread",
+        "order of a set",
+        "mutated"
+      })
   void whatIsTheSameOrJsonDoesNotKeepIsNone(String how) {
     TestCluster three = run(cluster().share().open(), how);
     assertThat(three.describe(1, "w").divergences()).isEmpty();
@@ -154,7 +172,11 @@ class ArgumentsTest {
   void withOwnersADifferenceIsReportedAndNoReplicaBlocks() {
     TestCluster three = run(cluster().share().open(), "number");
     assertThat(three.describe(1, "w").divergences()).hasSize(2);
-    assertThat(three.node(1).blocked.size() + three.node(2).blocked.size() + three.node(3).blocked.size()).isZero();
+    assertThat(
+            three.node(1).blocked.size()
+                + three.node(2).blocked.size()
+                + three.node(3).blocked.size())
+        .isZero();
   }
 
   @ParameterizedTest

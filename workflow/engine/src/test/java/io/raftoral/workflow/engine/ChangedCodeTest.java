@@ -23,23 +23,30 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** A service gets new code while runs are open: what the engine says of it mends them, to the letter. */
+/**
+ * A service gets new code while runs are open: what the engine says of it mends them, to the
+ * letter.
+ */
 class ChangedCodeTest {
-  private static final Pattern ADVICE = Pattern.compile("if \\(changed\\(\"([^\"]+)\"\\)\\) \\{ what is new } else \\{ what was there before }");
+  private static final Pattern ADVICE =
+      Pattern.compile(
+          "if \\(changed\\(\"([^\"]+)\"\\)\\) \\{ what is new } else \\{ what was there before }");
 
   private static String effect(WorkflowContext context, String name) {
     return context.sideEffect(name, String.class, call -> name + " ").call();
   }
 
   /** The code, with the place that changes between two steps that stay. */
-  private static WorkflowType<String, String> order(BiFunction<WorkflowContext, String, String> place) {
+  private static WorkflowType<String, String> order(
+      BiFunction<WorkflowContext, String, String> place) {
     return WorkflowType.of(
         "order",
         1,
         String.class,
         String.class,
         (context, input) -> {
-          String done = effect(context, "reserve") + place.apply(context, input) + effect(context, "pack");
+          String done =
+              effect(context, "reserve") + place.apply(context, input) + effect(context, "pack");
           context.receive("pay", String.class);
           return done + effect(context, "ship");
         });
@@ -57,11 +64,31 @@ class ChangedCodeTest {
 
   static Stream<Arguments> changes() {
     return Stream.of(
-        change("an effect more", (context, input) -> "", (context, input) -> effect(context, "fraud check"), "fraud-check"),
-        change("an effect less", (context, input) -> effect(context, "mail"), (context, input) -> "", "pack"),
-        change("another effect", (context, input) -> effect(context, "mail"), (context, input) -> effect(context, "sms"), "sms"),
-        change("another value", (context, input) -> assigns(context, "new"), (context, input) -> assigns(context, "open"), "status"),
-        change("a sleep for a clock read", (context, input) -> context.now() + " ", (context, input) -> waits(context, 2), "change-2"),
+        change(
+            "an effect more",
+            (context, input) -> "",
+            (context, input) -> effect(context, "fraud check"),
+            "fraud-check"),
+        change(
+            "an effect less",
+            (context, input) -> effect(context, "mail"),
+            (context, input) -> "",
+            "pack"),
+        change(
+            "another effect",
+            (context, input) -> effect(context, "mail"),
+            (context, input) -> effect(context, "sms"),
+            "sms"),
+        change(
+            "another value",
+            (context, input) -> assigns(context, "new"),
+            (context, input) -> assigns(context, "open"),
+            "status"),
+        change(
+            "a sleep for a clock read",
+            (context, input) -> context.now() + " ",
+            (context, input) -> waits(context, 2),
+            "change-2"),
         change(
             "a place that has changed before",
             (context, input) -> context.changed("sms") ? effect(context, "mail") : "",
@@ -88,7 +115,17 @@ class ChangedCodeTest {
   }
 
   private static void pay(TestCluster three, String id) {
-    var _ = three.engine(2).requests().execute(new Request.Signal(id, "pay-" + id, "pay", "\"\"".getBytes(java.nio.charset.StandardCharsets.UTF_8), false));
+    var _ =
+        three
+            .engine(2)
+            .requests()
+            .execute(
+                new Request.Signal(
+                    id,
+                    "pay-" + id,
+                    "pay",
+                    "\"\"".getBytes(java.nio.charset.StandardCharsets.UTF_8),
+                    false));
     three.advance(5_000);
   }
 
@@ -117,7 +154,11 @@ class ChangedCodeTest {
     String id = advice.group(1);
     assertThat(id).isEqualTo(expectedId);
 
-    release(three, order((context, input) -> context.changed(id) ? after.apply(context, input) : before.apply(context, input)));
+    release(
+        three,
+        order(
+            (context, input) ->
+                context.changed(id) ? after.apply(context, input) : before.apply(context, input)));
     assertThat(three.describe(2, "open").problem()).isNull();
     three.submit("order", "fresh", "\"\"");
     three.advance(5_000);
@@ -135,7 +176,11 @@ class ChangedCodeTest {
   void aDivergenceStaysWithTheRunAfterItsEndAndIsCounted() {
     WorkflowType<String, String> right = order((context, input) -> assigns(context, "new"));
     TestCluster three = TestCluster.unopened(3, config -> config, right);
-    three.node(3).registered = List.of(order((context, input) -> assigns(context, String.valueOf(System.identityHashCode(context)))));
+    three.node(3).registered =
+        List.of(
+            order(
+                (context, input) ->
+                    assigns(context, String.valueOf(System.identityHashCode(context)))));
     three.open();
     three.elect(1);
     three.settle();
@@ -164,7 +209,9 @@ class ChangedCodeTest {
 
   @Test
   void codeThatLostAChangedIsToldToPutItBack() {
-    TestCluster three = TestCluster.of(3, order((context, input) -> context.changed("sms") ? effect(context, "sms") : ""));
+    TestCluster three =
+        TestCluster.of(
+            3, order((context, input) -> context.changed("sms") ? effect(context, "sms") : ""));
     three.elect(1);
     three.settle();
     three.submit("order", "open", "\"\"");
@@ -174,6 +221,7 @@ class ChangedCodeTest {
     }
     release(three, order((context, input) -> effect(context, "sms")));
 
-    assertThat(three.describe(2, "open").problem()).contains("the code has lost changed(\"sms\")", "put it back");
+    assertThat(three.describe(2, "open").problem())
+        .contains("the code has lost changed(\"sms\")", "put it back");
   }
 }

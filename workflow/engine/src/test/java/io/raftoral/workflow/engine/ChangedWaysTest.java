@@ -59,7 +59,8 @@ class ChangedWaysTest {
 
   /** Three nodes whose runs soon sleep. */
   private static TestCluster of(WorkflowType<?, ?>... types) {
-    TestCluster three = TestCluster.of(3, config -> config.withSleep(new EngineConfig.Sleep(100, 500)), types);
+    TestCluster three =
+        TestCluster.of(3, config -> config.withSleep(new EngineConfig.Sleep(100, 500)), types);
     three.elect(1);
     three.settle();
     three.announceAll();
@@ -79,7 +80,11 @@ class ChangedWaysTest {
 
   private void signal(TestCluster three, String id, String name) {
     byte[] value = "\"\"".getBytes(StandardCharsets.UTF_8);
-    var _ = three.engine(three.leader()).requests().execute(new Request.Signal(id, "r" + ++requests, name, value, false));
+    var _ =
+        three
+            .engine(three.leader())
+            .requests()
+            .execute(new Request.Signal(id, "r" + ++requests, name, value, false));
     three.settle();
   }
 
@@ -121,7 +126,12 @@ class ChangedWaysTest {
     String token = "";
     do {
       RunSearch search = RunSearch.ALL.withFilter(filter.withPageToken(token));
-      RunMatches found = ask(three, () -> ((Answer.Matches) three.engine(node).views().answer(new Request.Search(search))).page());
+      RunMatches found =
+          ask(
+              three,
+              () ->
+                  ((Answer.Matches) three.engine(node).views().answer(new Request.Search(search)))
+                      .page());
       found.matches().stream().map(match -> match.run().workflowId()).forEach(ids::add);
       token = found.nextPageToken();
     } while (!token.isEmpty());
@@ -130,10 +140,18 @@ class ChangedWaysTest {
 
   private static void assertWays(TestCluster three, List<String> old, List<String> changed) {
     for (int node = 1; node <= 3; node++) {
-      assertThat(ids(three, node, OLD_WAY)).as("the old way, by n%s", node).containsExactlyInAnyOrderElementsOf(old);
-      assertThat(found(three, node, OLD_WAY)).as("the old way, by the index of n%s", node).containsExactlyInAnyOrderElementsOf(old);
-      assertThat(ids(three, node, NEW_WAY)).as("the new way, by n%s", node).containsExactlyInAnyOrderElementsOf(changed);
-      assertThat(found(three, node, NEW_WAY)).as("the new way, by the index of n%s", node).containsExactlyInAnyOrderElementsOf(changed);
+      assertThat(ids(three, node, OLD_WAY))
+          .as("the old way, by n%s", node)
+          .containsExactlyInAnyOrderElementsOf(old);
+      assertThat(found(three, node, OLD_WAY))
+          .as("the old way, by the index of n%s", node)
+          .containsExactlyInAnyOrderElementsOf(old);
+      assertThat(ids(three, node, NEW_WAY))
+          .as("the new way, by n%s", node)
+          .containsExactlyInAnyOrderElementsOf(changed);
+      assertThat(found(three, node, NEW_WAY))
+          .as("the new way, by the index of n%s", node)
+          .containsExactlyInAnyOrderElementsOf(changed);
     }
     assertThat(three.digests()).containsOnly(three.digests().getFirst());
   }
@@ -172,11 +190,14 @@ class ChangedWaysTest {
     begin(three, "order", "early");
 
     assertThatThrownBy(() -> ids(three, 1, OLD_WAY))
-        .isInstanceOfSatisfying(RefusedException.class, e -> assertThat(e.code()).isEqualTo(RefusedException.Code.BAD_REQUEST))
+        .isInstanceOfSatisfying(
+            RefusedException.class,
+            e -> assertThat(e.code()).isEqualTo(RefusedException.Code.BAD_REQUEST))
         .hasMessageContaining("changed(\"sms\")");
     signal(three, "early", "begin");
     assertThat(ids(three, 1, OLD_WAY)).isEmpty();
-    assertThatThrownBy(() -> found(three, 1, RunFilter.ALL.withUnchanged("smss"))).hasMessageContaining("changed(\"smss\")");
+    assertThatThrownBy(() -> found(three, 1, RunFilter.ALL.withUnchanged("smss")))
+        .hasMessageContaining("changed(\"smss\")");
   }
 
   @Test
@@ -270,7 +291,11 @@ class ChangedWaysTest {
   }
 
   private void restart(TestCluster three, String id, long position) {
-    var restarted = three.engine(three.leader()).requests().execute(new Request.Restart(id, position, 0, "r" + ++requests));
+    var restarted =
+        three
+            .engine(three.leader())
+            .requests()
+            .execute(new Request.Restart(id, position, 0, "r" + ++requests));
     three.settle();
     assertThat(restarted).isCompleted();
   }

@@ -19,7 +19,11 @@ class ClusterCapabilitiesTest {
 
   private static WorkflowType<String, String> version(int version) {
     return WorkflowType.of(
-        "w", version, String.class, String.class, (context, input) -> context.receive("go", String.class) + version);
+        "w",
+        version,
+        String.class,
+        String.class,
+        (context, input) -> context.receive("go", String.class) + version);
   }
 
   private static TestCluster cluster(int nodes) {
@@ -43,7 +47,11 @@ class ClusterCapabilitiesTest {
   }
 
   private static int started(TestCluster cluster, String id, int version) {
-    var start = cluster.engine(cluster.leader()).requests().execute(new Request.Start("w", version, id, INPUT));
+    var start =
+        cluster
+            .engine(cluster.leader())
+            .requests()
+            .execute(new Request.Start("w", version, id, INPUT));
     cluster.settle();
     if (start.isCompletedExceptionally()) {
       throw (RefusedException) start.exceptionNow();
@@ -62,7 +70,9 @@ class ClusterCapabilitiesTest {
 
     upgrade(three, 3);
     assertThat(started(three, "c", 0)).isEqualTo(2);
-    assertThat(started(three, "a", 2)).as("a run that is there is found, whatever is asked for").isEqualTo(1);
+    assertThat(started(three, "a", 2))
+        .as("a run that is there is found, whatever is asked for")
+        .isEqualTo(1);
   }
 
   @Test
@@ -106,7 +116,9 @@ class ClusterCapabilitiesTest {
     }
     three.restart(3);
     three.sendSnapshot(1, 3);
-    assertThat(three.engine(3).views().nodes()).isEqualTo(three.engine(1).views().nodes()).hasSize(3);
+    assertThat(three.engine(3).views().nodes())
+        .isEqualTo(three.engine(1).views().nodes())
+        .hasSize(3);
     three.crashAll();
     three.restart(2);
     three.restart(3);
@@ -162,7 +174,9 @@ class ClusterCapabilitiesTest {
     for (int node = 1; node <= 3; node++) {
       RunDescription run = three.describe(node, "p");
       assertThat(run.failureType()).isEqualTo(RefusedException.class.getName());
-      assertThat(run.failureMessage()).contains("child \"child\"").contains("type absent is not registered on");
+      assertThat(run.failureMessage())
+          .contains("child \"child\"")
+          .contains("type absent is not registered on");
       assertThat(three.node(node).blocked).isEmpty();
     }
   }
@@ -191,7 +205,9 @@ class ClusterCapabilitiesTest {
         String.class,
         String.class,
         (context, input) ->
-            context.receive("go", String.class).equals("on") ? context.continueAsNew(input + version) : input);
+            context.receive("go", String.class).equals("on")
+                ? context.continueAsNew(input + version)
+                : input);
   }
 
   @Test
@@ -211,12 +227,22 @@ class ClusterCapabilitiesTest {
       }
       three.settle();
       three.announceAll();
-      var on = three.engine(three.leader()).requests().execute(new Request.Signal("p", "on " + node, "go", json("\"on\""), false));
+      var on =
+          three
+              .engine(three.leader())
+              .requests()
+              .execute(new Request.Signal("p", "on " + node, "go", json("\"on\""), false));
       three.settle();
       assertThat(on).isCompleted();
-      assertThat(three.describe(1, "p").summary().version()).as("after node %s", node).isEqualTo(node == 1 ? 2 : 1);
+      assertThat(three.describe(1, "p").summary().version())
+          .as("after node %s", node)
+          .isEqualTo(node == 1 ? 2 : 1);
     }
-    var off = three.engine(1).requests().execute(new Request.Signal("p", "off", "go", json("\"off\""), false));
+    var off =
+        three
+            .engine(1)
+            .requests()
+            .execute(new Request.Signal("p", "off", "go", json("\"off\""), false));
     three.settle();
     assertThat(off).isCompleted();
     assertThat(three.describe(3, "p").result()).isEqualTo("\"in111\"");

@@ -94,7 +94,8 @@ class CommandRelayTest {
   }
 
   @Test
-  void whatTakesThePlaceOfALateCommandIsKnownToTheFirstRelease() throws InvalidProtocolBufferException {
+  void whatTakesThePlaceOfALateCommandIsKnownToTheFirstRelease()
+      throws InvalidProtocolBufferException {
     Owner second = new Owner(2);
     byte[] command = {1, 2, 3};
     second.propose(command);

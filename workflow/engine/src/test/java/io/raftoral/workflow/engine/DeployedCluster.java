@@ -129,14 +129,21 @@ final class DeployedCluster {
 
   void assertAllBlocked(String... messageParts) {
     for (String id : IDS) {
-      assertThat(describe(id).summary().status()).as("%s", describe(id)).isEqualTo(RunStatus.RUNNING);
-      assertThat(problems(id)).as(id).isNotEmpty().allSatisfy(problem -> assertThat(problem).contains(messageParts));
+      assertThat(describe(id).summary().status())
+          .as("%s", describe(id))
+          .isEqualTo(RunStatus.RUNNING);
+      assertThat(problems(id))
+          .as(id)
+          .isNotEmpty()
+          .allSatisfy(problem -> assertThat(problem).contains(messageParts));
     }
   }
 
   void assertAllCompleted(String result) {
     for (String id : IDS) {
-      assertThat(describe(id).result()).as("%s %s", problems(id), describe(id)).isEqualTo(result.replace('\'', '"'));
+      assertThat(describe(id).result())
+          .as("%s %s", problems(id), describe(id))
+          .isEqualTo(result.replace('\'', '"'));
     }
     assertThat(three.digests()).containsOnly(three.digests().getFirst());
   }

@@ -26,7 +26,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Code that does something else on one node is found there, where it happens, and nothing else is affected. */
+/**
+ * Code that does something else on one node is found there, where it happens, and nothing else is
+ * affected.
+ */
 class DivergenceTest {
 
   private static WorkflowType<String, String> type(WorkflowCode<String, String> code) {
@@ -120,8 +123,13 @@ class DivergenceTest {
   @ParameterizedTest(name = "{0}")
   @MethodSource("wrongWays")
   void aReplicaThatGoesAnotherWayIsBlockedAndSaysWhere(
-      String name, WorkflowType<String, String> wrong, int position, String expected, String actual) {
-    TestCluster three = TestCluster.unopened(3, UnaryOperator.identity(), type(DivergenceTest::recorded));
+      String name,
+      WorkflowType<String, String> wrong,
+      int position,
+      String expected,
+      String actual) {
+    TestCluster three =
+        TestCluster.unopened(3, UnaryOperator.identity(), type(DivergenceTest::recorded));
     three.node(2).registered = List.of(wrong);
     three.open();
     three.elect(1);
@@ -188,7 +196,8 @@ class DivergenceTest {
           context.sleep(Duration.ofSeconds(1));
           return input;
         };
-    TestCluster three = TestCluster.unopened(3, UnaryOperator.identity(), type(DivergenceTest::sleeper));
+    TestCluster three =
+        TestCluster.unopened(3, UnaryOperator.identity(), type(DivergenceTest::sleeper));
     three.node(2).registered = List.of(type(code));
     three.open();
     three.elect(1);
@@ -216,9 +225,12 @@ class DivergenceTest {
     assertThat(problem.expected()).isEqualTo("assign a = \"in\"");
     assertThat(problem.actual()).isEqualTo("assign a = \"else\"");
     assertThat(problem.line()).contains("DivergenceTest.java:");
-    assertThat(three.engine(1).views().replica("w")).isEqualTo(new RunReplica("n1", RunReplica.State.ACTIVE, null, List.of(), 2));
-    assertThat(three.engine(3).views().replica("w")).isEqualTo(new RunReplica("n3", RunReplica.State.SHADOW, null, List.of(), 2));
-    assertThat(three.engine(3).views().replica("other").state()).isEqualTo(RunReplica.State.UNKNOWN);
+    assertThat(three.engine(1).views().replica("w"))
+        .isEqualTo(new RunReplica("n1", RunReplica.State.ACTIVE, null, List.of(), 2));
+    assertThat(three.engine(3).views().replica("w"))
+        .isEqualTo(new RunReplica("n3", RunReplica.State.SHADOW, null, List.of(), 2));
+    assertThat(three.engine(3).views().replica("other").state())
+        .isEqualTo(RunReplica.State.UNKNOWN);
   }
 
   @Test
@@ -248,7 +260,8 @@ class DivergenceTest {
     RunSearch stuck = RunSearch.ALL.withFilter(RunFilter.ALL.withStuckFor(Duration.ofSeconds(30)));
     assertThat(three.engine(2).status().blockedRuns()).isEqualTo(1);
     assertThat(three.engine(2).views().answer(new Request.Search(stuck)))
-        .isInstanceOfSatisfying(Answer.Matches.class, found -> assertThat(found.page().matches()).isEmpty());
+        .isInstanceOfSatisfying(
+            Answer.Matches.class, found -> assertThat(found.page().matches()).isEmpty());
   }
 
   @Test
@@ -274,7 +287,8 @@ class DivergenceTest {
   void anOperatorSkipsAQuarantinedReplicaUntilItsNodeHasToRunIt() {
     AtomicBoolean wrong = new AtomicBoolean(true);
     TestCluster three = quarantined(wrong);
-    assertThat(three.engine(2).views().resolveBlocked("w", false).state()).isEqualTo(RunReplica.State.COLD);
+    assertThat(three.engine(2).views().resolveBlocked("w", false).state())
+        .isEqualTo(RunReplica.State.COLD);
     assertThat(three.engine(2).status().blockedRuns()).isZero();
     three.settle();
     assertThat(three.node(2).blocked).hasSize(1);
@@ -289,11 +303,10 @@ class DivergenceTest {
   void aTypeThatStandsByColdHasThreadsOnlyWhereItIsActive() {
     AtomicInteger begun = new AtomicInteger();
     WorkflowType<String, String> cold =
-        type(
-                (context, input) -> {
-                  begun.incrementAndGet();
-                  return sleeper(context, input);
-                })
+        type((context, input) -> {
+              begun.incrementAndGet();
+              return sleeper(context, input);
+            })
             .withStandby(Standby.COLD);
     TestCluster three = TestCluster.of(3, cold);
     three.elect(1);
@@ -318,7 +331,8 @@ class DivergenceTest {
 
   @Test
   void aRunWhoseTypeIsMissingOnANodeIsBlockedThereAndSaysSo() {
-    TestCluster three = TestCluster.unopened(3, UnaryOperator.identity(), type(DivergenceTest::recorded));
+    TestCluster three =
+        TestCluster.unopened(3, UnaryOperator.identity(), type(DivergenceTest::recorded));
     three.node(3).registered = List.of();
     three.open();
     three.elect(1);
@@ -328,7 +342,8 @@ class DivergenceTest {
     three.commit();
     three.deliver(3);
 
-    assertThat(three.describe(3, "w").problem()).contains("w version 1 is not registered on node n3");
+    assertThat(three.describe(3, "w").problem())
+        .contains("w version 1 is not registered on node n3");
     three.settle();
     assertThat(three.node(3).blocked).hasSize(1);
     assertThat(three.digests()).containsOnly(three.digests().getFirst());

@@ -38,7 +38,10 @@ import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Side effects that wait for their turn: the bank never sees more at a time than may be, whatever happens to nodes. */
+/**
+ * Side effects that wait for their turn: the bank never sees more at a time than may be, whatever
+ * happens to nodes.
+ */
 class EffectLimitsTest extends Scenarios {
   private static final String BANK = "bank";
 
@@ -62,13 +65,17 @@ class EffectLimitsTest extends Scenarios {
     WorkflowType<String, String> type =
         type(
             (context, input) ->
-                options.apply(context.sideEffect("charge", String.class, this::charge).withLimit(BANK)).call());
+                options
+                    .apply(context.sideEffect("charge", String.class, this::charge).withLimit(BANK))
+                    .call());
     TestCluster three = announced(shared, type);
     put(three, limit);
     return three;
   }
 
-  /** Takes until it is answered, and notices no interrupt before that unless it {@link #listens}. */
+  /**
+   * Takes until it is answered, and notices no interrupt before that unless it {@link #listens}.
+   */
   private String charge(EffectContext effect) throws InterruptedException {
     calls.add(effect);
     open.add(effect);
@@ -105,17 +112,25 @@ class EffectLimitsTest extends Scenarios {
 
   private void putLimits(TestCluster three, QueueLimits limits) {
     CompletableFuture<Answer> put =
-        three.engine(three.leader()).requests().execute(new Request.PutQueue(BANK, limits, false, "r" + request++));
+        three
+            .engine(three.leader())
+            .requests()
+            .execute(new Request.PutQueue(BANK, limits, false, "r" + request++));
     three.settle();
     assertThat(put).isCompletedWithValueMatching(any -> true);
   }
 
   private static QueueDescription bank(TestCluster three) {
-    return ((Answer.Queues) three.engine(three.leader()).views().answer(new Request.AskQueues(BANK))).queues().getFirst();
+    return ((Answer.Queues)
+            three.engine(three.leader()).views().answer(new Request.AskQueues(BANK)))
+        .queues()
+        .getFirst();
   }
 
   private static void idle(TestCluster three) {
-    assertThat(bank(three)).extracting(QueueDescription::waiting, QueueDescription::running).containsExactly(0L, 0L);
+    assertThat(bank(three))
+        .extracting(QueueDescription::waiting, QueueDescription::running)
+        .containsExactly(0L, 0L);
     assertThat(three.digests()).containsOnly(three.digests().getFirst());
   }
 
@@ -140,12 +155,16 @@ class EffectLimitsTest extends Scenarios {
       start(three, 9);
       assertThat(open).as("shared: %s", shared).hasSize(2);
       assertThat(bank(three).waiting()).isEqualTo(7);
-      assertThat(bank(three).places()).hasSize(2).allSatisfy(place -> assertThat(place.effect()).isEqualTo("charge"));
+      assertThat(bank(three).places())
+          .hasSize(2)
+          .allSatisfy(place -> assertThat(place.effect()).isEqualTo("charge"));
       answerAll(three, 9);
       assertThat(calls).hasSize(9);
       assertThat(most).isEqualTo(2);
       if (shared) {
-        assertThat(calls.stream().map(EffectContext::node).distinct().count()).as("nodes").isGreaterThan(1);
+        assertThat(calls.stream().map(EffectContext::node).distinct().count())
+            .as("nodes")
+            .isGreaterThan(1);
       }
       idle(three);
     }
@@ -177,10 +196,13 @@ class EffectLimitsTest extends Scenarios {
     TestCluster three = cluster(false, 1, effect -> effect.withTimeout(Duration.ofSeconds(5)));
     start(three, 2);
     three.advance(60_000);
-    assertThat(three.describe(1, "w1").summary().status()).as("it was interrupted, and did not listen").isEqualTo(RunStatus.FAILED);
+    assertThat(three.describe(1, "w1").summary().status())
+        .as("it was interrupted, and did not listen")
+        .isEqualTo(RunStatus.FAILED);
     assertThat(calls).as("the bank still works for the first one").hasSize(1);
-    assertThat(three.describe(1, "w2").activities()).singleElement().satisfies(
-        activity -> assertThat(activity.brief()).isEqualTo("waits in queue bank"));
+    assertThat(three.describe(1, "w2").activities())
+        .singleElement()
+        .satisfies(activity -> assertThat(activity.brief()).isEqualTo("waits in queue bank"));
 
     answer(three, "w1");
     assertThat(calls).as("the time of the second one has only begun").hasSize(2);
@@ -230,12 +252,20 @@ class EffectLimitsTest extends Scenarios {
   @Test
   void placesThatComeForADeadLeaderAreSoonFreeAgain() {
     TestCluster three = cluster(false, 2, effect -> effect);
-    var _ = three.engine(1).requests().execute(new Request.ChangeQueue(BANK, Request.ChangeQueue.Kind.PAUSE, "pause"));
+    var _ =
+        three
+            .engine(1)
+            .requests()
+            .execute(new Request.ChangeQueue(BANK, Request.ChangeQueue.Kind.PAUSE, "pause"));
     start(three, 5);
     three.crash(1);
     three.elect(2);
     three.advance(1_000);
-    var _ = three.engine(2).requests().execute(new Request.ChangeQueue(BANK, Request.ChangeQueue.Kind.RESUME, "resume"));
+    var _ =
+        three
+            .engine(2)
+            .requests()
+            .execute(new Request.ChangeQueue(BANK, Request.ChangeQueue.Kind.RESUME, "resume"));
     three.advance(3_000);
 
     assertThat(open).hasSize(2);
@@ -246,12 +276,22 @@ class EffectLimitsTest extends Scenarios {
   @Test
   void aProcessThatIsNotHeardDoesNotUseAPlaceThatComesLongAfterItsLastWord() {
     TestCluster three = cluster(true, 1, effect -> effect);
-    var _ = three.engine(1).requests().execute(new Request.ChangeQueue(BANK, Request.ChangeQueue.Kind.PAUSE, "pause"));
+    var _ =
+        three
+            .engine(1)
+            .requests()
+            .execute(new Request.ChangeQueue(BANK, Request.ChangeQueue.Kind.PAUSE, "pause"));
     start(three, 9);
     three.advance(1_000);
     // Its questions for permits get through, and its commands do not.
     three.node(1).group.refuse(ProposalResult.Reason.OVERLOADED);
-    three.append(1, CommandCodec.encode(new Command.ChangeQueue(three.runtime.nowMs(), new Request.ChangeQueue(BANK, Request.ChangeQueue.Kind.RESUME, "r"))), new Unheard());
+    three.append(
+        1,
+        CommandCodec.encode(
+            new Command.ChangeQueue(
+                three.runtime.nowMs(),
+                new Request.ChangeQueue(BANK, Request.ChangeQueue.Kind.RESUME, "r"))),
+        new Unheard());
     three.advance(1_000);
     assertThat(bank(three).running()).isOne();
     assertThat(calls).isEmpty();
@@ -268,7 +308,11 @@ class EffectLimitsTest extends Scenarios {
   void aProcessThatHasLostItsTurnsInPartsDoesNotAskForAllAgainAfterEach() {
     int runs = 1_200;
     TestCluster three = cluster(false, 1, effect -> effect);
-    var _ = three.engine(1).requests().execute(new Request.ChangeQueue(BANK, Request.ChangeQueue.Kind.PAUSE, "pause"));
+    var _ =
+        three
+            .engine(1)
+            .requests()
+            .execute(new Request.ChangeQueue(BANK, Request.ChangeQueue.Kind.PAUSE, "pause"));
     IntStream.range(0, runs).forEach(run -> three.submit("w", "w" + run, "\"in\""));
     three.advance(1_000);
     long nowMs = three.runtime.nowMs();
@@ -276,12 +320,20 @@ class EffectLimitsTest extends Scenarios {
     int before = three.node(1).group.proposals();
 
     // It has stood still meanwhile.
-    for (Command command : List.of(new Command.ChangeQueue(nowMs, new Request.ChangeQueue(BANK, Request.ChangeQueue.Kind.RESUME, "r")), lose, lose, lose)) {
+    for (Command command :
+        List.of(
+            new Command.ChangeQueue(
+                nowMs, new Request.ChangeQueue(BANK, Request.ChangeQueue.Kind.RESUME, "r")),
+            lose,
+            lose,
+            lose)) {
       three.append(1, CommandCodec.encode(command), new Unheard());
     }
     three.settle();
 
-    assertThat(three.node(1).group.proposals() - before).as("twice at most, each time with what goes back").isBetween(runs, 5 * runs + 10);
+    assertThat(three.node(1).group.proposals() - before)
+        .as("twice at most, each time with what goes back")
+        .isBetween(runs, 5 * runs + 10);
     assertThat(open).hasSize(1);
     assertThat(bank(three).waiting()).isEqualTo(runs - 1);
   }
@@ -291,19 +343,46 @@ class EffectLimitsTest extends Scenarios {
     TestCluster three =
         announced(
             false,
-            type((context, input) -> context.sideEffect("charge", String.class, input.equals("quick") ? _ -> "" : this::charge).withLimit(input).call()));
-    var _ = three.engine(1).requests().execute(new Request.PutQueue("quick", QueueLimits.NONE.withKeptFor(Duration.ofSeconds(5)), false, "q"));
+            type(
+                (context, input) ->
+                    context
+                        .sideEffect(
+                            "charge", String.class, input.equals("quick") ? _ -> "" : this::charge)
+                        .withLimit(input)
+                        .call()));
+    var _ =
+        three
+            .engine(1)
+            .requests()
+            .execute(
+                new Request.PutQueue(
+                    "quick", QueueLimits.NONE.withKeptFor(Duration.ofSeconds(5)), false, "q"));
     put(three, 1);
-    var _ = three.engine(1).requests().execute(new Request.ChangeQueue(BANK, Request.ChangeQueue.Kind.PAUSE, "pause"));
+    var _ =
+        three
+            .engine(1)
+            .requests()
+            .execute(new Request.ChangeQueue(BANK, Request.ChangeQueue.Kind.PAUSE, "pause"));
     three.submit("w", "w1", "\"bank\"");
     three.submit("w", "w2", "\"quick\"");
     three.advance(10);
-    // The other queue has left it 7.5 s of silence, which are over between the place and its answer.
+    // The other queue has left it 7.5 s of silence, which are over between the place and its
+    // answer.
     three.node(1).group.refuse(ProposalResult.Reason.OVERLOADED);
     three.advance(7_000);
-    three.append(1, CommandCodec.encode(new Command.ChangeQueue(three.runtime.nowMs(), new Request.ChangeQueue(BANK, Request.ChangeQueue.Kind.RESUME, "r"))), new Unheard());
+    three.append(
+        1,
+        CommandCodec.encode(
+            new Command.ChangeQueue(
+                three.runtime.nowMs(),
+                new Request.ChangeQueue(BANK, Request.ChangeQueue.Kind.RESUME, "r"))),
+        new Unheard());
     three.advance(1_000);
-    three.append(1, CommandCodec.encode(new Command.RevokePermits(three.runtime.nowMs(), List.of(new Holder(1, 1)))), new Unheard());
+    three.append(
+        1,
+        CommandCodec.encode(
+            new Command.RevokePermits(three.runtime.nowMs(), List.of(new Holder(1, 1)))),
+        new Unheard());
     three.settle();
     assertThat(calls).isEmpty();
 
@@ -373,16 +452,29 @@ class EffectLimitsTest extends Scenarios {
             true,
             type(
                 (context, _) -> {
-                  context.sideEffect("before", String.class, EffectContext::node).withLimit("patient").call();
+                  context
+                      .sideEffect("before", String.class, EffectContext::node)
+                      .withLimit("patient")
+                      .call();
                   context.receive("go", String.class);
-                  return context.sideEffect("charge", String.class, this::charge).withLimit(BANK).call();
+                  return context
+                      .sideEffect("charge", String.class, this::charge)
+                      .withLimit(BANK)
+                      .call();
                 }));
-    var _ = three.engine(1).requests().execute(new Request.PutQueue("patient", QueueLimits.NONE.withKeptFor(Duration.ofHours(1)), false, "p"));
+    var _ =
+        three
+            .engine(1)
+            .requests()
+            .execute(
+                new Request.PutQueue(
+                    "patient", QueueLimits.NONE.withKeptFor(Duration.ofHours(1)), false, "p"));
     putLimits(three, QueueLimits.atMost(1).withKeptFor(Duration.ofSeconds(5)));
     start(three, 9);
     three.advance(8_000);
     String id = ownedBy(three, 3);
-    var _ = three.engine(3).requests().execute(new Request.Signal(id, "s", "go", json("\"x\""), false));
+    var _ =
+        three.engine(3).requests().execute(new Request.Signal(id, "s", "go", json("\"x\""), false));
     while (bank(three).running() == 0) {
       three.deliver(3);
       three.runtime.runUntilIdle();
@@ -394,7 +486,11 @@ class EffectLimitsTest extends Scenarios {
     three.advance(1_000);
     assertThat(open).hasSize(1);
 
-    var _ = three.engine(1).requests().execute(new Request.Signal(ownedBy(three, 1), "s", "go", json("\"x\""), false));
+    var _ =
+        three
+            .engine(1)
+            .requests()
+            .execute(new Request.Signal(ownedBy(three, 1), "s", "go", json("\"x\""), false));
     three.advance(30_000);
     assertThat(bank(three).waiting()).isEqualTo(1);
     assertThat(most).isEqualTo(1);
@@ -403,7 +499,13 @@ class EffectLimitsTest extends Scenarios {
   private static String ownedBy(TestCluster three, int node) {
     return IntStream.rangeClosed(1, 9)
         .mapToObj(run -> "w" + run)
-        .filter(id -> Objects.requireNonNull(three.engine(1).views().history(id, "")).entries().getFirst().value().contains("n" + node))
+        .filter(
+            id ->
+                Objects.requireNonNull(three.engine(1).views().history(id, ""))
+                    .entries()
+                    .getFirst()
+                    .value()
+                    .contains("n" + node))
         .findFirst()
         .orElseThrow();
   }
@@ -453,7 +555,9 @@ class EffectLimitsTest extends Scenarios {
           verified.add(effect.workflowId());
           return new Verified.Happened<>("charged");
         };
-    TestCluster three = cluster(false, 1, effect -> effect.withDelivery(Delivery.AT_MOST_ONCE).withVerify(verifier));
+    TestCluster three =
+        cluster(
+            false, 1, effect -> effect.withDelivery(Delivery.AT_MOST_ONCE).withVerify(verifier));
     start(three, 1);
     three.crash(1);
     three.elect(2);
@@ -470,8 +574,20 @@ class EffectLimitsTest extends Scenarios {
   void aQuestionThatIsRepeatedWhileTheQueueDrainsLeavesNoPlaceTaken() {
     TestCluster three = cluster(false, 1, effect -> effect);
     start(three, 2);
-    var _ = three.engine(1).requests().execute(new Request.ChangeQueue(BANK, Request.ChangeQueue.Kind.DRAIN, "drain"));
-    Command again = new Command.RequestPermit(three.runtime.nowMs(), new Holder(1, 1), 2, QueueEntry.in(BANK), new Command.RunRef(1, 1), "charge", List.of());
+    var _ =
+        three
+            .engine(1)
+            .requests()
+            .execute(new Request.ChangeQueue(BANK, Request.ChangeQueue.Kind.DRAIN, "drain"));
+    Command again =
+        new Command.RequestPermit(
+            three.runtime.nowMs(),
+            new Holder(1, 1),
+            2,
+            QueueEntry.in(BANK),
+            new Command.RunRef(1, 1),
+            "charge",
+            List.of());
     three.append(1, CommandCodec.encode(again), new Unheard());
     three.settle();
 
@@ -488,7 +604,10 @@ class EffectLimitsTest extends Scenarios {
     WorkflowType<String, String> type =
         type(
             (context, input) -> {
-              Effect<String> effect = context.sideEffect("charge", String.class, _ -> "").withLimit(QueueEntry.in(BANK).withKey("k"));
+              Effect<String> effect =
+                  context
+                      .sideEffect("charge", String.class, _ -> "")
+                      .withLimit(QueueEntry.in(BANK).withKey("k"));
               effect.call();
               inBetween.run();
               return effect.call();
@@ -507,7 +626,9 @@ class EffectLimitsTest extends Scenarios {
     three.settle();
 
     assertThat(three.describe(1, "w1").summary().status()).isEqualTo(RunStatus.COMPLETED);
-    assertThat(three.node(1).group.proposals() - before).as("a start, two questions, two outcomes, one place that goes back alone").isEqualTo(6);
+    assertThat(three.node(1).group.proposals() - before)
+        .as("a start, two questions, two outcomes, one place that goes back alone")
+        .isEqualTo(6);
     idle(three);
   }
 
@@ -567,18 +688,33 @@ class EffectLimitsTest extends Scenarios {
   @Test
   void aRunSleepsWhileItsEffectWaitsForLongAndKeepsItsTurnAndItsTime() {
     for (boolean shared : new boolean[] {false, true}) {
-      TestCluster three = cluster(shared, 1, effect -> effect.withTimeout(Duration.ofMinutes(1)).withTotalTimeout(Duration.ofMinutes(1)));
+      TestCluster three =
+          cluster(
+              shared,
+              1,
+              effect ->
+                  effect
+                      .withTimeout(Duration.ofMinutes(1))
+                      .withTotalTimeout(Duration.ofMinutes(1)));
       start(three, 4);
       three.advance(150_000);
       assertThat(asleep(three)).as("shared: %s", shared).isEqualTo(3);
-      String waits = three.describe(three.leader(), calls.getFirst().workflowId().equals("w2") ? "w3" : "w2").activities().getFirst().brief();
+      String waits =
+          three
+              .describe(three.leader(), calls.getFirst().workflowId().equals("w2") ? "w3" : "w2")
+              .activities()
+              .getFirst()
+              .brief();
       assertThat(waits).isEqualTo("waits in queue bank");
       assertThat(bank(three).waits()).hasSize(3);
       List<String> order = bank(three).waits().stream().map(QueueWait::workflowId).toList();
       answerAll(three, 4);
-      assertThat(calls.stream().skip(1).map(EffectContext::workflowId)).as("in the order in which they have asked").isEqualTo(order);
+      assertThat(calls.stream().skip(1).map(EffectContext::workflowId))
+          .as("in the order in which they have asked")
+          .isEqualTo(order);
       for (String id : order) {
-        assertThat(three.describe(three.leader(), id).summary().status()).isEqualTo(RunStatus.COMPLETED);
+        assertThat(three.describe(three.leader(), id).summary().status())
+            .isEqualTo(RunStatus.COMPLETED);
       }
       idle(three);
     }
@@ -606,7 +742,11 @@ class EffectLimitsTest extends Scenarios {
     TestCluster three = cluster(false, 1, effect -> effect);
     start(three, 3);
     three.advance(100_000);
-    var _ = three.engine(1).requests().execute(new Request.ChangeQueue(BANK, Request.ChangeQueue.Kind.PURGE, "purge"));
+    var _ =
+        three
+            .engine(1)
+            .requests()
+            .execute(new Request.ChangeQueue(BANK, Request.ChangeQueue.Kind.PURGE, "purge"));
     three.advance(100_000);
     assertThat(asleep(three)).isEqualTo(2);
     answerAll(three, 3);
@@ -636,7 +776,11 @@ class EffectLimitsTest extends Scenarios {
   }
 
   private void change(TestCluster three, Request.ChangeQueue.Kind kind) {
-    var _ = three.engine(three.leader()).requests().execute(new Request.ChangeQueue(BANK, kind, "r" + request++));
+    var _ =
+        three
+            .engine(three.leader())
+            .requests()
+            .execute(new Request.ChangeQueue(BANK, kind, "r" + request++));
     three.settle();
   }
 
@@ -686,7 +830,9 @@ class EffectLimitsTest extends Scenarios {
 
     three.advance(600_000);
 
-    assertThat(three.node(1).group.proposals() - before).as("commands that keep a process's places").isZero();
+    assertThat(three.node(1).group.proposals() - before)
+        .as("commands that keep a process's places")
+        .isZero();
   }
 
   @Test
@@ -694,11 +840,16 @@ class EffectLimitsTest extends Scenarios {
     TestCluster three = sleeping(false, 3);
     List<QueueWait> before = bank(three).waits();
     for (int round = 0; round < 2; round++) {
-      var _ = three.engine(1).requests().execute(new Request.Signal("w1", "s" + round, "hello", json("\"x\""), false));
+      var _ =
+          three
+              .engine(1)
+              .requests()
+              .execute(new Request.Signal("w1", "s" + round, "hello", json("\"x\""), false));
       three.advance(100);
       assertThat(asleep(three)).isEqualTo(2);
       assertThat(bank(three).waits()).isEqualTo(before);
-      assertThat(three.describe(1, "w1").activities().getFirst().since()).isBeforeOrEqualTo(before.getFirst().since());
+      assertThat(three.describe(1, "w1").activities().getFirst().since())
+          .isBeforeOrEqualTo(before.getFirst().since());
       three.advance(100_000);
       assertThat(asleep(three)).isEqualTo(3);
     }
@@ -723,10 +874,17 @@ class EffectLimitsTest extends Scenarios {
     idle(three);
   }
 
-  /** Resumes the queue while the leader's own commands get nowhere: the first run is woken, and cannot claim its place. */
+  /**
+   * Resumes the queue while the leader's own commands get nowhere: the first run is woken, and
+   * cannot claim its place.
+   */
   private void resumeUnheard(TestCluster three) {
     three.node(1).group.refuse(ProposalResult.Reason.OVERLOADED);
-    appendUnheard(three, new Command.ChangeQueue(three.runtime.nowMs(), new Request.ChangeQueue(BANK, Request.ChangeQueue.Kind.RESUME, "r")));
+    appendUnheard(
+        three,
+        new Command.ChangeQueue(
+            three.runtime.nowMs(),
+            new Request.ChangeQueue(BANK, Request.ChangeQueue.Kind.RESUME, "r")));
   }
 
   private static void appendUnheard(TestCluster three, Command command) {
@@ -787,7 +945,10 @@ class EffectLimitsTest extends Scenarios {
             type(
                 (context, _) -> {
                   try {
-                    return context.sideEffect("charge", String.class, this::charge).withLimit(BANK).call();
+                    return context
+                        .sideEffect("charge", String.class, this::charge)
+                        .withLimit(BANK)
+                        .call();
                   } catch (WorkflowCancelledException cancelled) {
                     return context.receive("never", String.class);
                   }
@@ -845,8 +1006,17 @@ class EffectLimitsTest extends Scenarios {
             false,
             type(
                 (context, _) -> {
-                  Callable<String> charge = () -> context.sideEffect("charge", String.class, _ -> "").withLimit(BANK).call();
-                  return context.all(Collections.nCopies(context.workflowId().equals("w1") ? 100 : 101, charge)).getFirst();
+                  Callable<String> charge =
+                      () ->
+                          context
+                              .sideEffect("charge", String.class, _ -> "")
+                              .withLimit(BANK)
+                              .call();
+                  return context
+                      .all(
+                          Collections.nCopies(
+                              context.workflowId().equals("w1") ? 100 : 101, charge))
+                      .getFirst();
                 }));
     put(three, 1);
     change(three, Request.ChangeQueue.Kind.PAUSE);
@@ -870,10 +1040,23 @@ class EffectLimitsTest extends Scenarios {
       start(three, 1);
       three.advance(100_000);
       queue.set("another");
-      var _ = three.engine(1).requests().execute(new Request.PutQueue("another", QueueLimits.NONE, false, "another"));
+      var _ =
+          three
+              .engine(1)
+              .requests()
+              .execute(new Request.PutQueue("another", QueueLimits.NONE, false, "another"));
       if (paused) {
-        var _ = three.engine(1).requests().execute(new Request.ChangeQueue("another", Request.ChangeQueue.Kind.PAUSE, "pause"));
-        var _ = three.engine(1).requests().execute(new Request.Signal("w1", "s", "hello", json("\"x\""), false));
+        var _ =
+            three
+                .engine(1)
+                .requests()
+                .execute(
+                    new Request.ChangeQueue("another", Request.ChangeQueue.Kind.PAUSE, "pause"));
+        var _ =
+            three
+                .engine(1)
+                .requests()
+                .execute(new Request.Signal("w1", "s", "hello", json("\"x\""), false));
         three.advance(100_000);
       } else {
         change(three, Request.ChangeQueue.Kind.RESUME);
@@ -889,9 +1072,18 @@ class EffectLimitsTest extends Scenarios {
     TestCluster three = sleeping(false, 1);
     resumeUnheard(three);
     long nowMs = three.runtime.nowMs();
-    appendUnheard(three, new Command.ChangeQueue(nowMs, new Request.ChangeQueue(BANK, Request.ChangeQueue.Kind.DELETE, "delete")));
-    appendUnheard(three, new Command.PutQueue(nowMs, new Request.PutQueue(BANK, QueueLimits.atMost(1), false, "again")));
-    appendUnheard(three, new Command.ChangeQueue(nowMs, new Request.ChangeQueue(BANK, Request.ChangeQueue.Kind.PAUSE, "pause")));
+    appendUnheard(
+        three,
+        new Command.ChangeQueue(
+            nowMs, new Request.ChangeQueue(BANK, Request.ChangeQueue.Kind.DELETE, "delete")));
+    appendUnheard(
+        three,
+        new Command.PutQueue(
+            nowMs, new Request.PutQueue(BANK, QueueLimits.atMost(1), false, "again")));
+    appendUnheard(
+        three,
+        new Command.ChangeQueue(
+            nowMs, new Request.ChangeQueue(BANK, Request.ChangeQueue.Kind.PAUSE, "pause")));
     three.node(1).group.mode(TestGroup.Mode.APPEND);
     three.advance(200);
     assertThat(waiting(three)).containsExactly("w1");
@@ -910,7 +1102,12 @@ class EffectLimitsTest extends Scenarios {
             false,
             type(
                 (context, _) -> {
-                  Callable<String> charge = () -> context.sideEffect("charge", String.class, this::charge).withLimit(BANK).call();
+                  Callable<String> charge =
+                      () ->
+                          context
+                              .sideEffect("charge", String.class, this::charge)
+                              .withLimit(BANK)
+                              .call();
                   return context.all(List.of(charge, charge, charge)).getFirst();
                 }));
     put(three, 1);
@@ -924,7 +1121,9 @@ class EffectLimitsTest extends Scenarios {
     three.advance(100);
     answerAll(three, 6);
 
-    assertThat(calls).extracting(EffectContext::workflowId).containsExactly("w1", "w1", "w1", "w2", "w2", "w2");
+    assertThat(calls)
+        .extracting(EffectContext::workflowId)
+        .containsExactly("w1", "w1", "w1", "w2", "w2", "w2");
     idle(three);
   }
 
@@ -935,18 +1134,37 @@ class EffectLimitsTest extends Scenarios {
     three.advance(10_000);
     assertThat(calls).isEmpty();
     long putMs = three.runtime.nowMs();
-    var _ = three.engine(1).requests().execute(new Request.PutQueue("later", QueueLimits.NONE, false, "later"));
-    var _ = three.engine(1).requests().execute(new Request.ChangeQueue("later", Request.ChangeQueue.Kind.PAUSE, "pause"));
+    var _ =
+        three
+            .engine(1)
+            .requests()
+            .execute(new Request.PutQueue("later", QueueLimits.NONE, false, "later"));
+    var _ =
+        three
+            .engine(1)
+            .requests()
+            .execute(new Request.ChangeQueue("later", Request.ChangeQueue.Kind.PAUSE, "pause"));
     three.advance(2_000);
-    QueueDescription paused = ((Answer.Queues) three.engine(1).views().answer(new Request.AskQueues("later"))).queues().getFirst();
-    assertThat(paused.waits()).singleElement().satisfies(
-        wait -> {
-          assertThat(wait.workflowId()).isEqualTo("w1");
-          assertThat(wait.effect()).isEqualTo("charge");
-          assertThat(wait.since()).as("since it has asked, however old its run is").isAfterOrEqualTo(Instant.ofEpochMilli(putMs));
-        });
+    QueueDescription paused =
+        ((Answer.Queues) three.engine(1).views().answer(new Request.AskQueues("later")))
+            .queues()
+            .getFirst();
+    assertThat(paused.waits())
+        .singleElement()
+        .satisfies(
+            wait -> {
+              assertThat(wait.workflowId()).isEqualTo("w1");
+              assertThat(wait.effect()).isEqualTo("charge");
+              assertThat(wait.since())
+                  .as("since it has asked, however old its run is")
+                  .isAfterOrEqualTo(Instant.ofEpochMilli(putMs));
+            });
     assertThat(paused.oldest()).isEqualTo(paused.waits().getFirst().since());
-    var _ = three.engine(1).requests().execute(new Request.ChangeQueue("later", Request.ChangeQueue.Kind.RESUME, "resume"));
+    var _ =
+        three
+            .engine(1)
+            .requests()
+            .execute(new Request.ChangeQueue("later", Request.ChangeQueue.Kind.RESUME, "resume"));
     three.advance(100);
     assertThat(calls).hasSize(1);
     answer(three, "w1");

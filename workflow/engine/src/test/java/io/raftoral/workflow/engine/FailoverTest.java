@@ -7,7 +7,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The active node dies, or is deposed, anywhere: the journal goes on, and the world sees no more than it may. */
+/**
+ * The active node dies, or is deposed, anywhere: the journal goes on, and the world sees no more
+ * than it may.
+ */
 class FailoverTest {
   private static final String EVERYTHING = "acalnmauctal";
 
@@ -45,7 +48,9 @@ class FailoverTest {
         for (int node = 1; node <= 3; node++) {
           ProgramWorkflow.check(three, node, "w");
         }
-        assertThat(three.digests()).as("killed at entry %s", at).containsOnly(three.digests().getFirst());
+        assertThat(three.digests())
+            .as("killed at entry %s", at)
+            .containsOnly(three.digests().getFirst());
         assertThat(three.describe(3, "w").summary().checkpoints())
             .isEqualTo(ProgramWorkflow.positions(EVERYTHING));
       }
@@ -62,7 +67,10 @@ class FailoverTest {
     return entries;
   }
 
-  /** Lets the leader go on one entry at a time, and time pass where it waits; returns how many entries there were. */
+  /**
+   * Lets the leader go on one entry at a time, and time pass where it waits; returns how many
+   * entries there were.
+   */
   private static int commitOneByOne(TestCluster cluster, int limit, boolean applyTheLast) {
     int committed = 0;
     while (committed < limit) {
@@ -94,7 +102,9 @@ class FailoverTest {
     three.submit("program", "w", "\"" + EVERYTHING + "\"");
     three.advance(5_000);
 
-    assertThat(three.world.calls()).isNotEmpty().allMatch(call -> call.context().node().equals("n1"));
+    assertThat(three.world.calls())
+        .isNotEmpty()
+        .allMatch(call -> call.context().node().equals("n1"));
     assertThat(three.digests()).hasSize(3).containsOnly(three.digests().getFirst());
     assertThat(three.engine(2).status().active()).isFalse();
   }
@@ -133,7 +143,8 @@ class FailoverTest {
     three.commit();
     three.deliver(1);
     three.deliver(2);
-    // Node 1 has computed values, which are lost with its term; then it leads again, in another one.
+    // Node 1 has computed values, which are lost with its term; then it leads again, in another
+    // one.
     three.runtime.runUntilIdle();
     assertThat(three.uncommitted()).isPositive();
     three.elect(2);
@@ -159,7 +170,8 @@ class FailoverTest {
     assertThat(three.node(1).group.held()).hasSize(1);
     TestGroup.Held old = three.node(1).group.held().getFirst();
 
-    // The command waits in a queue while node 1 is deposed, elected again, and computes everything once more.
+    // The command waits in a queue while node 1 is deposed, elected again, and computes everything
+    // once more.
     three.elect(2);
     three.tellRole(1);
     three.elect(1);

@@ -16,7 +16,9 @@ import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
-/** Whatever fails keeps its causes and the lines where it happened, wherever people look for them. */
+/**
+ * Whatever fails keeps its causes and the lines where it happened, wherever people look for them.
+ */
 class FailureCausesTest extends Scenarios {
   private static final String ROOT = "Connection refused: bank:443";
 
@@ -38,7 +40,8 @@ class FailureCausesTest extends Scenarios {
 
   /** What a client would get. */
   private static WorkflowFailedException thrown(TestCluster three, int node) {
-    Result.Failure failure = (Result.Failure) three.engine(node).waits().awaitEnd("w").join().outcome();
+    Result.Failure failure =
+        (Result.Failure) three.engine(node).waits().awaitEnd("w").join().outcome();
     return failure.explain(new WorkflowFailedException("w", failure.type(), failure.message()));
   }
 
@@ -49,11 +52,18 @@ class FailureCausesTest extends Scenarios {
   @Test
   void anEffectsFailureIsFoundByItsRootInTheExceptionTheDescriptionAndTheHistoryOfEveryNode() {
     TestCluster three =
-        ran((context, input) -> context.<String>sideEffect("charge", String.class, call -> pay()).call());
+        ran(
+            (context, input) ->
+                context.<String>sideEffect("charge", String.class, call -> pay()).call());
     for (int node = 1; node <= 3; node++) {
-      assertThat(thrown(three, node)).hasRootCauseMessage(ROOT).hasStackTraceContaining("FailureCausesTest.pay(");
+      assertThat(thrown(three, node))
+          .hasRootCauseMessage(ROOT)
+          .hasStackTraceContaining("FailureCausesTest.pay(");
       assertThat(three.describe(node, "w").failureTrace())
-          .contains("payment failed", "Caused by: java.net.ConnectException: " + ROOT, "FailureCausesTest.pay(")
+          .contains(
+              "payment failed",
+              "Caused by: java.net.ConnectException: " + ROOT,
+              "FailureCausesTest.pay(")
           .doesNotContain("engine.replica.", "engine.operation.", "java.base", "ScopedValue");
       assertThat(history(three, node)).contains(ROOT, "FailureCausesTest.pay(");
     }
@@ -68,14 +78,19 @@ class FailureCausesTest extends Scenarios {
               try {
                 return context.<String>sideEffect("charge", String.class, call -> pay()).call();
               } catch (SideEffectFailedException failed) {
-                RecordedException told = (RecordedException) Objects.requireNonNull(failed.getCause());
+                RecordedException told =
+                    (RecordedException) Objects.requireNonNull(failed.getCause());
                 Throwable root = Objects.requireNonNull(told.getCause());
-                context.replicated("seen", String.class, "").set(told + "|" + root + "|" + root.getStackTrace()[0]);
+                context
+                    .replicated("seen", String.class, "")
+                    .set(told + "|" + root + "|" + root.getStackTrace()[0]);
                 return "";
               }
             });
     String seen = Objects.requireNonNull(three.variables(3, "w").get("seen"));
-    assertThat(seen).contains("java.io.IOException: payment failed|java.net.ConnectException: " + ROOT + "|", "pay(");
+    assertThat(seen)
+        .contains(
+            "java.io.IOException: payment failed|java.net.ConnectException: " + ROOT + "|", "pay(");
     assertThat(three.node(2).blocked).isEmpty();
   }
 
@@ -86,7 +101,8 @@ class FailureCausesTest extends Scenarios {
             (context, input) ->
                 context.saga(
                     saga -> {
-                      saga.compensateWith(() -> context.sideEffect("refund", String.class, call -> pay()).call());
+                      saga.compensateWith(
+                          () -> context.sideEffect("refund", String.class, call -> pay()).call());
                       IllegalStateException why = new IllegalStateException("sold out");
                       saga.compensateWith(
                           () -> {
@@ -95,7 +111,8 @@ class FailureCausesTest extends Scenarios {
                       throw why;
                     }));
     assertThat(three.describe(2, "w").failureMessage()).isEqualTo("sold out");
-    assertThat(three.describe(2, "w").failureTrace()).contains("Suppressed: ", "refund failed", ROOT);
+    assertThat(three.describe(2, "w").failureTrace())
+        .contains("Suppressed: ", "refund failed", ROOT);
     assertThat(thrown(three, 2)).hasStackTraceContaining(ROOT);
   }
 
@@ -141,7 +158,13 @@ class FailureCausesTest extends Scenarios {
   void aCauseThatHasNoEndOrCannotBeHadDoesNotHoldTheRunUp() {
     Exception first = new IllegalStateException("first");
     first.initCause(new IllegalStateException("second", first));
-    assertThat(ran((context, input) -> { throw first; }).describe(1, "w").failureTrace()).contains("first", "second");
+    assertThat(
+            ran((context, input) -> {
+                  throw first;
+                })
+                .describe(1, "w")
+                .failureTrace())
+        .contains("first", "second");
     TestCluster three =
         ran(
             (context, input) -> {
@@ -164,6 +187,7 @@ class FailureCausesTest extends Scenarios {
     three.settle();
     three.submit("w", "w", "\"in\"");
     three.settle();
-    assertThat(three.describe(2, "w").failureTrace()).isEqualTo("java.io.IOException: payment failed");
+    assertThat(three.describe(2, "w").failureTrace())
+        .isEqualTo("java.io.IOException: payment failed");
   }
 }

@@ -50,9 +50,12 @@ class FormatTest {
           new TypeRef<String>() {},
           new TypeRef<List<String>>() {},
           (context, input) -> {
-            String first = context.sideEffect("first", String.class, EffectContext::operationKey).call();
+            String first =
+                context.sideEffect("first", String.class, EffectContext::operationKey).call();
             context.receive("go", String.class);
-            return List.of(first, context.sideEffect("second", String.class, EffectContext::operationKey).call());
+            return List.of(
+                first,
+                context.sideEffect("second", String.class, EffectContext::operationKey).call());
           });
 
   /** Nodes of which some know the first format alone. */
@@ -78,7 +81,8 @@ class FormatTest {
   private static int formatOf(TestCluster cluster, String id) {
     cluster.engine(2).makeDurable();
     StateStore store = cluster.node(2).store;
-    return Objects.requireNonNull(new StateReader(new KeyLayout(TestCluster.GROUP), store).info(id)).format();
+    return Objects.requireNonNull(new StateReader(new KeyLayout(TestCluster.GROUP), store).info(id))
+        .format();
   }
 
   private static int format(TestCluster cluster, int node) {
@@ -93,7 +97,8 @@ class FormatTest {
     assertThat(format(three, 1)).isEqualTo(Format.FIRST);
 
     upgrade(three, 3);
-    assertThat(List.of(format(three, 1), format(three, 2), format(three, 3))).containsOnly(Format.NEWEST);
+    assertThat(List.of(format(three, 1), format(three, 2), format(three, 3)))
+        .containsOnly(Format.NEWEST);
     assertThat(three.digests().stream().distinct()).hasSize(1);
   }
 
@@ -157,14 +162,18 @@ class FormatTest {
     assertThat(formatOf(three, "after")).isEqualTo(Format.NEWEST);
 
     byte[] value = "\"x\"".getBytes(StandardCharsets.UTF_8);
-    var _ = three.engine(1).requests().execute(new Request.Signal("before", "r", "go", value, false));
+    var _ =
+        three.engine(1).requests().execute(new Request.Signal("before", "r", "go", value, false));
     three.settle();
-    assertThat(formatOf(three, "before")).as("of the run that continues it").isEqualTo(Format.NEWEST);
+    assertThat(formatOf(three, "before"))
+        .as("of the run that continues it")
+        .isEqualTo(Format.NEWEST);
   }
 
   private static String keys(TestCluster cluster, int leader, String id) {
     byte[] value = "\"x\"".getBytes(StandardCharsets.UTF_8);
-    var _ = cluster.engine(leader).requests().execute(new Request.Signal(id, "r", "go", value, false));
+    var _ =
+        cluster.engine(leader).requests().execute(new Request.Signal(id, "r", "go", value, false));
     cluster.settle();
     return Objects.requireNonNull(cluster.describe(2, id).result());
   }
@@ -179,7 +188,8 @@ class FormatTest {
     three.submit("keys", "after", "\"\"");
     three.settle();
 
-    // The first effects are in the journal; the second ones run on a node that has learned the id from a snapshot.
+    // The first effects are in the journal; the second ones run on a node that has learned the id
+    // from a snapshot.
     three.crash(3);
     three.restart(3);
     three.sendSnapshot(1, 3);
@@ -191,10 +201,18 @@ class FormatTest {
         .matches("\\[\"(test-[0-9a-f]{16})/after/2/1\",\"\\1/after/2/3\"]");
   }
 
-  private static CompletableFuture<Answer> start(TestCluster cluster, String id, Map<String, String> headers, boolean surely) {
+  private static CompletableFuture<Answer> start(
+      TestCluster cluster, String id, Map<String, String> headers, boolean surely) {
     Request.Start start =
-        new Request.Start("w", 0, id, "\"once\"".getBytes(StandardCharsets.UTF_8), Request.Start.NO_TIMEOUT, headers);
-    Request.Command request = surely ? new Request.StartAgain(start, "r", IdReuse.NEVER, "", new byte[0]) : start;
+        new Request.Start(
+            "w",
+            0,
+            id,
+            "\"once\"".getBytes(StandardCharsets.UTF_8),
+            Request.Start.NO_TIMEOUT,
+            headers);
+    Request.Command request =
+        surely ? new Request.StartAgain(start, "r", IdReuse.NEVER, "", new byte[0]) : start;
     CompletableFuture<Answer> started = cluster.engine(1).requests().execute(request);
     cluster.settle();
     return started;
@@ -255,12 +273,15 @@ class FormatTest {
     three.announce(1);
     three.announce(3);
     WorkflowTypes types = new WorkflowTypes(List.of(TYPE));
-    Deployments deployments = new Deployments("n1", types, type -> 1, () -> new DeploymentState.Snapshot(List.of(), null));
+    Deployments deployments =
+        new Deployments(
+            "n1", types, type -> 1, () -> new DeploymentState.Snapshot(List.of(), null));
     ClusterCapabilities capabilities = new ClusterCapabilities(types, Set.of(), deployments);
     capabilities.replaceAnnouncements(three.engine(1).views().nodes());
     capabilities.setMembers(three.engine(1).configuration());
 
-    assertThatThrownBy(() -> capabilities.requireFormat(Format.NEWEST, "a start that replaces an ended run"))
+    assertThatThrownBy(
+            () -> capabilities.requireFormat(Format.NEWEST, "a start that replaces an ended run"))
         .isInstanceOf(RefusedException.class)
         .hasMessage(
             "a start that replaces an ended run needs every member of the cluster to run a newer release, which is missing on"

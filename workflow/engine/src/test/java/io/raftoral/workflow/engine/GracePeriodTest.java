@@ -15,7 +15,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Long-running effects outlast a lapsed owner lease by a grace period, and never run on two nodes. Time is virtual. */
+/**
+ * Long-running effects outlast a lapsed owner lease by a grace period, and never run on two nodes.
+ * Time is virtual.
+ */
 class GracePeriodTest {
   private final ProgramWorkflow program = new ProgramWorkflow();
   private TestCluster cluster = program.shared(3);
@@ -43,11 +46,19 @@ class GracePeriodTest {
   }
 
   private String idOwnedBy(int node, String prefix) {
-    return IntStream.range(0, 1_000).mapToObj(i -> prefix + i).filter(id -> owner(id) == node).findFirst().orElseThrow();
+    return IntStream.range(0, 1_000)
+        .mapToObj(i -> prefix + i)
+        .filter(id -> owner(id) == node)
+        .findFirst()
+        .orElseThrow();
   }
 
   private String startEffect(int node, String id) {
-    var _ = cluster.engine(node).requests().execute(new Request.Start("program", 0, id, "\"l\"".getBytes(StandardCharsets.UTF_8)));
+    var _ =
+        cluster
+            .engine(node)
+            .requests()
+            .execute(new Request.Start("program", 0, id, "\"l\"".getBytes(StandardCharsets.UTF_8)));
     cluster.settle();
     assertThat(executions(id)).containsExactly("n" + node);
     return id;
@@ -60,12 +71,17 @@ class GracePeriodTest {
   }
 
   private List<String> executions(String id) {
-    return cluster.world.calls().stream().filter(call -> call.context().workflowId().equals(id)).map(call -> call.context().node()).toList();
+    return cluster.world.calls().stream()
+        .filter(call -> call.context().workflowId().equals(id))
+        .map(call -> call.context().node())
+        .toList();
   }
 
   /** The node neither reaches the others nor receives the log. */
   private void isolate(int node) {
-    IntStream.rangeClosed(1, 3).filter(other -> other != node).forEach(other -> cluster.cut.addAll(List.of(10 * node + other, 10 * other + node)));
+    IntStream.rangeClosed(1, 3)
+        .filter(other -> other != node)
+        .forEach(other -> cluster.cut.addAll(List.of(10 * node + other, 10 * other + node)));
     cluster.node(node).hangs = true;
   }
 
@@ -150,11 +166,21 @@ class GracePeriodTest {
     form();
     String id = longRunningOn(2);
     String neighbour =
-        IntStream.iterate(0, i -> i + 1).mapToObj(i -> "n-" + i).filter(each -> KeyLayout.slot(each) == KeyLayout.slot(id)).findFirst().orElseThrow();
+        IntStream.iterate(0, i -> i + 1)
+            .mapToObj(i -> "n-" + i)
+            .filter(each -> KeyLayout.slot(each) == KeyLayout.slot(id))
+            .findFirst()
+            .orElseThrow();
     cluster.node(1).group.quorum(false);
     cluster.advance(1_000);
 
-    var _ = cluster.engine(2).requests().execute(new Request.Start("program", 0, neighbour, "\"l\"".getBytes(StandardCharsets.UTF_8)));
+    var _ =
+        cluster
+            .engine(2)
+            .requests()
+            .execute(
+                new Request.Start(
+                    "program", 0, neighbour, "\"l\"".getBytes(StandardCharsets.UTF_8)));
     cluster.advance(500);
     assertThat(executions(neighbour)).isEmpty();
 
@@ -189,7 +215,9 @@ class GracePeriodTest {
     String id = longRunningOn(node);
 
     cluster.crash(node);
-    IntStream.rangeClosed(1, 3).filter(other -> other != node).forEach(other -> cluster.refusing.add(10 * other + node));
+    IntStream.rangeClosed(1, 3)
+        .filter(other -> other != node)
+        .forEach(other -> cluster.refusing.add(10 * other + node));
     if (node == 1) {
       cluster.elect(3);
     }
@@ -231,13 +259,15 @@ class GracePeriodTest {
     form();
     long version = table().version();
     String id = longRunningOn(2);
-    assertThat(cluster.engine(3).ownership().owners().marked().stream()).containsExactly(KeyLayout.slot(id));
+    assertThat(cluster.engine(3).ownership().owners().marked().stream())
+        .containsExactly(KeyLayout.slot(id));
     assertThat(table().version()).isEqualTo(version);
 
     cluster.crash(3);
     cluster.restart(3);
     cluster.sendSnapshot(1, 3);
-    assertThat(cluster.engine(3).ownership().owners().marked().stream()).containsExactly(KeyLayout.slot(id));
+    assertThat(cluster.engine(3).ownership().owners().marked().stream())
+        .containsExactly(KeyLayout.slot(id));
 
     cluster.world.unblock();
     cluster.advance(4_000);

@@ -36,7 +36,8 @@ class HandlersTest extends Scenarios {
   /** A variable to which an update adds; the answer is what it holds then. */
   private static ReplicatedVar<String> notes(WorkflowContext context) {
     ReplicatedVar<String> notes = context.replicated("notes", String.class, "");
-    context.<String, String>onUpdate("note", String.class, String.class, more -> notes.update(before -> before + more));
+    context.<String, String>onUpdate(
+        "note", String.class, String.class, more -> notes.update(before -> before + more));
     context.<String>onSignal(
         "fail",
         String.class,
@@ -50,7 +51,8 @@ class HandlersTest extends Scenarios {
   private static Consumer<TestCluster> note(String more, String answer) {
     return three -> {
       send(three, "note", "note " + more, more, true);
-      CompletableFuture<Result> answered = three.engine(three.leader()).waits().awaitUpdate("w", "note " + more);
+      CompletableFuture<Result> answered =
+          three.engine(three.leader()).waits().awaitUpdate("w", "note " + more);
       assertThat(answered).as("the answer to \"%s\" while the workflow waits", more).isCompleted();
       assertThat(text(answered.join())).isEqualTo('"' + answer + '"');
     };
@@ -73,7 +75,12 @@ class HandlersTest extends Scenarios {
   }
 
   private static void signalChild(TestCluster three) {
-    assertThat(three.engine(three.leader()).requests().execute(new Request.Signal("w-1", "r", "go", json("\"!\""), false))).isNotNull();
+    assertThat(
+            three
+                .engine(three.leader())
+                .requests()
+                .execute(new Request.Signal("w-1", "r", "go", json("\"!\""), false)))
+        .isNotNull();
     three.settle();
   }
 
@@ -98,7 +105,10 @@ class HandlersTest extends Scenarios {
             (context, input) -> {
               ReplicatedVar<String> seen = context.replicated("seen", String.class, "");
               context.<String>onSignal("add", String.class, seen::set);
-              for (var child : List.of(context.startChild(CHILD, "a", "wait"), context.startChild(CHILD, "b", "wait"))) {
+              for (var child :
+                  List.of(
+                      context.startChild(CHILD, "a", "wait"),
+                      context.startChild(CHILD, "b", "wait"))) {
                 assertThatThrownBy(child::result).isInstanceOf(WorkflowFailedException.class);
               }
               return seen.get();
@@ -126,7 +136,9 @@ class HandlersTest extends Scenarios {
               context.all(
                   List.of(
                       () -> context.receive("x", String.class) + notes.get(),
-                      () -> context.receive("y", String.class) + context.replicated("notes", String.class, "").get()));
+                      () ->
+                          context.receive("y", String.class)
+                              + context.replicated("notes", String.class, "").get()));
           return String.join("", seen) + notes.get();
         },
         "1020" + "0ab",
@@ -172,7 +184,8 @@ class HandlersTest extends Scenarios {
     make(Trouble.ALL_RESTART, three);
     signal("y", "r2", "2").accept(three);
     for (int node = 1; node <= 3; node++) {
-      assertThat(three.describe(node, "w").result()).isEqualTo("\"1000false" + "2000false" + "0ab22\"");
+      assertThat(three.describe(node, "w").result())
+          .isEqualTo("\"1000false" + "2000false" + "0ab22\"");
     }
   }
 
@@ -228,7 +241,11 @@ class HandlersTest extends Scenarios {
     note("b", "ab").accept(three);
     unblock(three);
     assertThat(three.describe(2, "w").result()).isEqualTo("\"doneab\"");
-    assertThat(three.world.calls("slow").stream().map(call -> call.context().idempotencyKey()).distinct()).hasSize(1);
+    assertThat(
+            three.world.calls("slow").stream()
+                .map(call -> call.context().idempotencyKey())
+                .distinct())
+        .hasSize(1);
     assertThat(three.world.calls("slow")).hasSize(2);
   }
 
@@ -293,7 +310,8 @@ class HandlersTest extends Scenarios {
     for (int node = 1; node <= 3; node++) {
       RunDescription run = three.describe(node, "w");
       assertThat(run.failureMessage()).isEqualTo("broken");
-      assertThat(run.journal().stream().map(RunDescription.Checkpoint::kind)).containsExactly("signal", "effect", "failed");
+      assertThat(run.journal().stream().map(RunDescription.Checkpoint::kind))
+          .containsExactly("signal", "effect", "failed");
       assertThat(three.node(node).blocked).isEmpty();
     }
   }
@@ -340,7 +358,9 @@ class HandlersTest extends Scenarios {
         started(
             (context, input) -> {
               notes(context);
-              return context.all(List.of(waitsFor(context, "x"), waitsFor(context, "y"))).toString();
+              return context
+                  .all(List.of(waitsFor(context, "x"), waitsFor(context, "y")))
+                  .toString();
             });
     send(three, "fail", "f", "broken", false);
     for (int node = 1; node <= 3; node++) {
@@ -369,7 +389,8 @@ class HandlersTest extends Scenarios {
               return slow(context).call();
             });
     note("a", "a").accept(three);
-    var cancelled = three.engine(1).requests().execute(new Request.Cancel("w", "c", "not wanted", false));
+    var cancelled =
+        three.engine(1).requests().execute(new Request.Cancel("w", "c", "not wanted", false));
     three.settle();
     assertThat(cancelled).isCompleted();
     assertThat(three.world.interruptions()).isEqualTo(1);

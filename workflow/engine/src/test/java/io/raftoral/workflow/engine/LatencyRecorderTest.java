@@ -18,7 +18,10 @@ import org.junit.jupiter.api.Test;
 class LatencyRecorderTest {
   private static final WorkflowType<String, String> NAP =
       WorkflowType.of(
-          "nap", 1, String.class, String.class,
+          "nap",
+          1,
+          String.class,
+          String.class,
           (context, input) -> {
             context.sleep(Duration.ofSeconds(5));
             return input;
@@ -49,7 +52,8 @@ class LatencyRecorderTest {
 
     @Override
     public void effectEnded(String workflowType, String effect, EffectEnd end, long nanos) {
-      told.add("n" + node + " " + workflowType + " " + effect + " " + end + " " + nanos / 1_000_000);
+      told.add(
+          "n" + node + " " + workflowType + " " + effect + " " + end + " " + nanos / 1_000_000);
     }
 
     @Override
@@ -99,7 +103,10 @@ class LatencyRecorderTest {
 
   private static WorkflowType<String, String> effect(EffectBody<String> body) {
     return WorkflowType.of(
-        "effect", 1, String.class, String.class,
+        "effect",
+        1,
+        String.class,
+        String.class,
         (context, input) ->
             context
                 .sideEffect("call", String.class, body)
@@ -126,7 +133,9 @@ class LatencyRecorderTest {
 
     assertThat(told)
         .containsExactly(
-            "n1 effect call FAILED 0", "n1 effect call TIMED_OUT 3000", "n1 effect call COMPLETED 0",
+            "n1 effect call FAILED 0",
+            "n1 effect call TIMED_OUT 3000",
+            "n1 effect call COMPLETED 0",
             "n1 effect COMPLETED 6000");
   }
 
@@ -156,7 +165,11 @@ class LatencyRecorderTest {
     three.world.unblock();
     three.settle();
 
-    assertThat(told).contains("n1 effect call INTERRUPTED 1000", "n2 effect call COMPLETED 0", "n2 effect COMPLETED 1000");
+    assertThat(told)
+        .contains(
+            "n1 effect call INTERRUPTED 1000",
+            "n2 effect call COMPLETED 0",
+            "n2 effect COMPLETED 1000");
     assertThat(three.engine(2).status().oldestEffectMs()).isZero();
   }
 }

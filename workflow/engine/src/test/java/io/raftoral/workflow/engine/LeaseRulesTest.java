@@ -25,7 +25,8 @@ class LeaseRulesTest {
     }
   }
 
-  // ---------------------------------------------------------------------------------------------- lease
+  // ----------------------------------------------------------------------------------------------
+  // lease
 
   @Test
   void noEffectStartsWithoutALease() {
@@ -66,7 +67,8 @@ class LeaseRulesTest {
     three.settle();
     long marginMs = EngineConfig.of("c", "n", 1).leaseMarginMs();
     three.node(1).group.lease(three.runtime.nanoTime() + (500 + marginMs) * 1_000_000);
-    // The guard looked last when the lease had no end; it looks again when it believed that it would end.
+    // The guard looked last when the lease had no end; it looks again when it believed that it
+    // would end.
     three.node(1).group.lease(Long.MIN_VALUE);
     three.elect(2);
     three.tellRole(1);
@@ -97,7 +99,8 @@ class LeaseRulesTest {
     three.node(1).group.lease(null);
     three.advance(1_000);
     assertThat(three.world.calls()).hasSize(2);
-    assertThat(three.world.calls().get(0).context()).isEqualTo(three.world.calls().get(1).context());
+    assertThat(three.world.calls().get(0).context())
+        .isEqualTo(three.world.calls().get(1).context());
     assertRight(three);
   }
 
@@ -117,7 +120,8 @@ class LeaseRulesTest {
     assertThat(three.world.calls()).hasSize(1);
   }
 
-  // ------------------------------------------------------------------------------------------ look again
+  // ------------------------------------------------------------------------------------------ look
+  // again
 
   /** An effect runs on node 1, whose lease has a second left. */
   private TestCluster withAnEffectUnderASecondOfLease() {
@@ -159,7 +163,9 @@ class LeaseRulesTest {
     TestCluster three = withAnEffectUnderASecondOfLease();
     three.runtime.pass(2_000);
     three.advance(90);
-    assertThat(three.engine(1).status().effectsInFlight()).as("the others may still answer").isEqualTo(1);
+    assertThat(three.engine(1).status().effectsInFlight())
+        .as("the others may still answer")
+        .isEqualTo(1);
     three.advance(15);
     assertThat(three.engine(1).status().effectsInFlight()).isZero();
     assertThat(three.node(1).group.questions()).isEqualTo(1);
@@ -213,7 +219,8 @@ class LeaseRulesTest {
     assertThat(three.world.calls()).as("none begins without a lease").hasSize(1);
   }
 
-  // ---------------------------------------------------------------------------------------------- drain
+  // ----------------------------------------------------------------------------------------------
+  // drain
 
   @Test
   void aNodeThatIsAboutToCloseLetsAtMostOnceEffectsEndAndBeginsOnlyOthers() {
@@ -243,7 +250,8 @@ class LeaseRulesTest {
     return three.world.calls().stream().map(each -> each.context().workflowId()).toList();
   }
 
-  // ------------------------------------------------------------------------------------------- transfer
+  // -------------------------------------------------------------------------------------------
+  // transfer
 
   @Test
   void transferEffectsStopBeforeLeadershipIsHandedOverAndNeverStartAgainInThatTerm() {
@@ -263,7 +271,8 @@ class LeaseRulesTest {
     three.elect(2);
     three.advance(2_000);
     assertThat(three.world.calls()).hasSize(3);
-    assertThat(three.world.calls().subList(1, 3)).allMatch(call -> call.context().node().equals("n2"));
+    assertThat(three.world.calls().subList(1, 3))
+        .allMatch(call -> call.context().node().equals("n2"));
     assertRight(three);
   }
 

@@ -25,11 +25,16 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Under load side effects pass their places on to one another: that spares commands, and takes nothing from the limit. */
+/**
+ * Under load side effects pass their places on to one another: that spares commands, and takes
+ * nothing from the limit.
+ */
 class LentPlacesTest extends Scenarios {
   private static final String BANK = "bank";
 
-  /** In which time a process is found to be busy or idle, and has told the group who has its places. */
+  /**
+   * In which time a process is found to be busy or idle, and has told the group who has its places.
+   */
   private static final long A_WHILE_MS = 300;
 
   /** For how long a place is passed on while others wait, and a call more. */
@@ -54,7 +59,10 @@ class LentPlacesTest extends Scenarios {
   /** Whether the bank answers nothing. */
   private boolean hangs;
 
-  /** Workflows call the bank again and again, as their input says: {@code free}, {@code urgent}, with a {@code key}, or plainly. */
+  /**
+   * Workflows call the bank again and again, as their input says: {@code free}, {@code urgent},
+   * with a {@code key}, or plainly.
+   */
   private TestCluster cluster(boolean shared, QueueLimits limits) {
     calls.clear();
     open.clear();
@@ -121,7 +129,10 @@ class LentPlacesTest extends Scenarios {
   }
 
   private static QueueDescription bank(TestCluster three) {
-    return ((Answer.Queues) three.engine(three.leader()).views().answer(new Request.AskQueues(BANK))).queues().getFirst();
+    return ((Answer.Queues)
+            three.engine(three.leader()).views().answer(new Request.AskQueues(BANK)))
+        .queues()
+        .getFirst();
   }
 
   /** The calls that begin in the next so many milliseconds. */
@@ -134,7 +145,9 @@ class LentPlacesTest extends Scenarios {
   private void endsIdle(TestCluster three) {
     busy = false;
     three.advance(A_WHILE_MS);
-    assertThat(bank(three)).extracting(QueueDescription::waiting, QueueDescription::running).containsExactly(0L, 0L);
+    assertThat(bank(three))
+        .extracting(QueueDescription::waiting, QueueDescription::running)
+        .containsExactly(0L, 0L);
     assertThat(three.digests()).containsOnly(three.digests().getFirst());
   }
 
@@ -166,7 +179,9 @@ class LentPlacesTest extends Scenarios {
     assertThat(commandsOfACall(three)).isBetween(1.0, 1.5);
     assertThat(calls).hasSize(most * (int) (500 / CALL_MS));
     assertThat(most).isEqualTo(shared ? 9 : 3);
-    Map<String, Long> byWorkflow = calls.stream().collect(Collectors.groupingBy(EffectContext::workflowId, Collectors.counting()));
+    Map<String, Long> byWorkflow =
+        calls.stream()
+            .collect(Collectors.groupingBy(EffectContext::workflowId, Collectors.counting()));
     assertThat(byWorkflow.values()).hasSize(MANY).allMatch(made -> made >= calls.size() / MANY / 2);
   }
 
@@ -185,15 +200,21 @@ class LentPlacesTest extends Scenarios {
     hangs = true;
     three.advance(A_WHILE_MS);
     List<String> running = open.stream().map(EffectContext::workflowId).toList();
-    assertThat(bank(three).places()).extracting(QueuePlace::workflowId).containsExactlyInAnyOrderElementsOf(running);
+    assertThat(bank(three).places())
+        .extracting(QueuePlace::workflowId)
+        .containsExactlyInAnyOrderElementsOf(running);
     assertThat(bank(three).waiting()).isEqualTo(MANY - 3);
-    assertThat(bank(three).waits()).extracting(QueueWait::workflowId).doesNotHaveDuplicates().doesNotContainAnyElementsOf(running);
+    assertThat(bank(three).waits())
+        .extracting(QueueWait::workflowId)
+        .doesNotHaveDuplicates()
+        .doesNotContainAnyElementsOf(running);
 
     three.advance(100_000);
     assertThat(three.engine(1).status().asleepRuns()).isEqualTo(MANY - 3);
     hangs = false;
     three.runtime.wakeAll();
-    assertThat(callsIn(three, A_WHILE_MS).stream().map(EffectContext::workflowId).distinct()).hasSize(MANY);
+    assertThat(callsIn(three, A_WHILE_MS).stream().map(EffectContext::workflowId).distinct())
+        .hasSize(MANY);
     endsIdle(three);
   }
 
@@ -211,7 +232,9 @@ class LentPlacesTest extends Scenarios {
     TestCluster three = full(false);
     ask(three, new Request.ChangeQueue(BANK, Request.ChangeQueue.Kind.PAUSE, "pause"));
     assertThat(callsIn(three, 2 * CALL_MS)).isEmpty();
-    assertThat(bank(three)).extracting(QueueDescription::waiting, QueueDescription::running).containsExactly((long) MANY, 0L);
+    assertThat(bank(three))
+        .extracting(QueueDescription::waiting, QueueDescription::running)
+        .containsExactly((long) MANY, 0L);
 
     ask(three, new Request.ChangeQueue(BANK, Request.ChangeQueue.Kind.RESUME, "resume"));
     assertThat(open).hasSize(3);
@@ -225,7 +248,9 @@ class LentPlacesTest extends Scenarios {
     hangs = true;
     ask(three, new Request.ChangeQueue(BANK, Request.ChangeQueue.Kind.DRAIN, "drain"));
     three.advance(A_WHILE_MS);
-    assertThat(bank(three).waits()).extracting(QueueWait::workflowId).doesNotContainAnyElementsOf(open.stream().map(EffectContext::workflowId).toList());
+    assertThat(bank(three).waits())
+        .extracting(QueueWait::workflowId)
+        .doesNotContainAnyElementsOf(open.stream().map(EffectContext::workflowId).toList());
     hangs = false;
     three.runtime.wakeAll();
 
@@ -242,7 +267,10 @@ class LentPlacesTest extends Scenarios {
       }
     }
 
-    assertThat(callsIn(three, 10 * CALL_MS)).extracting(EffectContext::workflowId).hasSize(30).isSubsetOf(running);
+    assertThat(callsIn(three, 10 * CALL_MS))
+        .extracting(EffectContext::workflowId)
+        .hasSize(30)
+        .isSubsetOf(running);
     endsIdle(three);
   }
 
@@ -256,7 +284,10 @@ class LentPlacesTest extends Scenarios {
     for (int times = 0; times < 8; times++) {
       int limit = 1 + random.nextInt(8);
       switch (random.nextInt(4)) {
-        case 0 -> ask(three, new Request.ChangeQueue(BANK, Request.ChangeQueue.Kind.PAUSE, "pause" + times));
+        case 0 ->
+            ask(
+                three,
+                new Request.ChangeQueue(BANK, Request.ChangeQueue.Kind.PAUSE, "pause" + times));
         case 1 -> put(three, QueueLimits.atMost(limit).withRate(100, Duration.ofSeconds(1)));
         default -> {}
       }
@@ -286,7 +317,10 @@ class LentPlacesTest extends Scenarios {
 
   @Test
   void withARateOrAKeyEachCallAsksTheGroup() {
-    assertThat(commandsOfACall("plain", QueueLimits.atMost(10).withRate(10_000, Duration.ofSeconds(1)))).isGreaterThanOrEqualTo(2);
+    assertThat(
+            commandsOfACall(
+                "plain", QueueLimits.atMost(10).withRate(10_000, Duration.ofSeconds(1))))
+        .isGreaterThanOrEqualTo(2);
     assertThat(commandsOfACall("key", QueueLimits.atMost(10))).isGreaterThanOrEqualTo(2);
   }
 
@@ -299,7 +333,9 @@ class LentPlacesTest extends Scenarios {
       endsIdle(three);
 
       assertThat(most).isEqualTo(Math.min(limit, 12));
-      assertThat(bank(three).begun()).isGreaterThanOrEqualTo(calls.size()).isLessThan(calls.size() * 11L / 10);
+      assertThat(bank(three).begun())
+          .isGreaterThanOrEqualTo(calls.size())
+          .isLessThan(calls.size() * 11L / 10);
     }
   }
 
@@ -310,7 +346,9 @@ class LentPlacesTest extends Scenarios {
     three.advance(A_WHILE_MS);
 
     List<String> ids = callsIn(three, 900).stream().map(EffectContext::workflowId).toList();
-    assertThat(Set.copyOf(ids)).hasSize(9).allSatisfy(id -> assertThat(ids).filteredOn(id::equals).hasSizeBetween(29, 31));
+    assertThat(Set.copyOf(ids))
+        .hasSize(9)
+        .allSatisfy(id -> assertThat(ids).filteredOn(id::equals).hasSizeBetween(29, 31));
   }
 
   @Test
@@ -318,7 +356,8 @@ class LentPlacesTest extends Scenarios {
     TestCluster three = cluster(true, QueueLimits.atMost(3));
     start(three, "plain", 12);
     for (int times = 0; times < 10; times++) {
-      assertThat(callsIn(three, 5 * BRIEF_MS).stream().map(EffectContext::workflowId).distinct()).hasSize(12);
+      assertThat(callsIn(three, 5 * BRIEF_MS).stream().map(EffectContext::workflowId).distinct())
+          .hasSize(12);
     }
     assertThat(most).isEqualTo(3);
   }
@@ -332,7 +371,9 @@ class LentPlacesTest extends Scenarios {
     assertThat(callsIn(three, BRIEF_MS)).anyMatch(call -> call.workflowId().startsWith("urgent"));
 
     List<EffectContext> later = callsIn(three, 500);
-    assertThat(later).filteredOn(call -> call.workflowId().startsWith("urgent")).hasSizeGreaterThan(later.size() / 2);
+    assertThat(later)
+        .filteredOn(call -> call.workflowId().startsWith("urgent"))
+        .hasSizeGreaterThan(later.size() / 2);
   }
 
   @Test
@@ -351,7 +392,11 @@ class LentPlacesTest extends Scenarios {
 
   @Test
   void nothingBeginsInAQueueThatIsPausedDrainsOrIsGone() {
-    for (Request.ChangeQueue.Kind kind : List.of(Request.ChangeQueue.Kind.PAUSE, Request.ChangeQueue.Kind.DRAIN, Request.ChangeQueue.Kind.DELETE)) {
+    for (Request.ChangeQueue.Kind kind :
+        List.of(
+            Request.ChangeQueue.Kind.PAUSE,
+            Request.ChangeQueue.Kind.DRAIN,
+            Request.ChangeQueue.Kind.DELETE)) {
       TestCluster three = cluster(false, QueueLimits.atMost(10));
       start(three, "plain", 6);
       three.advance(A_WHILE_MS);
@@ -409,7 +454,9 @@ class LentPlacesTest extends Scenarios {
     three.runtime.runUntilIdle();
     assertThat(open).as("all wait for their outcomes, behind the cancellation").isEmpty();
 
-    assertThat(callsIn(three, A_WHILE_MS)).isNotEmpty().noneMatch(call -> call.workflowId().equals("plain1"));
+    assertThat(callsIn(three, A_WHILE_MS))
+        .isNotEmpty()
+        .noneMatch(call -> call.workflowId().equals("plain1"));
   }
 
   @Test

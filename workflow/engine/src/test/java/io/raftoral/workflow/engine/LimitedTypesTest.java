@@ -40,9 +40,14 @@ class LimitedTypesTest {
   @DistributedWorkflow(runsOn = "a GPU")
   public static class Unclear extends Render {}
 
-  /** Three nodes that share the workflows, of which only some have the type; the first one leads. */
+  /**
+   * Three nodes that share the workflows, of which only some have the type; the first one leads.
+   */
   private TestCluster having(Set<Integer> nodes) {
-    TestCluster three = program.on(TestCluster.unopened(3, config -> config, program.type.withRunsOn(WorkflowType.SOME_NODES)));
+    TestCluster three =
+        program.on(
+            TestCluster.unopened(
+                3, config -> config, program.type.withRunsOn(WorkflowType.SOME_NODES)));
     for (int node = 1; node <= 3; node++) {
       if (!nodes.contains(node)) {
         three.node(node).registered = List.of();
@@ -53,7 +58,8 @@ class LimitedTypesTest {
 
   /** Three nodes that all have the type, of which only some have its label. */
   private TestCluster labelled(Set<Integer> nodes) {
-    TestCluster three = program.on(TestCluster.unopened(3, config -> config, program.type.withRunsOn("gpu")));
+    TestCluster three =
+        program.on(TestCluster.unopened(3, config -> config, program.type.withRunsOn("gpu")));
     nodes.forEach(node -> three.node(node).labels = Set.of("gpu"));
     return begun(three);
   }
@@ -69,15 +75,20 @@ class LimitedTypesTest {
 
   private static int owner(TestCluster cluster, int asked, Request.Command request) {
     WorkflowEngine engine = cluster.engine(asked);
-    return (int) Objects.requireNonNull(engine.ownership().owners().owner(engine.requests().ownerSlot(request))).node();
+    return (int)
+        Objects.requireNonNull(
+                engine.ownership().owners().owner(engine.requests().ownerSlot(request)))
+            .node();
   }
 
   private static Request.Start request(String id, String operations) {
-    return new Request.Start("program", 0, id, ("\"" + operations + "\"").getBytes(StandardCharsets.UTF_8));
+    return new Request.Start(
+        "program", 0, id, ("\"" + operations + "\"").getBytes(StandardCharsets.UTF_8));
   }
 
   /** Starts a workflow as a client of some node would. */
-  private static CompletableFuture<Answer> start(TestCluster cluster, int asked, String id, String operations) {
+  private static CompletableFuture<Answer> start(
+      TestCluster cluster, int asked, String id, String operations) {
     Request.Start start = request(id, operations);
     return cluster.engine(owner(cluster, asked, start)).requests().execute(start);
   }
@@ -127,7 +138,8 @@ class LimitedTypesTest {
       assertThat(start(three, 1, "order-" + i, "lt")).isNotCompletedExceptionally();
     }
     three.advance(500);
-    assertThat(three.engine(1).views().replica("order-0").state()).isEqualTo(RunReplica.State.SHADOW);
+    assertThat(three.engine(1).views().replica("order-0").state())
+        .isEqualTo(RunReplica.State.SHADOW);
     for (int i = 0; i < 20; i++) {
       acting.addAll(nodesThatCalled(three, "order-" + i));
     }
@@ -156,7 +168,13 @@ class LimitedTypesTest {
     three.advance(100);
     three.crash(2);
     three.advance(4_000);
-    assertThat(three.engine(1).ownership().owners().owner(three.engine(1).requests().ownerSlot("order"))).isEqualTo(Holder.NOBODY);
+    assertThat(
+            three
+                .engine(1)
+                .ownership()
+                .owners()
+                .owner(three.engine(1).requests().ownerSlot("order")))
+        .isEqualTo(Holder.NOBODY);
     RunReplica waiting = three.engine(3).views().replica("order");
     assertThat(waiting.state()).isEqualTo(RunReplica.State.BLOCKED);
     assertThat(Objects.requireNonNull(waiting.problem()).message())
@@ -187,7 +205,8 @@ class LimitedTypesTest {
   @Test
   void aNewVersionRunsWhereItIsAndTheOldOneWhereItWas() {
     WorkflowType<String, String> second =
-        WorkflowType.of("program", 2, String.class, String.class, program.type.code()).withRunsOn(WorkflowType.SOME_NODES);
+        WorkflowType.of("program", 2, String.class, String.class, program.type.code())
+            .withRunsOn(WorkflowType.SOME_NODES);
     TestCluster three = program.on(TestCluster.unopened(3, config -> config, program.type));
     three.node(3).registered = List.of(program.type, second);
     begun(three);
@@ -195,7 +214,8 @@ class LimitedTypesTest {
     for (int i = 0; i < 5; i++) {
       assertThat(start(three, 1, "new-" + i, "l")).isNotCompletedExceptionally();
       Request.Start old = new Request.Start("program", 1, "old-" + i, input);
-      assertThat(three.engine(owner(three, 1, old)).requests().execute(old)).isNotCompletedExceptionally();
+      assertThat(three.engine(owner(three, 1, old)).requests().execute(old))
+          .isNotCompletedExceptionally();
     }
     three.advance(1_000);
     Set<String> acting = new TreeSet<>();
@@ -210,7 +230,8 @@ class LimitedTypesTest {
   @Test
   void whenNoMemberHasANewVersionAnyMoreTheOldOneBegins() {
     WorkflowType<String, String> second =
-        WorkflowType.of("program", 2, String.class, String.class, program.type.code()).withRunsOn(WorkflowType.SOME_NODES);
+        WorkflowType.of("program", 2, String.class, String.class, program.type.code())
+            .withRunsOn(WorkflowType.SOME_NODES);
     TestCluster three = program.on(TestCluster.unopened(3, config -> config, program.type));
     three.node(3).registered = List.of(program.type, second);
     begun(three);
@@ -245,7 +266,8 @@ class LimitedTypesTest {
 
     three.world.unblock();
     three.advance(2_000);
-    assertThat(ids.stream().filter(id -> nodesThatCalled(three, id).contains("n3"))).hasSizeBetween(2, 6);
+    assertThat(ids.stream().filter(id -> nodesThatCalled(three, id).contains("n3")))
+        .hasSizeBetween(2, 6);
     assertThat(three.world.calls()).as("each effect once").hasSize(3 * ids.size());
   }
 
@@ -258,7 +280,8 @@ class LimitedTypesTest {
       assertThat(three.engine(2).ownership().share()).isZero();
 
       for (int i = 0; i < 5; i++) {
-        assertThat(owner(three, 1, request("order-" + i, "l"))).isEqualTo(suited.size() == 1 ? 2 : 3);
+        assertThat(owner(three, 1, request("order-" + i, "l")))
+            .isEqualTo(suited.size() == 1 ? 2 : 3);
       }
     }
   }
@@ -276,10 +299,13 @@ class LimitedTypesTest {
     Request.Cancel terminate = new Request.Cancel("ended", "t", "its node is gone for good", true);
     assertThat(three.engine(3).requests().execute(terminate)).isCompletedExceptionally();
     List<CompletableFuture<Answer>> answers =
-        Stream.of(terminate, new Request.Cancel("cancelled", "c", "enough", false)).map(three.engine(1).requests()::execute).toList();
+        Stream.of(terminate, new Request.Cancel("cancelled", "c", "enough", false))
+            .map(three.engine(1).requests()::execute)
+            .toList();
     three.settle();
 
-    assertThat(answers).allSatisfy(answer -> assertThat(answer).isCompletedWithValueMatching(any -> true));
+    assertThat(answers)
+        .allSatisfy(answer -> assertThat(answer).isCompletedWithValueMatching(any -> true));
     assertThat(three.describe(3, "ended").summary().status()).isEqualTo(RunStatus.TERMINATED);
     three.restart(2);
     three.advance(5_000);
@@ -289,18 +315,37 @@ class LimitedTypesTest {
 
   @Test
   void aLongEffectOfOneTypeKeepsNoOtherTypeOnANodeThatCloses() {
-    WorkflowType<String, String> other = WorkflowType.of("render", 1, String.class, String.class, (_, input) -> input);
+    WorkflowType<String, String> other =
+        WorkflowType.of("render", 1, String.class, String.class, (_, input) -> input);
     TestCluster three =
-        begun(program.on(TestCluster.unopened(3, config -> config, program.type.withRunsOn(WorkflowType.SOME_NODES), other.withRunsOn(WorkflowType.SOME_NODES))));
+        begun(
+            program.on(
+                TestCluster.unopened(
+                    3,
+                    config -> config,
+                    program.type.withRunsOn(WorkflowType.SOME_NODES),
+                    other.withRunsOn(WorkflowType.SOME_NODES))));
     three.world.block();
-    String id = IntStream.range(0, 99).mapToObj(i -> "order-" + i).filter(each -> owner(three, 1, request(each, "l")) == 2).findFirst().orElseThrow();
+    String id =
+        IntStream.range(0, 99)
+            .mapToObj(i -> "order-" + i)
+            .filter(each -> owner(three, 1, request(each, "l")) == 2)
+            .findFirst()
+            .orElseThrow();
     var _ = start(three, 1, id, "l");
     three.settle();
 
     var _ = three.engine(2).tryDrain();
     three.advance(1_000);
 
-    assertThat(three.engine(1).ownership().owners().slots(three.engine(2).ownership().self()).cardinality()).isOne();
+    assertThat(
+            three
+                .engine(1)
+                .ownership()
+                .owners()
+                .slots(three.engine(2).ownership().self())
+                .cardinality())
+        .isOne();
   }
 
   @Test
@@ -340,7 +385,8 @@ class LimitedTypesTest {
     three.crash(first);
     three.node(first).labels = Set.of();
     three.restart(first);
-    // What it has said in its last life still stands in the log, and the other one dies before it says anything else.
+    // What it has said in its last life still stands in the log, and the other one dies before it
+    // says anything else.
     three.crash(other);
     three.advance(4_000);
     assertThat(nodesThatCalled(three, "order")).containsExactly("n" + first);
@@ -368,14 +414,19 @@ class LimitedTypesTest {
 
   @Test
   void noRunBeginsWhileANodeThatMayLackItsTypeHasSaidNothing() {
-    TestCluster three = program.on(TestCluster.unopened(3, config -> config, program.type.withRunsOn(WorkflowType.SOME_NODES)));
+    TestCluster three =
+        program.on(
+            TestCluster.unopened(
+                3, config -> config, program.type.withRunsOn(WorkflowType.SOME_NODES)));
     three.node(3).registered = List.of();
     three.share().open().elect(1);
     three.settle();
-    assertThat(three.start("program", "order", "\"l\"").exceptionNow()).hasMessageContaining("member 1, which was not up yet");
+    assertThat(three.start("program", "order", "\"l\"").exceptionNow())
+        .hasMessageContaining("member 1, which was not up yet");
     three.announce(1);
     three.announce(2);
-    assertThat(three.start("program", "order", "\"l\"").exceptionNow()).hasMessageContaining("member 3, which was not up yet");
+    assertThat(three.start("program", "order", "\"l\"").exceptionNow())
+        .hasMessageContaining("member 3, which was not up yet");
 
     three.announce(3);
     three.advance(4_000);
@@ -387,32 +438,41 @@ class LimitedTypesTest {
 
   @Test
   void noRunOfANewClusterBeginsBeforeItsTypeHasSlotsThoughAllNodesHaveItsLabel() {
-    TestCluster three = program.on(TestCluster.unopened(3, config -> config, program.type.withRunsOn("gpu")));
+    TestCluster three =
+        program.on(TestCluster.unopened(3, config -> config, program.type.withRunsOn("gpu")));
     List.of(1, 2, 3).forEach(node -> three.node(node).labels = Set.of("gpu"));
     three.share().open();
     three.elect(1);
     three.settle();
     three.announce(1);
     three.announce(2);
-    var _ = three.engine(1).requests().execute(new Request.Announce(3, "n3", three.engine(3).views().announcedTypes(), "last"));
+    var _ =
+        three
+            .engine(1)
+            .requests()
+            .execute(
+                new Request.Announce(3, "n3", three.engine(3).views().announcedTypes(), "last"));
     three.commit();
     three.deliver(1);
 
     // It would go to any node later, also to one that has come back without the label.
-    assertThat(three.engine(1).requests().execute(request("early", "a"))).isCompletedExceptionally();
+    assertThat(three.engine(1).requests().execute(request("early", "a")))
+        .isCompletedExceptionally();
     three.advance(4_000);
     assertThat(start(three, 1, "early", "a")).isNotCompletedExceptionally();
   }
 
   @Test
   void whereTheLeaderActsForAllEveryMemberHasToBeSuitable() {
-    TestCluster two = program.on(TestCluster.unopened(2, config -> config, program.type.withRunsOn("gpu")));
+    TestCluster two =
+        program.on(TestCluster.unopened(2, config -> config, program.type.withRunsOn("gpu")));
     two.node(1).labels = Set.of("gpu");
     two.open().elect(1);
     two.settle();
     two.announceAll();
     assertThat(two.start("program", "order", "\"l\"").exceptionNow())
-        .hasMessageContainingAll("runs on nodes with label gpu", "owners=every-node", "n2 cannot run it");
+        .hasMessageContainingAll(
+            "runs on nodes with label gpu", "owners=every-node", "n2 cannot run it");
     two.crash(2);
     two.node(2).labels = Set.of("gpu");
     two.restart(2);
@@ -426,7 +486,9 @@ class LimitedTypesTest {
   @Test
   void aClassSaysItInItsAnnotation() {
     assertThat(WorkflowType.of(Render.class).runsOn()).isEqualTo("gpu");
-    assertThatThrownBy(() -> WorkflowType.of(Unclear.class)).isInstanceOf(ConfigurationException.class).hasMessageContaining("a GPU");
+    assertThatThrownBy(() -> WorkflowType.of(Unclear.class))
+        .isInstanceOf(ConfigurationException.class)
+        .hasMessageContaining("a GPU");
   }
 
   @Test
@@ -436,10 +498,15 @@ class LimitedTypesTest {
       int present = version;
       WorkflowType<Boolean, Integer> type =
           WorkflowType.of(
-              "loop", version, Boolean.class, Integer.class, (context, again) -> again ? context.continueAsNew(false) : (Integer) present);
+              "loop",
+              version,
+              Boolean.class,
+              Integer.class,
+              (context, again) -> again ? context.continueAsNew(false) : (Integer) present);
       versions.add(version < 3 ? type : type.withRunsOn(WorkflowType.SOME_NODES));
     }
-    TestCluster three = program.on(TestCluster.unopened(3, config -> config, versions.get(0), versions.get(1)));
+    TestCluster three =
+        program.on(TestCluster.unopened(3, config -> config, versions.get(0), versions.get(1)));
     three.node(3).registered = versions;
     begun(three);
     String id = "a";
@@ -447,7 +514,8 @@ class LimitedTypesTest {
       id += "a";
     }
     Request.Start old = new Request.Start("loop", 1, id, "true".getBytes(StandardCharsets.UTF_8));
-    assertThat(three.engine(owner(three, 1, old)).requests().execute(old)).isNotCompletedExceptionally();
+    assertThat(three.engine(owner(three, 1, old)).requests().execute(old))
+        .isNotCompletedExceptionally();
     three.advance(500);
     assertThat(three.describe(2, id).result()).isEqualTo("2");
   }

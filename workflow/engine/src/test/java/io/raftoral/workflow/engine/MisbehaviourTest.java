@@ -23,7 +23,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 
-/** Code, requests and values that do what they should not: contained, reported, and the same on every replica. */
+/**
+ * Code, requests and values that do what they should not: contained, reported, and the same on
+ * every replica.
+ */
 class MisbehaviourTest {
 
   private static WorkflowType<String, String> type(WorkflowCode<String, String> code) {
@@ -51,7 +54,8 @@ class MisbehaviourTest {
     return three.describe(3, "w");
   }
 
-  private static RefusedException.Code refusal(CompletableFuture<?> future) throws InterruptedException {
+  private static RefusedException.Code refusal(CompletableFuture<?> future)
+      throws InterruptedException {
     try {
       future.get();
       throw new AssertionError("was not refused");
@@ -149,10 +153,13 @@ class MisbehaviourTest {
         everywhere(
             running(
                 (context, input) ->
-                    context.sideEffect("e", String.class, effect -> context.now().toString()).call()));
+                    context
+                        .sideEffect("e", String.class, effect -> context.now().toString())
+                        .call()));
 
     assertThat(run.failureType()).isEqualTo("io.raftoral.workflow.SideEffectFailedException");
-    assertThat(run.failureMessage()).contains("effects, computations and interceptors may not use the workflow's context");
+    assertThat(run.failureMessage())
+        .contains("effects, computations and interceptors may not use the workflow's context");
   }
 
   @Test
@@ -165,10 +172,12 @@ class MisbehaviourTest {
           return input;
         });
 
-    assertThatThrownBy(() -> leaked.get().now()).hasMessageContaining("has to stay on its own thread");
+    assertThatThrownBy(() -> leaked.get().now())
+        .hasMessageContaining("has to stay on its own thread");
   }
 
-  // -------------------------------------------------------------------------------------------- payloads
+  // --------------------------------------------------------------------------------------------
+  // payloads
 
   private static final RunLimits SMALL = new RunLimits(100, 20, 1000, 1000);
 
@@ -234,7 +243,8 @@ class MisbehaviourTest {
     assertThat(run.failureType()).isEqualTo(LimitExceededException.class.getName());
   }
 
-  // --------------------------------------------------------------------------------------------- journal
+  // ---------------------------------------------------------------------------------------------
+  // journal
 
   @Test
   void aFullJournalRefusesEverythingButTheEndOnEveryReplica() {
@@ -260,7 +270,8 @@ class MisbehaviourTest {
     assertThat(refused).hasValue(3 * 12);
   }
 
-  // -------------------------------------------------------------------------------------------- requests
+  // --------------------------------------------------------------------------------------------
+  // requests
 
   @Test
   void startingIsIdempotentByIdAndRefusesAnotherUseOfIt() throws Exception {
@@ -268,7 +279,8 @@ class MisbehaviourTest {
     var again = three.start("w", "w", "  \"in\" ");
     assertThat(again.get()).isEqualTo(new Answer.Started(three.describe(1, "w").summary().run()));
 
-    assertThat(refusal(three.start("w", "w", "\"other\""))).isEqualTo(RefusedException.Code.ID_IN_USE);
+    assertThat(refusal(three.start("w", "w", "\"other\"")))
+        .isEqualTo(RefusedException.Code.ID_IN_USE);
   }
 
   @Test
@@ -288,16 +300,34 @@ class MisbehaviourTest {
   void requestsThatMakeNoSenseAreRefusedAtOnce() throws Exception {
     TestCluster three = running((context, input) -> input);
 
-    assertThat(refusal(three.start("nothing", "x", "\"in\""))).isEqualTo(RefusedException.Code.UNKNOWN_TYPE);
-    assertThat(refusal(three.engine(1).requests().execute(new Request.Start("w", 7, "x", new byte[] {'1'}))))
+    assertThat(refusal(three.start("nothing", "x", "\"in\"")))
+        .isEqualTo(RefusedException.Code.UNKNOWN_TYPE);
+    assertThat(
+            refusal(
+                three
+                    .engine(1)
+                    .requests()
+                    .execute(new Request.Start("w", 7, "x", new byte[] {'1'}))))
         .isEqualTo(RefusedException.Code.UNKNOWN_TYPE);
     assertThat(refusal(three.start("w", "x", "{"))).isEqualTo(RefusedException.Code.BAD_REQUEST);
     assertThat(refusal(three.start("w", "x", "[1]"))).isEqualTo(RefusedException.Code.BAD_REQUEST);
-    assertThat(refusal(three.start("w", "", "\"in\""))).isEqualTo(RefusedException.Code.BAD_REQUEST);
-    assertThat(refusal(three.start("w", "ä".repeat(129), "\"in\""))).isEqualTo(RefusedException.Code.BAD_REQUEST);
-    assertThat(refusal(three.engine(2).requests().execute(new Request.Start("w", 0, "x", new byte[] {'1'}))))
+    assertThat(refusal(three.start("w", "", "\"in\"")))
+        .isEqualTo(RefusedException.Code.BAD_REQUEST);
+    assertThat(refusal(three.start("w", "ä".repeat(129), "\"in\"")))
+        .isEqualTo(RefusedException.Code.BAD_REQUEST);
+    assertThat(
+            refusal(
+                three
+                    .engine(2)
+                    .requests()
+                    .execute(new Request.Start("w", 0, "x", new byte[] {'1'}))))
         .isEqualTo(RefusedException.Code.NO_LEADER);
-    assertThatThrownBy(() -> three.engine(1).views().list(new io.raftoral.workflow.RunFilter(null, null, 10, "x")))
+    assertThatThrownBy(
+            () ->
+                three
+                    .engine(1)
+                    .views()
+                    .list(new io.raftoral.workflow.RunFilter(null, null, 10, "x")))
         .hasMessageContaining("not a page token");
   }
 
@@ -347,11 +377,13 @@ class MisbehaviourTest {
     three.settle();
     three.submit("w", "a", "\"in\"");
     three.submit("w", "b", "\"in\"");
-    assertThat(refusal(three.start("w", "c", "\"in\""))).isEqualTo(RefusedException.Code.OVERLOADED);
+    assertThat(refusal(three.start("w", "c", "\"in\"")))
+        .isEqualTo(RefusedException.Code.OVERLOADED);
     three.settle();
     three.submit("w", "c", "\"in\"");
     three.settle();
-    assertThat(refusal(three.start("w", "d", "\"in\""))).isEqualTo(RefusedException.Code.OVERLOADED);
+    assertThat(refusal(three.start("w", "d", "\"in\"")))
+        .isEqualTo(RefusedException.Code.OVERLOADED);
 
     three.advance(1_000);
     var later = three.start("w", "d", "\"in\"");
@@ -361,13 +393,16 @@ class MisbehaviourTest {
 
   @Test
   void aNewStartTakesTheNewestVersionAndOldRunsKeepTheirs() throws Exception {
-    WorkflowType<String, String> one = WorkflowType.of("v", 1, String.class, String.class, (context, input) -> "1");
-    WorkflowType<String, String> two = WorkflowType.of("v", 2, String.class, String.class, (context, input) -> "2");
+    WorkflowType<String, String> one =
+        WorkflowType.of("v", 1, String.class, String.class, (context, input) -> "1");
+    WorkflowType<String, String> two =
+        WorkflowType.of("v", 2, String.class, String.class, (context, input) -> "2");
     TestCluster three = TestCluster.of(1, two, one);
     three.elect(1);
     three.settle();
     three.submit("v", "new", "\"in\"");
-    var old = three.engine(1).requests().execute(new Request.Start("v", 1, "old", new byte[] {'"', '"'}));
+    var old =
+        three.engine(1).requests().execute(new Request.Start("v", 1, "old", new byte[] {'"', '"'}));
     three.settle();
 
     assertThat(old).isCompleted();
@@ -386,9 +421,15 @@ class MisbehaviourTest {
     three.engine(1).close();
 
     for (CompletableFuture<?> future : List.of(end, index, start)) {
-      assertThatThrownBy(future::get).hasCauseInstanceOf(io.raftoral.workflow.NodeStoppedException.class);
+      assertThatThrownBy(future::get)
+          .hasCauseInstanceOf(io.raftoral.workflow.NodeStoppedException.class);
     }
-    assertThat(refusal(three.engine(1).requests().execute(new Request.Start("w", 0, "x", new byte[] {'1'}))))
+    assertThat(
+            refusal(
+                three
+                    .engine(1)
+                    .requests()
+                    .execute(new Request.Start("w", 0, "x", new byte[] {'1'}))))
         .isEqualTo(RefusedException.Code.UNAVAILABLE);
     assertThatThrownBy(() -> three.engine(1).waits().awaitEnd("w2").get())
         .hasCauseInstanceOf(io.raftoral.workflow.NodeStoppedException.class);

@@ -28,11 +28,16 @@ import org.junit.jupiter.api.Test;
 
 /** Cancellation, sagas, children, new runs, versions and time, whatever happens to nodes. */
 class ModelTest extends Scenarios {
-  // ---------------------------------------------------------------------------------------- cancellation
+  // ----------------------------------------------------------------------------------------
+  // cancellation
 
   private static Consumer<TestCluster> cancel(boolean terminate) {
     return three -> {
-      CompletableFuture<?> done = three.engine(three.leader()).requests().execute(new Request.Cancel("w", "c", "not wanted", terminate));
+      CompletableFuture<?> done =
+          three
+              .engine(three.leader())
+              .requests()
+              .execute(new Request.Cancel("w", "c", "not wanted", terminate));
       three.settle();
       if (done.isCompletedExceptionally()) {
         throw new AssertionError(done.exceptionNow());
@@ -76,13 +81,16 @@ class ModelTest extends Scenarios {
     cancel(false).accept(three);
     assertThat(three.world.interruptions()).isEqualTo(1);
     assertThat(three.describe(2, "w").summary().status()).isEqualTo(RunStatus.CANCELLED);
-    assertThat(three.engine(3).waits().awaitEnd("w").join().status()).isEqualTo(RunStatus.CANCELLED);
+    assertThat(three.engine(3).waits().awaitEnd("w").join().status())
+        .isEqualTo(RunStatus.CANCELLED);
   }
 
   @Test
   void cancellationReachesEveryBranchAndEndsTheRun() {
     TestCluster three =
-        started((context, input) -> context.all(List.of(waitsFor(context, "a"), waitsFor(context, "b"))).toString());
+        started(
+            (context, input) ->
+                context.all(List.of(waitsFor(context, "a"), waitsFor(context, "b"))).toString());
     cancel(false).accept(three);
     for (int node = 1; node <= 3; node++) {
       assertThat(three.describe(node, "w").summary().status()).isEqualTo(RunStatus.CANCELLED);
@@ -134,7 +142,8 @@ class ModelTest extends Scenarios {
   @Test
   void aRunWhoseTimeIsOverEndsEvenAfterAFailover() {
     TestCluster three = three(type((context, input) -> context.receive("never", String.class)));
-    CompletableFuture<Answer> start = three.engine(1).requests().execute(new Request.Start("w", 0, "w", json("\"in\""), 10_000));
+    CompletableFuture<Answer> start =
+        three.engine(1).requests().execute(new Request.Start("w", 0, "w", json("\"in\""), 10_000));
     three.settle();
     assertThat(start).isCompleted();
     three.advance(5_000);
@@ -146,7 +155,8 @@ class ModelTest extends Scenarios {
     assertThat(end.failureType()).isEqualTo(TimeoutException.class.getName());
   }
 
-  // ------------------------------------------------------------------------------ sagas, children, versions
+  // ------------------------------------------------------------------------------ sagas, children,
+  // versions
 
   @Test
   void aSagaUndoesWhatWasDoneInReverseOrder() {
@@ -190,7 +200,11 @@ class ModelTest extends Scenarios {
         },
         "waitgothe child fails",
         three -> {
-          three.engine(three.leader()).requests().execute(new Request.Signal("w-1", "r", "go", json("\"go\""), false)).isDone();
+          three
+              .engine(three.leader())
+              .requests()
+              .execute(new Request.Signal("w-1", "r", "go", json("\"go\""), false))
+              .isDone();
           three.settle();
         });
   }
@@ -220,7 +234,8 @@ class ModelTest extends Scenarios {
                 children.add(context.startChild(CHILD, "w-" + i, "c"));
               }
               context.receive("go", String.class);
-              return String.valueOf(children.stream().map(ChildWorkflow::result).filter("c"::equals).count());
+              return String.valueOf(
+                  children.stream().map(ChildWorkflow::result).filter("c"::equals).count());
             });
     long before = three.engine(1).applied().index();
     signal("go", "r", "x").accept(three);
@@ -302,7 +317,11 @@ class ModelTest extends Scenarios {
     three.submit("w", "w2", "\"in\"");
     three.settle();
     for (String id : List.of("w", "w2")) {
-      three.engine(1).requests().execute(new Request.Signal(id, "r" + id, "s", json("\"v\""), false)).isDone();
+      three
+          .engine(1)
+          .requests()
+          .execute(new Request.Signal(id, "r" + id, "s", json("\"v\""), false))
+          .isDone();
     }
     three.settle();
     assertThat(three.describe(2, "w").result()).isEqualTo("\"v0\"");
@@ -356,15 +375,21 @@ class ModelTest extends Scenarios {
   @Test
   void attemptsShareOneOperationKeyAndEndWithTheTotalTimeout() {
     TestCluster three =
-        started(failing(RetryPolicy.exponential(10, Duration.ofSeconds(4)).withJitter(0.5), Duration.ofSeconds(30)));
+        started(
+            failing(
+                RetryPolicy.exponential(10, Duration.ofSeconds(4)).withJitter(0.5),
+                Duration.ofSeconds(30)));
     three.advance(5_000);
     make(Trouble.LEADER_CRASHES, three);
     three.advance(60_000);
     assertThat(three.describe(2, "w").result()).isEqualTo("\"no\"");
     List<World.Call> calls = three.world.calls("e");
-    assertThat(calls.size()).as("4 to 6 and 8 to 12 seconds pass in between, 16 to 24 do not").isBetween(3, 4);
+    assertThat(calls.size())
+        .as("4 to 6 and 8 to 12 seconds pass in between, 16 to 24 do not")
+        .isBetween(3, 4);
     assertThat(calls.stream().map(call -> call.context().operationKey()).distinct()).hasSize(1);
-    assertThat(calls.stream().map(call -> call.context().idempotencyKey()).distinct()).hasSize(calls.size());
+    assertThat(calls.stream().map(call -> call.context().idempotencyKey()).distinct())
+        .hasSize(calls.size());
     assertThat(three.digests()).containsOnly(three.digests().getFirst());
   }
 
@@ -372,7 +397,10 @@ class ModelTest extends Scenarios {
   void theStaticMethodsActForTheBranchThatCallsThem() {
     everywhere(
         (context, input) ->
-            String.join("", Workflow.all(List.of(() -> Workflow.receive("a", String.class), () -> Workflow.id()))),
+            String.join(
+                "",
+                Workflow.all(
+                    List.of(() -> Workflow.receive("a", String.class), () -> Workflow.id()))),
         "1w",
         signal("a", "r", "1"));
   }
@@ -411,6 +439,7 @@ class ModelTest extends Scenarios {
     three.settle();
     three.submit("w", "w", "\"in\"");
     three.settle();
-    assertThat(three.describe(2, "w").failureType()).isEqualTo(LimitExceededException.class.getName());
+    assertThat(three.describe(2, "w").failureType())
+        .isEqualTo(LimitExceededException.class.getName());
   }
 }

@@ -12,8 +12,9 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /**
- * Workflows with owners under random faults: processes that die, cannot reach one another or are told late who leads, effects that take
- * long, and slots that move. Whatever happens, a workflow's effects run on one node at a time, and its journal is right.
+ * Workflows with owners under random faults: processes that die, cannot reach one another or are
+ * told late who leads, effects that take long, and slots that move. Whatever happens, a workflow's
+ * effects run on one node at a time, and its journal is right.
  */
 class OwnersFaultsTest {
   /** Builds with {@code -Dall} try 60. */
@@ -41,7 +42,8 @@ class OwnersFaultsTest {
   @Test
   void theSameWhereOnlySomeNodesCanRunThem() {
     for (int seed = FIRST; seed < FIRST + SEEDS_WITH_SOME_NODES; seed++) {
-      TestCluster cluster = program.on(TestCluster.unopened(3, config -> config, program.type.withRunsOn("gpu")));
+      TestCluster cluster =
+          program.on(TestCluster.unopened(3, config -> config, program.type.withRunsOn("gpu")));
       // One of them or two.
       int suitable = 1 + seed % 6;
       for (int node = 1; node <= 3; node++) {
@@ -50,7 +52,11 @@ class OwnersFaultsTest {
       run(seed, cluster.share().open());
       assertThat(cluster.world.calls())
           .as("seed %s", seed)
-          .allSatisfy(call -> assertThat(suitable >> Integer.parseInt(call.context().node().substring(1)) - 1 & 1).isOne());
+          .allSatisfy(
+              call ->
+                  assertThat(
+                          suitable >> Integer.parseInt(call.context().node().substring(1)) - 1 & 1)
+                      .isOne());
       called += cluster.world.calls().size();
     }
     assertThat(called).isGreaterThan(SEEDS_WITH_SOME_NODES);
@@ -128,7 +134,10 @@ class OwnersFaultsTest {
         }
       }
       case 9 -> {
-        if (up && cluster.leader() != 0 && cluster.leader() != node && random.nextInt(4) == 0
+        if (up
+            && cluster.leader() != 0
+            && cluster.leader() != node
+            && random.nextInt(4) == 0
             && cluster.engine(cluster.leader()).applied().index() > cluster.node(node).delivered) {
           cluster.tellRole(node);
           cluster.sendSnapshot(cluster.leader(), node);
@@ -158,7 +167,8 @@ class OwnersFaultsTest {
     }
   }
 
-  private static void start(TestCluster cluster, int asked, String id, Random random, List<String> started) {
+  private static void start(
+      TestCluster cluster, int asked, String id, Random random, List<String> started) {
     StringBuilder text = new StringBuilder("\"");
     int length = 1 + random.nextInt(12);
     for (int i = 0; i < length; i++) {

@@ -57,7 +57,9 @@ class OwnersTest {
   /** How many slots each node has. */
   private static Map<Long, Integer> shares(TestCluster cluster, int node) {
     return owners(cluster, node).shares().entrySet().stream()
-        .collect(Collectors.toMap(share -> share.getKey().node(), Map.Entry::getValue, Integer::sum, TreeMap::new));
+        .collect(
+            Collectors.toMap(
+                share -> share.getKey().node(), Map.Entry::getValue, Integer::sum, TreeMap::new));
   }
 
   private static int owner(TestCluster cluster, int asked, String id) {
@@ -74,7 +76,8 @@ class OwnersTest {
     }
   }
 
-  private static CompletableFuture<Answer> start(TestCluster cluster, int node, String id, String operations) {
+  private static CompletableFuture<Answer> start(
+      TestCluster cluster, int node, String id, String operations) {
     byte[] input = ("\"" + operations + "\"").getBytes(StandardCharsets.UTF_8);
     return cluster.engine(node).requests().execute(new Request.Start("program", 0, id, input));
   }
@@ -98,7 +101,9 @@ class OwnersTest {
 
     three.announce(3);
     three.advance(3_000);
-    assertThat(shares(three, 1)).hasSize(3).allSatisfy((node, slots) -> assertThat(slots).isBetween(1_300, 1_430));
+    assertThat(shares(three, 1))
+        .hasSize(3)
+        .allSatisfy((node, slots) -> assertThat(slots).isBetween(1_300, 1_430));
     assertThat(owners(three, 2)).isEqualTo(owners(three, 1));
     assertThat(three.digests().stream().distinct()).hasSize(1);
   }
@@ -409,7 +414,9 @@ class OwnersTest {
     List<Integer> all = List.of(1, 2, 3);
     all.forEach(node -> three.engine(node).tryDrain());
     three.advance(1_000);
-    assertThat(all.stream().filter(node -> three.engine(node).tryDrain())).as("the outcome needs a quorum").isEmpty();
+    assertThat(all.stream().filter(node -> three.engine(node).tryDrain()))
+        .as("the outcome needs a quorum")
+        .isEmpty();
 
     three.world.unblock();
     three.world.block();
@@ -441,7 +448,13 @@ class OwnersTest {
   @Test
   void aLeaderThatActsForAllAgainClosesAsIfThereHadNeverBeenOwners() {
     TestCluster three = three();
-    var _ = three.engine(1).requests().execute(new Request.Announce(3, "n3", withoutOwners(three.engine(3).views().announcedTypes()), "no more"));
+    var _ =
+        three
+            .engine(1)
+            .requests()
+            .execute(
+                new Request.Announce(
+                    3, "n3", withoutOwners(three.engine(3).views().announcedTypes()), "no more"));
     three.advance(2_000);
     assertThat(shares(three, 1)).containsOnlyKeys(1L);
     three.world.block();
@@ -473,7 +486,8 @@ class OwnersTest {
     var _ = three.engine(2).tryDrain();
     three.advance(1_000);
 
-    assertThat(owners(three, 1).slots(three.engine(2).ownership().self()).stream()).containsExactlyElementsOf(busy);
+    assertThat(owners(three, 1).slots(three.engine(2).ownership().self()).stream())
+        .containsExactlyElementsOf(busy);
     three.world.unblock();
     three.advance(200);
     assertThat(three.engine(2).tryDrain()).isTrue();
@@ -514,7 +528,11 @@ class OwnersTest {
     three.advance(2_000);
     assertThat(nodesThatCalled(three, other)).containsExactly("n2", "n2");
     List<String> called = nodesThatCalled(three, dead);
-    assertThat(called).hasSize(3).startsWith("n3").endsWith(called.get(1)).isNotEqualTo(List.of("n3", "n3", "n3"));
+    assertThat(called)
+        .hasSize(3)
+        .startsWith("n3")
+        .endsWith(called.get(1))
+        .isNotEqualTo(List.of("n3", "n3", "n3"));
     assertThat(three.describe(1, dead).summary().status()).isEqualTo(RunStatus.COMPLETED);
     assertThat(shares(three, 1)).containsOnlyKeys(1L, 2L);
   }
@@ -540,7 +558,8 @@ class OwnersTest {
 
     three.world.unblock();
     three.advance(2_000);
-    assertThat(ids.stream().filter(id -> nodesThatCalled(three, id).contains("n3"))).hasSizeBetween(4, 16);
+    assertThat(ids.stream().filter(id -> nodesThatCalled(three, id).contains("n3")))
+        .hasSizeBetween(4, 16);
     assertThat(ids)
         .allSatisfy(
             id -> {
@@ -579,7 +598,8 @@ class OwnersTest {
     three.node(1).group.quorum(true);
     three.advance(500);
     assertThat(nodesThatCalled(three, id)).containsExactly("n1");
-    assertThat(three.world.calls().getFirst().context().fencingToken()).isGreaterThan(before.version());
+    assertThat(three.world.calls().getFirst().context().fencingToken())
+        .isGreaterThan(before.version());
   }
 
   @Test
@@ -596,9 +616,13 @@ class OwnersTest {
         };
     WorkflowType<String, Boolean> type =
         WorkflowType.of(
-            "program", 1, String.class, Boolean.class,
+            "program",
+            1,
+            String.class,
+            Boolean.class,
             (context, _) -> {
-              Callable<Boolean> first = () -> context.sideEffect("slow", Boolean.class, slow).call();
+              Callable<Boolean> first =
+                  () -> context.sideEffect("slow", Boolean.class, slow).call();
               Callable<Boolean> second =
                   () -> {
                     context.sleep(Duration.ofSeconds(1));
@@ -624,7 +648,8 @@ class OwnersTest {
     three.runtime.wakeAll();
     three.advance(100);
 
-    assertThat(arrived).containsExactly(before.version(), before.version(), owners(three, 1).version());
+    assertThat(arrived)
+        .containsExactly(before.version(), before.version(), owners(three, 1).version());
   }
 
   @Test
@@ -672,7 +697,8 @@ class OwnersTest {
   }
 
   private static void assign(TestCluster cluster, long from, BitSet slots, Holder to) {
-    Command.AssignSlots command = new Command.AssignSlots(0, from, List.of(new Command.AssignSlots.Assignment(slots, to)));
+    Command.AssignSlots command =
+        new Command.AssignSlots(0, from, List.of(new Command.AssignSlots.Assignment(slots, to)));
     cluster.append(
         1,
         CommandCodec.encode(command),

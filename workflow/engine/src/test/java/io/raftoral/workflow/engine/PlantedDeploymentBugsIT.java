@@ -17,8 +17,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Shows that the deployment tests can fail. Each case makes one production method return a constant, in a class loader
- * of its own, and names the test that must notice. The simulator's random programs do not change their types.
+ * Shows that the deployment tests can fail. Each case makes one production method return a
+ * constant, in a class loader of its own, and names the test that must notice. The simulator's
+ * random programs do not change their types.
  */
 class PlantedDeploymentBugsIT {
   private static final String PACKAGE = "io.raftoral.workflow.";
@@ -38,18 +39,28 @@ class PlantedDeploymentBugsIT {
     "suspendOn is checked only at the entry method, engine.replica.BranchScope#suspendIfListed, 0, SuspendOnTest#aBugWaitsForFixedCode",
     "shadows answer nextEffectIs early, engine.replica.EffectLookahead#isOwned, 1, UnmarkedStepTest#aShadowWaitsForTheOwnersChoice"
   })
-  void theNamedTestFindsTheBug(String bug, String method, long constant, String test) throws ReflectiveOperationException {
+  void theNamedTestFindsTheBug(String bug, String method, long constant, String test)
+      throws ReflectiveOperationException {
     String[] target = method.split("#", -1);
     String[] name = test.split("#", -1);
     ClassLoader loader = new PatchingLoader(PACKAGE + target[0], target[1], constant);
     Class<?> testClass = loader.loadClass(PACKAGE + "engine." + name[0]);
     Constructor<?> constructor = testClass.getDeclaredConstructor();
-    Method testMethod = Arrays.stream(testClass.getDeclaredMethods()).filter(each -> each.getName().equals(name[1])).findFirst().orElseThrow();
+    Method testMethod =
+        Arrays.stream(testClass.getDeclaredMethods())
+            .filter(each -> each.getName().equals(name[1]))
+            .findFirst()
+            .orElseThrow();
     constructor.setAccessible(true);
     testMethod.setAccessible(true);
-    Object[] arguments = Arrays.stream(testMethod.getParameterTypes()).map(mode -> mode.isEnum() ? mode.getEnumConstants()[0] : false).toArray();
+    Object[] arguments =
+        Arrays.stream(testMethod.getParameterTypes())
+            .map(mode -> mode.isEnum() ? mode.getEnumConstants()[0] : false)
+            .toArray();
     Object instance = constructor.newInstance();
-    assertThatThrownBy(() -> testMethod.invoke(instance, arguments), bug).cause().isInstanceOf(AssertionError.class);
+    assertThatThrownBy(() -> testMethod.invoke(instance, arguments), bug)
+        .cause()
+        .isInstanceOf(AssertionError.class);
   }
 
   private static final class PatchingLoader extends ClassLoader {
@@ -91,7 +102,11 @@ class PlantedDeploymentBugsIT {
       ClassTransform transform =
           (builder, element) -> {
             if (element instanceof MethodModel found && found.methodName().equalsString(method)) {
-              builder.withMethodBody(found.methodName(), found.methodType(), found.flags().flagsMask(), returnConstant(found));
+              builder.withMethodBody(
+                  found.methodName(),
+                  found.methodType(),
+                  found.flags().flagsMask(),
+                  returnConstant(found));
             } else {
               builder.with(element);
             }

@@ -25,7 +25,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** A node keeps the data that its build does not understand, so that a newer build still finds it. */
+/**
+ * A node keeps the data that its build does not understand, so that a newer build still finds it.
+ */
 class PreservedPayloadsTest {
   private static final String WITH_COUPON = "{'coupon':'SPRING','item':'tea'}";
 
@@ -34,28 +36,52 @@ class PreservedPayloadsTest {
   record NewOrder(String item, @Nullable String coupon) {}
 
   private static final WorkflowType<OldOrder, String> OLD =
-      WorkflowType.of("order", 1, OldOrder.class, String.class, (context, order) ->
-          context.receive("go", String.class).equals("again") ? context.continueAsNew(new OldOrder("more " + order.item())) : order.item());
+      WorkflowType.of(
+          "order",
+          1,
+          OldOrder.class,
+          String.class,
+          (context, order) ->
+              context.receive("go", String.class).equals("again")
+                  ? context.continueAsNew(new OldOrder("more " + order.item()))
+                  : order.item());
 
   private static final WorkflowType<NewOrder, String> NEW =
-      WorkflowType.of("order", 1, NewOrder.class, String.class, (context, order) ->
-          context.receive("go", String.class).equals("again")
-              ? context.continueAsNew(new NewOrder("more " + order.item(), order.coupon()))
-              : order.item() + " " + order.coupon());
+      WorkflowType.of(
+          "order",
+          1,
+          NewOrder.class,
+          String.class,
+          (context, order) ->
+              context.receive("go", String.class).equals("again")
+                  ? context.continueAsNew(new NewOrder("more " + order.item(), order.coupon()))
+                  : order.item() + " " + order.coupon());
 
   private static void pauseQueue(DeployedCluster cluster) {
-    cluster.execute(new Request.PutQueue("orders", QueueLimits.NONE, false, cluster.nextRequestId()));
-    cluster.execute(new Request.ChangeQueue("orders", Request.ChangeQueue.Kind.PAUSE, cluster.nextRequestId()));
+    cluster.execute(
+        new Request.PutQueue("orders", QueueLimits.NONE, false, cluster.nextRequestId()));
+    cluster.execute(
+        new Request.ChangeQueue("orders", Request.ChangeQueue.Kind.PAUSE, cluster.nextRequestId()));
   }
 
   private static void resumeQueue(DeployedCluster cluster) {
-    cluster.execute(new Request.ChangeQueue("orders", Request.ChangeQueue.Kind.RESUME, cluster.nextRequestId()));
+    cluster.execute(
+        new Request.ChangeQueue(
+            "orders", Request.ChangeQueue.Kind.RESUME, cluster.nextRequestId()));
   }
 
-  private static void enqueue(DeployedCluster cluster, String id, String input, String signal, String value) {
+  private static void enqueue(
+      DeployedCluster cluster, String id, String input, String signal, String value) {
     Request.Start start = new Request.Start("order", 0, id, json(input));
     cluster.execute(
-        new Request.StartAgain(start, cluster.nextRequestId(), IdReuse.NEVER, signal, json(value), false, QueueEntry.in("orders")));
+        new Request.StartAgain(
+            start,
+            cluster.nextRequestId(),
+            IdReuse.NEVER,
+            signal,
+            json(value),
+            false,
+            QueueEntry.in("orders")));
   }
 
   @ParameterizedTest
@@ -77,7 +103,11 @@ class PreservedPayloadsTest {
     for (WorkflowType<?, ?> build : List.of(OLD, NEW, OLD)) {
       cluster.deploy(build);
       cluster.start("a", "{'item': 'tea', 'coupon': 'SPRING'}");
-      assertThat(cluster.send(new Request.Start("order", 0, "a", json("{'coupon':'WINTER','item':'tea'}"))).exceptionNow())
+      assertThat(
+              cluster
+                  .send(
+                      new Request.Start("order", 0, "a", json("{'coupon':'WINTER','item':'tea'}")))
+                  .exceptionNow())
           .hasMessageContaining("with another input");
     }
     // A client whose class has lost the field repeats the same start.
@@ -101,7 +131,15 @@ class PreservedPayloadsTest {
   private static void putSchedule(DeployedCluster cluster, String input) {
     Schedule schedule =
         new Schedule(
-            "s", "order", json(input), ScheduleTiming.every(Duration.ofMinutes(10)), OverlapPolicy.SKIP, 60_000, Map.of(), 0, Schedule.Progress.NONE);
+            "s",
+            "order",
+            json(input),
+            ScheduleTiming.every(Duration.ofMinutes(10)),
+            OverlapPolicy.SKIP,
+            60_000,
+            Map.of(),
+            0,
+            Schedule.Progress.NONE);
     cluster.execute(new Request.CreateSchedule(schedule, cluster.nextRequestId(), true, ""));
   }
 
@@ -109,9 +147,11 @@ class PreservedPayloadsTest {
   @EnumSource
   void aScheduleKeepsAndUpdatesAFieldThatTheNodeLacks(OwnersMode owners) {
     DeployedCluster cluster = new DeployedCluster(owners, OLD);
-    for (String input : List.of(WITH_COUPON, "{'item':'tea'}", WITH_COUPON, "{'coupon':'WINTER','item':'tea'}")) {
+    for (String input :
+        List.of(WITH_COUPON, "{'item':'tea'}", WITH_COUPON, "{'coupon':'WINTER','item':'tea'}")) {
       putSchedule(cluster, input);
-      assertThat(cluster.three.engine(1).views().schedules().getFirst().input()).isEqualTo(json(input));
+      assertThat(cluster.three.engine(1).views().schedules().getFirst().input())
+          .isEqualTo(json(input));
     }
     cluster.deploy(NEW);
     cluster.three.advance(600_000);
@@ -120,7 +160,8 @@ class PreservedPayloadsTest {
     assertThat(cluster.describe(id).result()).isEqualTo("\"tea WINTER\"");
   }
 
-  // -------------------------------------------------------------------------------------- pending signals
+  // -------------------------------------------------------------------------------------- pending
+  // signals
 
   enum OldSpeed {
     STANDARD
@@ -181,20 +222,38 @@ class PreservedPayloadsTest {
   @ParameterizedTest
   @EnumSource
   void aPendingSignalKeepsAnAddedFieldEvenIfItIsStrict(OwnersMode owners) {
-    WorkflowType<String, String> older = WorkflowType.of("order", 1, String.class, String.class, (context, input) -> {
-      context.receive("open", String.class);
-      return context.receive("order", OldOrder.class).item() + context.receive("go", String.class);
-    });
-    WorkflowType<String, String> newer = WorkflowType.of("order", 1, String.class, String.class, (context, input) -> {
-      context.receive("open", String.class);
-      return context.receive("order", NewOrder.class).coupon() + context.receive("go", String.class);
-    });
+    WorkflowType<String, String> older =
+        WorkflowType.of(
+            "order",
+            1,
+            String.class,
+            String.class,
+            (context, input) -> {
+              context.receive("open", String.class);
+              return context.receive("order", OldOrder.class).item()
+                  + context.receive("go", String.class);
+            });
+    WorkflowType<String, String> newer =
+        WorkflowType.of(
+            "order",
+            1,
+            String.class,
+            String.class,
+            (context, input) -> {
+              context.receive("open", String.class);
+              return context.receive("order", NewOrder.class).coupon()
+                  + context.receive("go", String.class);
+            });
     DeployedCluster cluster = new DeployedCluster(owners, newer);
     // A node learns the signal types of a plain workflow from its runs.
     cluster.start("earlier", "''");
     cluster.signal("earlier", "open", "''");
     cluster.startAll("''");
-    IDS.forEach(id -> cluster.execute(new Request.Signal(id, cluster.nextRequestId(), "order", json(WITH_COUPON), false).strictly()));
+    IDS.forEach(
+        id ->
+            cluster.execute(
+                new Request.Signal(id, cluster.nextRequestId(), "order", json(WITH_COUPON), false)
+                    .strictly()));
     cluster.deploy(older);
     cluster.signalAll("open", "''");
     cluster.deploy(newer);

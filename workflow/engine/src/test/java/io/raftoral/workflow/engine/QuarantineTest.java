@@ -25,7 +25,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Runs that kill their process are quarantined, and others are not. The input of a run says what it does. */
+/**
+ * Runs that kill their process are quarantined, and others are not. The input of a run says what it
+ * does.
+ */
 class QuarantineTest {
   private static final long TICK_MS = 100;
 
@@ -84,7 +87,10 @@ class QuarantineTest {
     for (int id = 1; id <= nodes; id++) {
       int node = id;
       cluster.node(id).crashes = new MemoryStore();
-      cluster.node(id).registered = List.of(WorkflowType.of("w", 1, String.class, String.class, (context, kind) -> run(node, context, kind)));
+      cluster.node(id).registered =
+          List.of(
+              WorkflowType.of(
+                  "w", 1, String.class, String.class, (context, kind) -> run(node, context, kind)));
     }
     (shared ? cluster.share() : cluster).open().elect(1);
     cluster.settle();
@@ -98,7 +104,12 @@ class QuarantineTest {
       case "code" -> kill(node, 0);
       case "effect" -> effect(context, () -> kill(node, 0));
       case "delayed" -> effect(context, () -> kill(node, 7_000));
-      case "branch" -> context.all(List.<Callable<String>>of(() -> tick(context), () -> effect(context, () -> kill(node, 500)))).getLast();
+      case "branch" ->
+          context
+              .all(
+                  List.<Callable<String>>of(
+                      () -> tick(context), () -> effect(context, () -> kill(node, 500))))
+              .getLast();
       case "slow" -> effect(context, this::callService);
       case "steps" -> {
         for (int step = 0; step < 8; step++) {
@@ -157,7 +168,16 @@ class QuarantineTest {
 
   /** Only the workflow's owner accepts some requests. */
   private void execute(Request.Command request) {
-    assertThat(nodes().anyMatch(node -> !cluster.engine(node).requests().execute(request).isCompletedExceptionally())).isTrue();
+    assertThat(
+            nodes()
+                .anyMatch(
+                    node ->
+                        !cluster
+                            .engine(node)
+                            .requests()
+                            .execute(request)
+                            .isCompletedExceptionally()))
+        .isTrue();
   }
 
   /** Lets time pass, and restarts every process that dies. */
@@ -186,7 +206,10 @@ class QuarantineTest {
   }
 
   private List<String> problems(String id) {
-    return nodes().mapToObj(node -> cluster.describe(node, id).problem()).filter(problem -> problem != null).toList();
+    return nodes()
+        .mapToObj(node -> cluster.describe(node, id).problem())
+        .filter(problem -> problem != null)
+        .toList();
   }
 
   private int quarantined() {
@@ -203,7 +226,14 @@ class QuarantineTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"code,false", "code,true", "effect,false", "effect,true", "branch,false", "branch,true"})
+  @CsvSource({
+    "code,false",
+    "code,true",
+    "effect,false",
+    "effect,true",
+    "branch,false",
+    "branch,true"
+  })
   void theResponsibleRunIsQuarantinedAndTheOthersFinish(String kind, boolean shared) {
     open(3, shared);
     IntStream.range(0, 12).forEach(i -> start("innocent-" + i, "slow"));
@@ -212,11 +242,16 @@ class QuarantineTest {
     supervise(60_000);
 
     assertThat(crashes).isBetween(3, 9);
-    assertThat(problems("poison")).isNotEmpty().allMatch(problem -> problem.contains("quarantined") && problem.contains("workflow retry poison"));
+    assertThat(problems("poison"))
+        .isNotEmpty()
+        .allMatch(
+            problem ->
+                problem.contains("quarantined") && problem.contains("workflow retry poison"));
     assertThat(quarantined()).isEqualTo(problems("poison").size());
     serviceIsUp = true;
     supervise(5_000);
-    assertThat(IntStream.range(0, 12).mapToObj(i -> status("innocent-" + i))).containsOnly(RunStatus.COMPLETED);
+    assertThat(IntStream.range(0, 12).mapToObj(i -> status("innocent-" + i)))
+        .containsOnly(RunStatus.COMPLETED);
 
     fixed = true;
     release("poison");
@@ -258,7 +293,9 @@ class QuarantineTest {
     restart(1);
     supervise(10_000);
     assertThat(crashes).isEqualTo(3);
-    assertThat(cluster.engine(1).healthChecks().problems()).extracting(NodeProblem::kind).containsExactly("quarantined-runs");
+    assertThat(cluster.engine(1).healthChecks().problems())
+        .extracting(NodeProblem::kind)
+        .containsExactly("quarantined-runs");
 
     release("poison");
     supervise(10_000);
@@ -318,7 +355,9 @@ class QuarantineTest {
     }
     cluster.advance(TICK_MS);
 
-    assertThat(executions).filteredOn(execution -> execution.startsWith("3 ")).containsOnly("3 open");
+    assertThat(executions)
+        .filteredOn(execution -> execution.startsWith("3 "))
+        .containsOnly("3 open");
   }
 
   @Test
@@ -334,7 +373,8 @@ class QuarantineTest {
     assertThat(executions).isEmpty();
     assertThat(problems("innocent")).singleElement().asString().contains("safe mode");
     assertThatThrownBy(() -> cluster.engine(1).views().query("innocent", "variable", new byte[0]))
-        .isInstanceOfSatisfying(RefusedException.class, refused -> assertThat(refused.retryable()).isTrue());
+        .isInstanceOfSatisfying(
+            RefusedException.class, refused -> assertThat(refused.retryable()).isTrue());
     terminate("poison");
 
     cluster.node(1).safeMode = false;
@@ -353,7 +393,8 @@ class QuarantineTest {
     IntStream.range(0, 12).forEach(i -> start("run-" + i, "timer"));
     supervise(6_000);
 
-    assertThat(IntStream.range(0, 12).mapToObj(i -> status("run-" + i))).containsOnly(RunStatus.COMPLETED);
+    assertThat(IntStream.range(0, 12).mapToObj(i -> status("run-" + i)))
+        .containsOnly(RunStatus.COMPLETED);
     assertThat(executions).noneMatch(execution -> execution.startsWith("3 "));
   }
 }

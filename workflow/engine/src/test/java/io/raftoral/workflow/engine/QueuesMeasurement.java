@@ -26,8 +26,9 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.Semaphore;
 
 /**
- * What runs that wait in a queue cost one engine, and how fast they begin and end. Not a test: run {@code main} with the number of runs,
- * and with {@code -Xmx300m}. With {@code effects} after that, the runs begin at once and their side effects wait.
+ * What runs that wait in a queue cost one engine, and how fast they begin and end. Not a test: run
+ * {@code main} with the number of runs, and with {@code -Xmx300m}. With {@code effects} after that,
+ * the runs begin at once and their side effects wait.
  */
 public final class QueuesMeasurement {
   private static final int STARTS_UNDER_WAY = 2_000;
@@ -37,7 +38,10 @@ public final class QueuesMeasurement {
   /** A step and its end. */
   private static final WorkflowType<String, String> ORDER =
       WorkflowType.of(
-          "order", 1, String.class, String.class,
+          "order",
+          1,
+          String.class,
+          String.class,
           (context, customer) -> {
             context.replicated("status", String.class, "NEW").set("PAID");
             return customer;
@@ -45,8 +49,15 @@ public final class QueuesMeasurement {
 
   private static final WorkflowType<String, String> CHARGE =
       WorkflowType.of(
-          "charge", 1, String.class, String.class,
-          (context, customer) -> context.sideEffect("charge", String.class, _ -> "").withLimit(QueueEntry.in("q").withKey(customer)).call());
+          "charge",
+          1,
+          String.class,
+          String.class,
+          (context, customer) ->
+              context
+                  .sideEffect("charge", String.class, _ -> "")
+                  .withLimit(QueueEntry.in("q").withKey(customer))
+                  .call());
 
   /** A million runs come sooner than the usual ten seconds let them fall asleep. */
   private static final EngineConfig.Sleep SOON = new EngineConfig.Sleep(1_000, 60_000);
@@ -55,20 +66,35 @@ public final class QueuesMeasurement {
 
   private QueuesMeasurement() {}
 
-  /** Measures with as many runs as the first argument says, of a hundredth as many customers; 100 000 if there is none. */
+  /**
+   * Measures with as many runs as the first argument says, of a hundredth as many customers; 100
+   * 000 if there is none.
+   */
   public static void main(String[] args) throws Exception {
     int runs = args.length == 0 ? 100_000 : Integer.parseInt(args[0]);
     boolean effects = args.length > 1 && args[1].equals("effects");
     Path directory = Files.createTempDirectory("queues");
-    EngineConfig config = EngineConfig.of("m", "n1", 1).withLimits(effects ? new RunLimits(1 << 20, 50_000, 2 * runs, 10_000) : LIMITS).withSleep(SOON);
+    EngineConfig config =
+        EngineConfig.of("m", "n1", 1)
+            .withLimits(effects ? new RunLimits(1 << 20, 50_000, 2 * runs, 10_000) : LIMITS)
+            .withSleep(SOON);
     try (RocksStateStore store = RocksStateStore.open(directory);
         VirtualThreadRuntime runtime = new VirtualThreadRuntime("n1")) {
-      WorkflowEngine engine = new WorkflowEngine(config, List.of(ORDER, CHARGE), store, runtime, NodeListener.NONE);
+      WorkflowEngine engine =
+          new WorkflowEngine(config, List.of(ORDER, CHARGE), store, runtime, NodeListener.NONE);
       try (SingleNodeLog _ = new SingleNodeLog(engine, engine.applied().term() + 1)) {
         awaitThat(() -> engine.status().active());
-        engine.requests().execute(new Request.Announce(1, "n1", engine.views().announcedTypes(), "a")).join();
+        engine
+            .requests()
+            .execute(new Request.Announce(1, "n1", engine.views().announcedTypes(), "a"))
+            .join();
         awaitThat(() -> engine.views().format() >= 3);
-        engine.requests().execute(new Request.PutQueue("q", QueueLimits.atMost(100).withRunningPerKey(1), false, "put")).join();
+        engine
+            .requests()
+            .execute(
+                new Request.PutQueue(
+                    "q", QueueLimits.atMost(100).withRunningPerKey(1), false, "put"))
+            .join();
         engine.requests().execute(new Request.ChangeQueue("q", Kind.PAUSE, "pause")).join();
         heap("heap before");
         long began = System.nanoTime();
@@ -76,7 +102,9 @@ public final class QueuesMeasurement {
         start(engine, runs, effects);
         awaitThat(() -> engine.status().asleepRuns() == runs);
         double seconds = (System.nanoTime() - began) / 1e9;
-        System.out.printf("%,d runs put in, %,.0f a second, %,d µs of a processor each%n", runs, runs / seconds, (cpuNanos() - cpu) / runs / 1_000);
+        System.out.printf(
+            "%,d runs put in, %,.0f a second, %,d µs of a processor each%n",
+            runs, runs / seconds, (cpuNanos() - cpu) / runs / 1_000);
         heap("heap with all of them waiting");
         engine.requests().execute(new Request.ChangeQueue("q", Kind.RESUME, "resume")).join();
         Thread.sleep(Duration.ofSeconds(1));
@@ -96,14 +124,16 @@ public final class QueuesMeasurement {
 
   /** Tells what the work costs also on a machine that has other things to do. */
   private static long cpuNanos() {
-    return ((OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean()).getProcessCpuTime();
+    return ((OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean())
+        .getProcessCpuTime();
   }
 
   private static QueueDescription queue(WorkflowEngine engine) {
     return engine.views().queues().getFirst();
   }
 
-  private static void start(WorkflowEngine engine, int runs, boolean effects) throws InterruptedException {
+  private static void start(WorkflowEngine engine, int runs, boolean effects)
+      throws InterruptedException {
     Semaphore room = new Semaphore(STARTS_UNDER_WAY);
     for (int i = 0; i < runs; i++) {
       room.acquire();
@@ -116,15 +146,24 @@ public final class QueuesMeasurement {
           effects
               ? new Request.Start("charge", 0, "order-" + i, input)
               : new Request.StartAgain(
-                  new Request.Start("order", 0, "order-" + i, input), "r", IdReuse.NEVER, "", new byte[0], false, QueueEntry.in("q").withKey(customer));
+                  new Request.Start("order", 0, "order-" + i, input),
+                  "r",
+                  IdReuse.NEVER,
+                  "",
+                  new byte[0],
+                  false,
+                  QueueEntry.in("q").withKey(customer));
       var _ =
-          engine.requests().execute(start).whenComplete(
-              (started, failed) -> {
-                if (failed != null) {
-                  System.out.println(failed);
-                }
-                room.release();
-              });
+          engine
+              .requests()
+              .execute(start)
+              .whenComplete(
+                  (started, failed) -> {
+                    if (failed != null) {
+                      System.out.println(failed);
+                    }
+                    room.release();
+                  });
     }
     room.acquire(STARTS_UNDER_WAY);
   }

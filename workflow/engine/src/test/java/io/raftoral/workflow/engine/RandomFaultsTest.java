@@ -12,14 +12,15 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Random programs under random faults: elections, zombies, crashes, snapshots, and proposals that are held back,
- * refused or lost. Whatever happens, the rules hold at the end and every run has ended. A failure names its seed; the
- * same seed gives the same run.
+ * Random programs under random faults: elections, zombies, crashes, snapshots, and proposals that
+ * are held back, refused or lost. Whatever happens, the rules hold at the end and every run has
+ * ended. A failure names its seed; the same seed gives the same run.
  *
- * <p>The simulator checks the same rules, but puts the real driver under the engine, which keeps proposals in order and answers
- * each. Only here do random runs meet what that rules out: proposals that overtake one another or vanish without an answer,
- * and a node that goes on leading while it is refused as not the leader, or loses its lease at any step. So this test shows that
- * the engine's own rules hold without the driver's promises.
+ * <p>The simulator checks the same rules, but puts the real driver under the engine, which keeps
+ * proposals in order and answers each. Only here do random runs meet what that rules out: proposals
+ * that overtake one another or vanish without an answer, and a node that goes on leading while it
+ * is refused as not the leader, or loses its lease at any step. So this test shows that the
+ * engine's own rules hold without the driver's promises.
  */
 class RandomFaultsTest {
   private static final int SEEDS = 400;
@@ -73,7 +74,8 @@ class RandomFaultsTest {
     }
   }
 
-  private static void step(Random random, TestCluster cluster, List<String> started, List<TestGroup.Held> held) {
+  private static void step(
+      Random random, TestCluster cluster, List<String> started, List<TestGroup.Held> held) {
     int node = 1 + random.nextInt(3);
     boolean up = cluster.node(node).engine != null;
     switch (random.nextInt(16)) {
@@ -114,7 +116,9 @@ class RandomFaultsTest {
               .node(node)
               .group
               .refuse(
-                  random.nextBoolean() ? ProposalResult.Reason.OVERLOADED : ProposalResult.Reason.NOT_LEADER);
+                  random.nextBoolean()
+                      ? ProposalResult.Reason.OVERLOADED
+                      : ProposalResult.Reason.NOT_LEADER);
       case 8, 9 -> cluster.node(node).group.mode(TestGroup.Mode.APPEND);
       case 10 -> {
         takeHeld(cluster, held);
@@ -123,7 +127,10 @@ class RandomFaultsTest {
         }
       }
       case 11 -> {
-        if (up && cluster.leader() != 0 && cluster.leader() != node && random.nextInt(3) == 0
+        if (up
+            && cluster.leader() != 0
+            && cluster.leader() != node
+            && random.nextInt(3) == 0
             && cluster.engine(cluster.leader()).applied().index() > cluster.node(node).delivered) {
           cluster.tellRole(node);
           cluster.sendSnapshot(cluster.leader(), node);
@@ -169,7 +176,10 @@ class RandomFaultsTest {
     return text.toString();
   }
 
-  /** Faults end: everybody is up, a new leader is elected, which also resolves what was lost, and time passes. */
+  /**
+   * Faults end: everybody is up, a new leader is elected, which also resolves what was lost, and
+   * time passes.
+   */
   private static void heal(TestCluster cluster, List<TestGroup.Held> held) {
     takeHeld(cluster, held);
     for (int node = 1; node <= 3; node++) {

@@ -22,7 +22,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 
-/** Rule Rebuild barrier, and overload: what becomes of threads whose proposals are refused, rejected or lost. */
+/**
+ * Rule Rebuild barrier, and overload: what becomes of threads whose proposals are refused, rejected
+ * or lost.
+ */
 class RebuildTest {
   private final ProgramWorkflow program = new ProgramWorkflow();
   private final AtomicReference<TestCluster> cluster = new AtomicReference<>();
@@ -46,7 +49,8 @@ class RebuildTest {
     TestCluster three = program.on(3);
     three.elect(1);
     three.settle();
-    // More than one batch, so that several proposals are in flight: the first is held back, the others are refused.
+    // More than one batch, so that several proposals are in flight: the first is held back, the
+    // others are refused.
     three.submit("program", "w", "\"" + "c".repeat(400) + "\"");
     three.runtime.runUntilIdle();
     three.commit();
@@ -55,8 +59,12 @@ class RebuildTest {
     three.runtime.runUntilIdle();
     assertThat(three.node(1).group.held()).hasSizeGreaterThan(1);
     long computed = three.world.fresh();
-    three.node(1).group.held().subList(1, three.node(1).group.held().size()).forEach(
-        late -> late.listener().refused(ProposalResult.Reason.OVERLOADED, 1));
+    three
+        .node(1)
+        .group
+        .held()
+        .subList(1, three.node(1).group.held().size())
+        .forEach(late -> late.listener().refused(ProposalResult.Reason.OVERLOADED, 1));
     three.node(1).group.mode(TestGroup.Mode.APPEND);
 
     three.advance(10_000);
@@ -132,7 +140,9 @@ class RebuildTest {
       }
       List<TestGroup.Held> held = List.copyOf(group.held());
       group.held().clear();
-      held.stream().skip(1).forEach(next -> next.listener().refused(ProposalResult.Reason.OVERLOADED, 1));
+      held.stream()
+          .skip(1)
+          .forEach(next -> next.listener().refused(ProposalResult.Reason.OVERLOADED, 1));
       three.release(held.getFirst());
       three.settle();
     }
@@ -150,9 +160,21 @@ class RebuildTest {
     long run = three.describe(1, "w").summary().run();
     Outcome outcome = new Outcome.EffectDone("alo", 1, new Result.Value(new byte[] {'7'}));
     List<ByteString> outcomes = List.of(ByteString.copyFrom(OutcomeCodec.encode(outcome)));
-    three.node(1).group.propose(
-        CommandCodec.encode(new Command.Checkpoint(0, run, KeyLayout.slot("w"), BranchPath.MAIN, new Author(1, 99), 0, 1, outcomes)),
-        ProposalListener.IGNORE);
+    three
+        .node(1)
+        .group
+        .propose(
+            CommandCodec.encode(
+                new Command.Checkpoint(
+                    0,
+                    run,
+                    KeyLayout.slot("w"),
+                    BranchPath.MAIN,
+                    new Author(1, 99),
+                    0,
+                    1,
+                    outcomes)),
+            ProposalListener.IGNORE);
     three.settle();
     assertThat(three.engine(1).status().effectsInFlight()).isZero();
 
@@ -195,7 +217,9 @@ class RebuildTest {
     assertThat(three.engine(1).status().refusedStarts()).isEqualTo(1);
 
     three.advance(300);
-    assertThat(three.engine(1).status().overloaded()).as("once what was refused is through").isFalse();
+    assertThat(three.engine(1).status().overloaded())
+        .as("once what was refused is through")
+        .isFalse();
     three.advance(5_000);
     assertRight(three);
     three.submit("program", "new", "\"a\"");

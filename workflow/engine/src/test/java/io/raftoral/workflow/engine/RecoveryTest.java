@@ -181,7 +181,9 @@ class RecoveryTest {
     three.advance(5_000);
     ProgramWorkflow.check(three, 3, "open");
     ProgramWorkflow.check(three, 2, "open");
-    assertThat(three.world.calls()).extracting(call -> call.context().node()).containsExactly("n1", "n3", "n3");
+    assertThat(three.world.calls())
+        .extracting(call -> call.context().node())
+        .containsExactly("n1", "n3", "n3");
   }
 
   @Test
@@ -243,7 +245,8 @@ class RecoveryTest {
     RunFilter seen = RunFilter.ALL.where("seen", Comparison.AT_LEAST, "\"\"");
     assertThat(engine.views().list(seen).runs()).hasSize(2);
     assertThat(engine.views().list(seen.where("seen", Comparison.LESS, "\"\"")).runs()).isEmpty();
-    assertThat(engine.views().list(seen.where("other", Comparison.NOT_EQUAL, "1")).runs()).isEmpty();
+    assertThat(engine.views().list(seen.where("other", Comparison.NOT_EQUAL, "1")).runs())
+        .isEmpty();
     assertThatThrownBy(() -> engine.views().list(seen.where("seen", Comparison.LESS, "true")))
         .isInstanceOf(RefusedException.class)
         .hasMessageContaining("the value for variable seen: true has no order");
@@ -265,11 +268,16 @@ class RecoveryTest {
       page = Objects.requireNonNull(one.engine(1).views().history("w", page.nextPageToken()));
       entries.addAll(page.entries());
     }
-    assertThat(entries).extracting(HistoryEntry::position).hasSize(positions).isSorted().doesNotHaveDuplicates();
+    assertThat(entries)
+        .extracting(HistoryEntry::position)
+        .hasSize(positions)
+        .isSorted()
+        .doesNotHaveDuplicates();
     assertThat(entries.getFirst().text()).matches("1  2023-11-14T22:13:20Z  term 1  now = .*Z");
     assertThat(entries.getLast().kind()).isEqualTo("completed");
     assertThat(one.engine(1).views().history("other", "")).isNull();
-    assertThatThrownBy(() -> one.engine(1).views().history("w", "x")).hasMessageContaining("not a page token");
+    assertThatThrownBy(() -> one.engine(1).views().history("w", "x"))
+        .hasMessageContaining("not a page token");
   }
 
   @Test
@@ -290,7 +298,9 @@ class RecoveryTest {
       token = page.nextPageToken();
     } while (!token.isEmpty());
     assertThat(ids).hasSize(25).doesNotHaveDuplicates();
-    assertThat(one.engine(1).views().list(new RunFilter("program", RunStatus.RUNNING, 100, "")).runs()).hasSize(5);
+    assertThat(
+            one.engine(1).views().list(new RunFilter("program", RunStatus.RUNNING, 100, "")).runs())
+        .hasSize(5);
     assertThat(one.engine(1).views().list(new RunFilter("other", null, 100, "")).runs()).isEmpty();
     assertThat(one.engine(1).status().openRuns()).isEqualTo(5);
     assertThat(one.engine(1).status().endedRuns()).isEqualTo(20);

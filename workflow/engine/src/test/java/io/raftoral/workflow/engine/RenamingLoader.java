@@ -9,7 +9,10 @@ import java.nio.charset.StandardCharsets;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Loads a build of a workflow class in which another class has been renamed, and its old name no longer exists. */
+/**
+ * Loads a build of a workflow class in which another class has been renamed, and its old name no
+ * longer exists.
+ */
 final class RenamingLoader extends ClassLoader {
   private final String workflow;
   private final String nestHost;
@@ -55,7 +58,9 @@ final class RenamingLoader extends ClassLoader {
   public @Nullable InputStream getResourceAsStream(String path) {
     return path.equals(path(workflow) + ".class")
         ? new ByteArrayInputStream(renamed(workflow))
-        : path.equals(path(newName) + ".class") ? new ByteArrayInputStream(renamed(newName)) : super.getResourceAsStream(path);
+        : path.equals(path(newName) + ".class")
+            ? new ByteArrayInputStream(renamed(newName))
+            : super.getResourceAsStream(path);
   }
 
   private byte[] renamed(String name) {

@@ -18,7 +18,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The replay check in virtual time. Tests with a parameter run without and with {@code Owners.EVERY_NODE}. */
+/**
+ * The replay check in virtual time. Tests with a parameter run without and with {@code
+ * Owners.EVERY_NODE}.
+ */
 class ReplayGateTest {
   private static final int RUNS = 18;
 
@@ -69,13 +72,18 @@ class ReplayGateTest {
   }
 
   private void pay(String id) {
-    execute(new Request.Signal(id, "pay", "paid", "\"yes\"".getBytes(StandardCharsets.UTF_8), false));
+    execute(
+        new Request.Signal(id, "pay", "paid", "\"yes\"".getBytes(StandardCharsets.UTF_8), false));
   }
 
   private void execute(Request.Command command) {
     WorkflowEngine leader = cluster.engine(cluster.leader());
     var owner = leader.ownership().owners().owner(leader.requests().ownerSlot(command));
-    var response = cluster.engine(owner == null ? cluster.leader() : (int) owner.node()).requests().execute(command);
+    var response =
+        cluster
+            .engine(owner == null ? cluster.leader() : (int) owner.node())
+            .requests()
+            .execute(command);
     cluster.advance(10);
     assertThat(response).isCompleted();
   }
@@ -119,7 +127,8 @@ class ReplayGateTest {
       start("new-" + i);
       pay("new-" + i);
       cluster.advance(100);
-      assertThat(cluster.describe(cluster.leader(), "new-" + i).summary().status()).isEqualTo(RunStatus.COMPLETED);
+      assertThat(cluster.describe(cluster.leader(), "new-" + i).summary().status())
+          .isEqualTo(RunStatus.COMPLETED);
     }
   }
 
@@ -129,11 +138,17 @@ class ReplayGateTest {
     startWithSleepingOrders(everyNode);
     deploy(3, incompatible);
 
-    assertThat(build(3)).isEqualTo(new BuildStatus(build(3).id(), BuildStatus.FAILED, true, RUNS, RUNS, 0, RUNS, RUNS, List.of()));
+    assertThat(build(3))
+        .isEqualTo(
+            new BuildStatus(
+                build(3).id(), BuildStatus.FAILED, true, RUNS, RUNS, 0, RUNS, RUNS, List.of()));
     assertThat(isReady(3)).isFalse();
     assertThat(cluster.engine(3).healthChecks().problems())
         .singleElement()
-        .satisfies(problem -> assertThat(problem.message()).contains("18 runs", "order-0", "debit", "accept-build n3"));
+        .satisfies(
+            problem ->
+                assertThat(problem.message())
+                    .contains("18 runs", "order-0", "debit", "accept-build n3"));
     assertNewOrdersComplete();
     assertThat(executed).containsOnly("old");
     assertThat(cluster.engine(3).status().share()).isZero();
@@ -211,7 +226,8 @@ class ReplayGateTest {
   @ValueSource(booleans = {false, true})
   void aColdStartWithAnIncompatibleBuildReportsAndWorks(boolean everyNode) {
     startWithSleepingOrders(everyNode);
-    IntStream.rangeClosed(1, 3).forEach(node -> restartWith(node, ReplayCheck.ENFORCE, incompatible));
+    IntStream.rangeClosed(1, 3)
+        .forEach(node -> restartWith(node, ReplayCheck.ENFORCE, incompatible));
     cluster.elect(2);
     cluster.settle();
     cluster.announceAll();

@@ -29,7 +29,10 @@ class RestartTest {
   private final AtomicBoolean broken = new AtomicBoolean(true);
   private int requests;
 
-  /** Charges once, sets a variable, waits, runs branches and a child, receives a signal, and fails while it is broken. */
+  /**
+   * Charges once, sets a variable, waits, runs branches and a child, receives a signal, and fails
+   * while it is broken.
+   */
   private final WorkflowType<String, String> order =
       WorkflowType.of(
           "order",
@@ -38,7 +41,10 @@ class RestartTest {
           String.class,
           (context, input) -> {
             int charge =
-                context.<Integer>sideEffect("charge", Integer.class, effect -> charges.incrementAndGet()).call();
+                context
+                    .<Integer>sideEffect(
+                        "charge", Integer.class, effect -> charges.incrementAndGet())
+                    .call();
             context.replicated("charge", Integer.class, 0).set(charge);
             context.sleep(Duration.ofSeconds(10));
             List<String> both =
@@ -49,7 +55,8 @@ class RestartTest {
                           context.sleep(Duration.ofSeconds(1));
                           return "b";
                         }));
-            ChildWorkflow<String> child = context.startChild(PART, context.workflowId() + "-part", "c");
+            ChildWorkflow<String> child =
+                context.startChild(PART, context.workflowId() + "-part", "c");
             String signal = context.receive("go", String.class);
             if (broken.get()) {
               throw new IllegalStateException("a bug");
@@ -70,7 +77,12 @@ class RestartTest {
 
   private static void signal(TestCluster cluster) {
     byte[] value = "\"s\"".getBytes(StandardCharsets.UTF_8);
-    done(cluster, cluster.engine(cluster.leader()).requests().execute(new Request.Signal("w", "r", "go", value, false)));
+    done(
+        cluster,
+        cluster
+            .engine(cluster.leader())
+            .requests()
+            .execute(new Request.Signal("w", "r", "go", value, false)));
     cluster.settle();
   }
 
@@ -83,7 +95,12 @@ class RestartTest {
   }
 
   private void restart(TestCluster cluster, long position) {
-    done(cluster, cluster.engine(cluster.leader()).requests().execute(new Request.Restart("w", position, 0, "restart-" + ++requests)));
+    done(
+        cluster,
+        cluster
+            .engine(cluster.leader())
+            .requests()
+            .execute(new Request.Restart("w", position, 0, "restart-" + ++requests)));
   }
 
   private static List<String> kinds(TestCluster cluster) {
@@ -113,7 +130,9 @@ class RestartTest {
         assertThat(charges).hasValue(charge);
         for (int node = 1; node <= nodes; node++) {
           RunDescription run = cluster.describe(node, "w");
-          assertThat(run.result()).as("%s of %s: %s", position, kinds, run).isEqualTo("\"" + charge + "abc!s\"");
+          assertThat(run.result())
+              .as("%s of %s: %s", position, kinds, run)
+              .isEqualTo("\"" + charge + "abc!s\"");
           assertThat(run.variables()).containsEntry("charge", String.valueOf(charge));
         }
       }
@@ -158,7 +177,8 @@ class RestartTest {
     three.advance(12_000);
     TestGroup group = three.node(1).group;
     group.mode(TestGroup.Mode.HOLD);
-    CompletableFuture<?> late = three.engine(1).requests().execute(new Request.Restart("w", 2, 0, "late"));
+    CompletableFuture<?> late =
+        three.engine(1).requests().execute(new Request.Restart("w", 2, 0, "late"));
     group.mode(TestGroup.Mode.APPEND);
     signal(three);
 
@@ -252,7 +272,9 @@ class RestartTest {
             String.class,
             (context, input) -> {
               context.onSignal("hello", String.class, any -> {});
-              return context.<String>all(List.of(() -> context.receive("go", String.class))).getFirst();
+              return context
+                  .<String>all(List.of(() -> context.receive("go", String.class)))
+                  .getFirst();
             });
     TestCluster three = TestCluster.of(3, listener);
     three.elect(1);
@@ -260,7 +282,13 @@ class RestartTest {
     three.submit("listener", "w", "\"\"");
     three.settle();
     for (String signal : List.of("hello", "go")) {
-      var sent = three.engine(1).requests().execute(new Request.Signal("w", signal, signal, "\"x\"".getBytes(StandardCharsets.UTF_8), false));
+      var sent =
+          three
+              .engine(1)
+              .requests()
+              .execute(
+                  new Request.Signal(
+                      "w", signal, signal, "\"x\"".getBytes(StandardCharsets.UTF_8), false));
       three.settle();
       assertThat(sent).isCompleted();
     }
@@ -281,7 +309,8 @@ class RestartTest {
             String.class,
             (context, input) -> {
               ReplicatedVar<String> seen = context.replicated("seen", String.class, input);
-              context.onUpdate("add", String.class, String.class, more -> seen.update(before -> before + more));
+              context.onUpdate(
+                  "add", String.class, String.class, more -> seen.update(before -> before + more));
               context.sleep(Duration.ofSeconds(1));
               seen.set(seen.get() + context.receive("word", String.class));
               context.receive("end", String.class);
@@ -298,8 +327,11 @@ class RestartTest {
       send(three, "word", "r3", "three", false);
       done(
           three,
-          three.engine(three.leader()).requests().execute(
-              new Request.Restart("w", 1, 0, "restart", Request.Command.ANY_RUN, "", drops)));
+          three
+              .engine(three.leader())
+              .requests()
+              .execute(
+                  new Request.Restart("w", 1, 0, "restart", Request.Command.ANY_RUN, "", drops)));
       three.advance(2_000);
       send(three, "word", "r1", "one", false);
       send(three, "end", "r4", "", false);
@@ -312,8 +344,14 @@ class RestartTest {
     }
   }
 
-  private static void send(TestCluster cluster, String name, String requestId, String value, boolean update) {
+  private static void send(
+      TestCluster cluster, String name, String requestId, String value, boolean update) {
     byte[] json = ("\"" + value + "\"").getBytes(StandardCharsets.UTF_8);
-    done(cluster, cluster.engine(cluster.leader()).requests().execute(new Request.Signal("w", requestId, name, json, update)));
+    done(
+        cluster,
+        cluster
+            .engine(cluster.leader())
+            .requests()
+            .execute(new Request.Signal("w", requestId, name, json, update)));
   }
 }

@@ -25,7 +25,8 @@ class RetentionTest {
   private final ProgramWorkflow program = new ProgramWorkflow();
 
   private TestCluster three() {
-    TestCluster three = program.on(TestCluster.of(3, config -> config.withRetentionMs(RETENTION_MS), program.type));
+    TestCluster three =
+        program.on(TestCluster.of(3, config -> config.withRetentionMs(RETENTION_MS), program.type));
     three.elect(1);
     three.settle();
     return three;
@@ -96,7 +97,8 @@ class RetentionTest {
 
   @Test
   void deletionKeepsUpWithRunsThatFinishFasterThanItsBaseRate() {
-    TestCluster one = program.on(TestCluster.of(1, config -> config.withRetentionMs(1_000), program.type));
+    TestCluster one =
+        program.on(TestCluster.of(1, config -> config.withRetentionMs(1_000), program.type));
     one.elect(1);
     one.settle();
     // 8,000 runs per second, where the base rate is 3,200.
@@ -107,7 +109,9 @@ class RetentionTest {
       one.advance(10);
     }
 
-    assertThat(one.engine(1).status().endedRuns()).as("one retention period's worth, and one pause between passes").isBetween(7_000L, 10_000L);
+    assertThat(one.engine(1).status().endedRuns())
+        .as("one retention period's worth, and one pause between passes")
+        .isBetween(7_000L, 10_000L);
   }
 
   @Test
@@ -120,7 +124,8 @@ class RetentionTest {
     TestCluster three = withCompletedAndFailedRuns(new RetentionPolicy(RETENTION_MS, rules));
 
     three.advance(2 * RETENTION_MS);
-    assertThat(ids(three)).containsExactlyInAnyOrder("order failed", "audit completed", "audit failed");
+    assertThat(ids(three))
+        .containsExactlyInAnyOrder("order failed", "audit completed", "audit failed");
     three.advance(2 * RETENTION_MS);
     assertThat(ids(three)).containsExactlyInAnyOrder("audit completed", "audit failed");
     three.advance(2 * RETENTION_MS);
@@ -132,17 +137,25 @@ class RetentionTest {
 
   @Test
   void withoutADefaultRunsThatNoRuleMatchesAreKept() {
-    List<RetentionRule> rules = List.of(new RetentionRule("order", RunStatus.COMPLETED, Duration.ofMillis(RETENTION_MS)));
-    TestCluster three = withCompletedAndFailedRuns(new RetentionPolicy(EngineConfig.KEEP_FOREVER, rules));
+    List<RetentionRule> rules =
+        List.of(new RetentionRule("order", RunStatus.COMPLETED, Duration.ofMillis(RETENTION_MS)));
+    TestCluster three =
+        withCompletedAndFailedRuns(new RetentionPolicy(EngineConfig.KEEP_FOREVER, rules));
 
     three.advance(10 * RETENTION_MS);
 
-    assertThat(ids(three)).containsExactlyInAnyOrder("order failed", "audit completed", "audit failed");
+    assertThat(ids(three))
+        .containsExactlyInAnyOrder("order failed", "audit completed", "audit failed");
     alike(three);
   }
 
   private static TestCluster withCompletedAndFailedRuns(RetentionPolicy policy) {
-    TestCluster three = TestCluster.of(3, config -> config.withRetention(policy), failingOnRequest("order"), failingOnRequest("audit"));
+    TestCluster three =
+        TestCluster.of(
+            3,
+            config -> config.withRetention(policy),
+            failingOnRequest("order"),
+            failingOnRequest("audit"));
     three.elect(1);
     three.settle();
     for (String type : List.of("order", "audit")) {
@@ -168,7 +181,9 @@ class RetentionTest {
   }
 
   private static List<String> ids(TestCluster cluster) {
-    return cluster.engine(2).views().list(RunFilter.ALL).runs().stream().map(RunSummary::workflowId).toList();
+    return cluster.engine(2).views().list(RunFilter.ALL).runs().stream()
+        .map(RunSummary::workflowId)
+        .toList();
   }
 
   @Test
@@ -220,7 +235,9 @@ class RetentionTest {
               return parts.stream().map(ChildWorkflow::result).distinct().toList().toString();
             });
     TestCluster three =
-        program.on(TestCluster.of(3, config -> config.withRetentionMs(RETENTION_MS), program.type, parent));
+        program.on(
+            TestCluster.of(
+                3, config -> config.withRetentionMs(RETENTION_MS), program.type, parent));
     three.elect(1);
     three.settle();
     three.submit("parent", "w", "\"\"");

@@ -42,7 +42,8 @@ class RunMemoryTest extends Scenarios {
   /** How many runs with a large value fit into the budget, at twice its size each. */
   private static final int FITTING = BUDGET_BYTES / (2 * LARGE.length());
 
-  private static final RetryPolicy EVERY_SECOND = RetryPolicy.exponential(1_000, Duration.ofSeconds(1)).withMaxBackoff(Duration.ofSeconds(1));
+  private static final RetryPolicy EVERY_SECOND =
+      RetryPolicy.exponential(1_000, Duration.ofSeconds(1)).withMaxBackoff(Duration.ofSeconds(1));
 
   /** The IDs for which the service has answered, once for each call. */
   private final List<String> served = new ArrayList<>();
@@ -61,7 +62,10 @@ class RunMemoryTest extends Scenarios {
   private TestCluster cluster(boolean shared, long budgetBytes, WorkflowCode<String, String> code) {
     TestCluster three =
         TestCluster.unopened(
-            3, config -> config.withLimits(config.limits().withMaxRunMemoryBytes(budgetBytes)), type(counted(code)), CHILD);
+            3,
+            config -> config.withLimits(config.limits().withMaxRunMemoryBytes(budgetBytes)),
+            type(counted(code)),
+            CHILD);
     cluster.set((shared ? three.share() : three).open());
     three.elect(1);
     three.settle();
@@ -117,8 +121,12 @@ class RunMemoryTest extends Scenarios {
   /** Sends a request to the node that carries it out. */
   private static CompletableFuture<Answer> ask(TestCluster three, Request.Command command) {
     WorkflowEngine leader = three.engine(three.leader());
-    var owner = leader.requests().isForOwner(command) ? leader.ownership().owners().owner(leader.requests().ownerSlot(command)) : null;
-    CompletableFuture<Answer> answer = (owner == null ? leader : three.engine((int) owner.node())).requests().execute(command);
+    var owner =
+        leader.requests().isForOwner(command)
+            ? leader.ownership().owners().owner(leader.requests().ownerSlot(command))
+            : null;
+    CompletableFuture<Answer> answer =
+        (owner == null ? leader : three.engine((int) owner.node())).requests().execute(command);
     three.advance(2);
     return answer;
   }
@@ -140,7 +148,12 @@ class RunMemoryTest extends Scenarios {
   }
 
   private void signalAll(TestCluster three, String value) {
-    ids().forEach(id -> done(three, new Request.Signal(id, "r" + request++, "go", json('"' + value + '"'), false)));
+    ids()
+        .forEach(
+            id ->
+                done(
+                    three,
+                    new Request.Signal(id, "r" + request++, "go", json('"' + value + '"'), false)));
   }
 
   private static RunMemory.Usage usage(TestCluster three, int node) {
@@ -149,8 +162,12 @@ class RunMemoryTest extends Scenarios {
 
   private static void assertWithinBudget(TestCluster three) {
     for (int node = 1; node <= 3; node++) {
-      assertThat(usage(three, node).usedBytes()).as("used on n%s", node).isLessThanOrEqualTo(BUDGET_BYTES);
-      assertThat(usage(three, node).loadedRuns()).as("loaded on n%s", node).isLessThanOrEqualTo(FITTING);
+      assertThat(usage(three, node).usedBytes())
+          .as("used on n%s", node)
+          .isLessThanOrEqualTo(BUDGET_BYTES);
+      assertThat(usage(three, node).loadedRuns())
+          .as("loaded on n%s", node)
+          .isLessThanOrEqualTo(FITTING);
     }
   }
 
@@ -169,7 +186,10 @@ class RunMemoryTest extends Scenarios {
   private void assertAllServedOnce(TestCluster three) {
     assertDrains(three);
     assertThat(served).containsExactlyInAnyOrderElementsOf(ids());
-    ids().forEach(id -> assertThat(three.describe(1, id).result()).isEqualTo("\"" + LARGE.length() + "\""));
+    ids()
+        .forEach(
+            id ->
+                assertThat(three.describe(1, id).result()).isEqualTo("\"" + LARGE.length() + "\""));
   }
 
   @ParameterizedTest(name = "every node owns runs: {0}")
@@ -221,8 +241,10 @@ class RunMemoryTest extends Scenarios {
                   switch (source) {
                     case SIGNAL -> signal;
                     case VARIABLE -> context.replicated("v", String.class, "").update(_ -> LARGE);
-                    case EFFECT_RESULT -> context.sideEffect("load", String.class, _ -> LARGE).call();
-                    case CHILD_RESULT -> context.startChild(CHILD, context.workflowId() + "/c", LARGE).result();
+                    case EFFECT_RESULT ->
+                        context.sideEffect("load", String.class, _ -> LARGE).call();
+                    case CHILD_RESULT ->
+                        context.startChild(CHILD, context.workflowId() + "/c", LARGE).result();
                   };
               return callService(context, value);
             });
@@ -261,7 +283,8 @@ class RunMemoryTest extends Scenarios {
         cluster(
             false,
             (context, input) -> {
-              List<Callable<String>> branches = List.of(() -> context.receive("go", String.class), () -> "");
+              List<Callable<String>> branches =
+                  List.of(() -> context.receive("go", String.class), () -> "");
               var _ = context.all(branches);
               return callService(context, input);
             });
@@ -289,7 +312,9 @@ class RunMemoryTest extends Scenarios {
     three.advance(30_000);
     assertThat(three.engine(1).status().asleepRuns()).isEqualTo(RUNS);
     assertThat(usage(three, 1).usedBytes()).isZero();
-    assertThat(three.describe(2, "w0").activities()).extracting(RunActivity::kind).containsExactly("timer");
+    assertThat(three.describe(2, "w0").activities())
+        .extracting(RunActivity::kind)
+        .containsExactly("timer");
 
     three.advance(91_000);
     assertThat(three.engine(1).status().asleepRuns()).isZero();
@@ -305,7 +330,10 @@ class RunMemoryTest extends Scenarios {
             shared,
             (context, input) ->
                 context
-                    .sideEffect("call", String.class, effect -> served.add(effect.workflowId()) ? "" + input.length() : "")
+                    .sideEffect(
+                        "call",
+                        String.class,
+                        effect -> served.add(effect.workflowId()) ? "" + input.length() : "")
                     .withLimit("q")
                     .call());
     done(three, new Request.PutQueue("q", QueueLimits.atMost(1), false, "put"));
@@ -328,8 +356,18 @@ class RunMemoryTest extends Scenarios {
     done(three, new Request.PutQueue("q", QueueLimits.NONE, false, "put"));
     done(three, new Request.ChangeQueue("q", Request.ChangeQueue.Kind.PAUSE, "pause"));
     for (String id : ids()) {
-      Request.Start withTimeout = new Request.Start("w", 0, id, json('"' + LARGE + '"'), 60_000, Map.of());
-      done(three, new Request.StartAgain(withTimeout, "r" + request++, IdReuse.NEVER, "", new byte[0], false, QueueEntry.in("q")));
+      Request.Start withTimeout =
+          new Request.Start("w", 0, id, json('"' + LARGE + '"'), 60_000, Map.of());
+      done(
+          three,
+          new Request.StartAgain(
+              withTimeout,
+              "r" + request++,
+              IdReuse.NEVER,
+              "",
+              new byte[0],
+              false,
+              QueueEntry.in("q")));
     }
     done(three, new Request.ChangeQueue("q", Request.ChangeQueue.Kind.RESUME, "resume"));
     three.advance(500);
@@ -346,7 +384,9 @@ class RunMemoryTest extends Scenarios {
 
     assertThat(served).hasSizeBetween(1, FITTING);
     assertThat(usage(three, 1).queuedRuns()).isEqualTo(RUNS - served.size());
-    assertThat(three.describe(1, ids().getLast()).activities()).extracting(RunActivity::kind).containsExactly("memory");
+    assertThat(three.describe(1, ids().getLast()).activities())
+        .extracting(RunActivity::kind)
+        .containsExactly("memory");
     done(three, new Request.Start("child", 0, "other", json("\"in\"")));
     assertThat(three.describe(1, "other").summary().status()).isEqualTo(RunStatus.COMPLETED);
     assertAllServedOnce(three);
@@ -389,7 +429,9 @@ class RunMemoryTest extends Scenarios {
             10_000,
             (context, input) -> {
               context.sleep(Duration.ofSeconds(1));
-              return input.startsWith("again") ? context.continueAsNew(LARGE) : callService(context, input);
+              return input.startsWith("again")
+                  ? context.continueAsNew(LARGE)
+                  : callService(context, input);
             });
     done(three, start("w", "again" + LARGE));
     done(three, new Request.Restart("w", 0, 0, "restart"));
@@ -412,7 +454,9 @@ class RunMemoryTest extends Scenarios {
 
     assertThat(accepted).isBetween(30, 100);
     assertThat(answer.exceptionNow())
-        .isInstanceOfSatisfying(RefusedException.class, refused -> assertThat(refused.code()).isEqualTo(RefusedException.Code.OVERLOADED))
+        .isInstanceOfSatisfying(
+            RefusedException.class,
+            refused -> assertThat(refused.code()).isEqualTo(RefusedException.Code.OVERLOADED))
         .hasMessageContaining("maxRunMemoryBytes");
     assertDrains(three);
     assertThat(served).hasSize(accepted);

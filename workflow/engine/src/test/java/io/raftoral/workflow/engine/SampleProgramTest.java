@@ -12,7 +12,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 
-/** The program with which Raftoral was first described: a retry loop around a call, whose state is replicated. */
+/**
+ * The program with which Raftoral was first described: a retry loop around a call, whose state is
+ * replicated.
+ */
 class SampleProgramTest {
   private final AtomicReference<TestCluster> cluster = new AtomicReference<>();
 
@@ -61,10 +64,13 @@ class SampleProgramTest {
     three.settle();
 
     assertThat(started).isCompleted();
-    assertThat(endOnFollower).isCompletedWithValueMatching(end -> "\"answer 3\"".equals(end.result()));
+    assertThat(endOnFollower)
+        .isCompletedWithValueMatching(end -> "\"answer 3\"".equals(end.result()));
     assertThat(three.world.calls()).hasSize(3).allMatch(call -> call.context().node().equals("n1"));
     for (int node = 1; node <= 3; node++) {
-      assertThat(three.variables(node, "w")).containsEntry("retry_count", "3").containsEntry("result", "\"answer 3\"");
+      assertThat(three.variables(node, "w"))
+          .containsEntry("retry_count", "3")
+          .containsEntry("result", "\"answer 3\"");
       assertThat(three.describe(node, "w").summary().status()).isEqualTo(RunStatus.COMPLETED);
     }
     assertThat(three.digests()).containsOnly(three.digests().getFirst());

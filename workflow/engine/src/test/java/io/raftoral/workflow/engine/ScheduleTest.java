@@ -64,7 +64,15 @@ class ScheduleTest {
   private static Schedule timed(ScheduleTiming timing) {
     Schedule every = everyMinute(OverlapPolicy.ALLOW, 1);
     return new Schedule(
-        "s", "sleeper", every.input(), timing, every.overlap(), every.catchUpMs(), Map.of(), 0, Schedule.Progress.NONE);
+        "s",
+        "sleeper",
+        every.input(),
+        timing,
+        every.overlap(),
+        every.catchUpMs(),
+        Map.of(),
+        0,
+        Schedule.Progress.NONE);
   }
 
   private static Schedule everyMinute(OverlapPolicy overlap, int seconds) {
@@ -81,14 +89,20 @@ class ScheduleTest {
   }
 
   private void create(TestCluster cluster, Schedule schedule) {
-    done(cluster, cluster.engine(cluster.leader()).requests().execute(new Request.CreateSchedule(schedule, "r" + request++)));
+    done(
+        cluster,
+        cluster
+            .engine(cluster.leader())
+            .requests()
+            .execute(new Request.CreateSchedule(schedule, "r" + request++)));
   }
 
   private void change(TestCluster cluster, String id, ChangeSchedule.Kind kind) {
     change(cluster, id, kind, 0, 0);
   }
 
-  private void change(TestCluster cluster, String id, ChangeSchedule.Kind kind, long fromMs, long toMs) {
+  private void change(
+      TestCluster cluster, String id, ChangeSchedule.Kind kind, long fromMs, long toMs) {
     ChangeSchedule change = new ChangeSchedule(id, kind, fromMs, toMs, "r" + request++, seen);
     done(cluster, cluster.engine(cluster.leader()).requests().execute(change));
   }
@@ -102,7 +116,8 @@ class ScheduleTest {
   }
 
   private static List<RunSummary> runs(TestCluster cluster) {
-    List<RunSummary> runs = new ArrayList<>(cluster.engine(cluster.leader()).views().list(RunFilter.ALL).runs());
+    List<RunSummary> runs =
+        new ArrayList<>(cluster.engine(cluster.leader()).views().list(RunFilter.ALL).runs());
     runs.sort(java.util.Comparator.comparing(RunSummary::workflowId));
     return runs;
   }
@@ -143,7 +158,10 @@ class ScheduleTest {
   void itKnowsHowItsLastRunsHaveEndedAndTheLeaderCountsThoseThatFail() {
     WorkflowType<Integer, Integer> fails =
         WorkflowType.of(
-            "sleeper", 1, Integer.class, Integer.class,
+            "sleeper",
+            1,
+            Integer.class,
+            Integer.class,
             (context, input) -> {
               if (context.dueTime().orElseThrow().toEpochMilli() % (5 * MINUTE) != 0) {
                 throw new IllegalStateException("not now");
@@ -158,7 +176,9 @@ class ScheduleTest {
     create(three, everyMinute(OverlapPolicy.SKIP, 1));
 
     three.advance(MINUTE);
-    assertThat(progress(three).ends()).extracting(Schedule.End::status).containsExactly(RunStatus.FAILED);
+    assertThat(progress(three).ends())
+        .extracting(Schedule.End::status)
+        .containsExactly(RunStatus.FAILED);
     assertThat(three.engine(1).status().failingSchedules()).as("once is no habit").isZero();
     three.advance(MINUTE);
     assertThat(three.engine(1).status().failingSchedules()).isEqualTo(1);
@@ -171,7 +191,12 @@ class ScheduleTest {
     assertThat(three.engine(2).status().failingSchedules()).isZero();
     assertThat(progress(three).ends())
         .extracting(Schedule.End::status)
-        .containsExactly(RunStatus.COMPLETED, RunStatus.FAILED, RunStatus.FAILED, RunStatus.FAILED, RunStatus.FAILED);
+        .containsExactly(
+            RunStatus.COMPLETED,
+            RunStatus.FAILED,
+            RunStatus.FAILED,
+            RunStatus.FAILED,
+            RunStatus.FAILED);
     three.advance(20 * MINUTE);
     assertThat(progress(three).ends()).hasSize(10);
     alike(three);
@@ -183,13 +208,23 @@ class ScheduleTest {
     Schedule plain = everyMinute(OverlapPolicy.SKIP, 1);
     Schedule schedule =
         new Schedule(
-            "s", plain.type(), plain.input(), plain.timing(), plain.overlap(), plain.catchUpMs(), Map.of("tenant", "blue"), 0,
+            "s",
+            plain.type(),
+            plain.input(),
+            plain.timing(),
+            plain.overlap(),
+            plain.catchUpMs(),
+            Map.of("tenant", "blue"),
+            0,
             Schedule.Progress.NONE);
-    assertThatThrownBy(() -> create(three, schedule)).hasMessageContaining("creating schedule \"s\" with headers");
+    assertThatThrownBy(() -> create(three, schedule))
+        .hasMessageContaining("creating schedule \"s\" with headers");
 
     three.announceAll();
     create(three, schedule);
-    assertThatThrownBy(() -> create(three, plain)).as("one without headers").hasMessageContaining("there is another schedule");
+    assertThatThrownBy(() -> create(three, plain))
+        .as("one without headers")
+        .hasMessageContaining("there is another schedule");
     three.advance(MINUTE);
     String run = runs(three).getFirst().workflowId();
     assertThat(three.describe(2, run).headers()).isEqualTo(schedule.headers());
@@ -198,7 +233,8 @@ class ScheduleTest {
 
   @Test
   void noTimeIsStartedTwiceOrLostWhenTheLeaderDiesAtAnyPointOfIt() {
-    // How many entries the dying leader still gets to its successor, out of those that the due time makes.
+    // How many entries the dying leader still gets to its successor, out of those that the due time
+    // makes.
     for (int kept = 0; kept <= 3; kept++) {
       for (boolean late : new boolean[] {false, true}) {
         TestCluster three = cluster(3);
@@ -320,11 +356,14 @@ class ScheduleTest {
 
   @Test
   void whatHappensWhenRunsOverlapIsTheSchedulesPolicy() {
-    assertThat(overlapping(OverlapPolicy.SKIP)).containsExactly("COMPLETED", "RUNNING", "2 skipped, 0 wait");
+    assertThat(overlapping(OverlapPolicy.SKIP))
+        .containsExactly("COMPLETED", "RUNNING", "2 skipped, 0 wait");
     assertThat(overlapping(OverlapPolicy.ALLOW))
         .containsExactly("COMPLETED", "COMPLETED", "RUNNING", "RUNNING", "0 skipped, 0 wait");
-    assertThat(overlapping(OverlapPolicy.BUFFER_ONE)).containsExactly("COMPLETED", "RUNNING", "1 skipped, 1 wait");
-    assertThat(overlapping(OverlapPolicy.BUFFER_ALL)).containsExactly("COMPLETED", "RUNNING", "0 skipped, 2 wait");
+    assertThat(overlapping(OverlapPolicy.BUFFER_ONE))
+        .containsExactly("COMPLETED", "RUNNING", "1 skipped, 1 wait");
+    assertThat(overlapping(OverlapPolicy.BUFFER_ALL))
+        .containsExactly("COMPLETED", "RUNNING", "0 skipped, 2 wait");
     assertThat(overlapping(OverlapPolicy.CANCEL_OTHER))
         .containsExactly("CANCELLED", "CANCELLED", "CANCELLED", "RUNNING", "0 skipped, 0 wait");
     assertThat(overlapping(OverlapPolicy.TERMINATE_OTHER))
@@ -385,7 +424,12 @@ class ScheduleTest {
   }
 
   private void put(TestCluster cluster, Schedule schedule) {
-    done(cluster, cluster.engine(cluster.leader()).requests().execute(new Request.CreateSchedule(schedule, "r" + request++, true, seen)));
+    done(
+        cluster,
+        cluster
+            .engine(cluster.leader())
+            .requests()
+            .execute(new Request.CreateSchedule(schedule, "r" + request++, true, seen)));
   }
 
   @Test
@@ -405,8 +449,10 @@ class ScheduleTest {
     three.advance(20 * MINUTE);
     assertThat(runs(three)).hasSize(3);
     assertThat(progress(three).nextMs() % (10 * MINUTE)).isZero();
-    assertThat(runs(three).getFirst().workflowId()).isEqualTo("s@" + Instant.ofEpochMilli(fromMs + MINUTE));
-    assertThat(refusal(() -> create(three, everyMinute(OverlapPolicy.SKIP, 1)))).isEqualTo(RefusedException.Code.ID_IN_USE);
+    assertThat(runs(three).getFirst().workflowId())
+        .isEqualTo("s@" + Instant.ofEpochMilli(fromMs + MINUTE));
+    assertThat(refusal(() -> create(three, everyMinute(OverlapPolicy.SKIP, 1))))
+        .isEqualTo(RefusedException.Code.ID_IN_USE);
     alike(three);
   }
 
@@ -465,7 +511,8 @@ class ScheduleTest {
     create(one, everyMinute(OverlapPolicy.SKIP, 1));
     look(one);
     change(one, "s", ChangeSchedule.Kind.DELETE);
-    assertThat(refusal(() -> put(one, everyMinute(OverlapPolicy.SKIP, 2)))).isEqualTo(RefusedException.Code.ID_IN_USE);
+    assertThat(refusal(() -> put(one, everyMinute(OverlapPolicy.SKIP, 2))))
+        .isEqualTo(RefusedException.Code.ID_IN_USE);
     String former = seen;
     seen = "";
     one.advance(MINUTE);
@@ -507,8 +554,10 @@ class ScheduleTest {
 
   @Test
   void anotherTypeIsStartedInAVersionOfItsOwn() {
-    WorkflowType<Integer, Integer> other = WorkflowType.of("other", 7, Integer.class, Integer.class, (context, input) -> -input);
-    for (OverlapPolicy overlap : new OverlapPolicy[] {OverlapPolicy.BUFFER_ALL, OverlapPolicy.SKIP}) {
+    WorkflowType<Integer, Integer> other =
+        WorkflowType.of("other", 7, Integer.class, Integer.class, (context, input) -> -input);
+    for (OverlapPolicy overlap :
+        new OverlapPolicy[] {OverlapPolicy.BUFFER_ALL, OverlapPolicy.SKIP}) {
       TestCluster one = TestCluster.of(1, SLEEPER, other);
       one.elect(1);
       one.settle();
@@ -520,10 +569,21 @@ class ScheduleTest {
       put(
           one,
           new Schedule(
-              "s", "other", minutely.input(), minutely.timing(), overlap, minutely.catchUpMs(), Map.of(), 0, Schedule.Progress.NONE));
+              "s",
+              "other",
+              minutely.input(),
+              minutely.timing(),
+              overlap,
+              minutely.catchUpMs(),
+              Map.of(),
+              0,
+              Schedule.Progress.NONE));
       one.advance(5 * MINUTE);
       assertThat(runs(one).getLast().type()).isEqualTo("other");
-      assertThat(runs(one)).filteredOn(run -> run.type().equals("other")).hasSizeGreaterThan(4).allMatch(run -> run.version() == 7);
+      assertThat(runs(one))
+          .filteredOn(run -> run.type().equals("other"))
+          .hasSizeGreaterThan(4)
+          .allMatch(run -> run.version() == 7);
       assertThat(runs(one)).extracting(RunSummary::status).containsOnly(RunStatus.COMPLETED);
     }
   }
@@ -534,7 +594,8 @@ class ScheduleTest {
     put(three, everyMinute(OverlapPolicy.SKIP, 1));
     put(three, everyMinute(OverlapPolicy.SKIP, 1));
     assertThatThrownBy(() -> put(three, everyMinute(OverlapPolicy.ALLOW, 1)))
-        .hasMessageContaining("changing schedule \"s\" needs every member of the cluster to run a newer release");
+        .hasMessageContaining(
+            "changing schedule \"s\" needs every member of the cluster to run a newer release");
     three.announceAll();
     put(three, everyMinute(OverlapPolicy.ALLOW, 1));
     assertThat(known(three).overlap()).isEqualTo(OverlapPolicy.ALLOW);
@@ -552,7 +613,9 @@ class ScheduleTest {
               context.sleep(Duration.ofSeconds(90));
               return more > 1
                   ? context.continueAsNew(more - 1)
-                  : context.dueTime().map(Instant::toString).orElse("none") + " " + context.workflowId();
+                  : context.dueTime().map(Instant::toString).orElse("none")
+                      + " "
+                      + context.workflowId();
             });
     TestCluster three = TestCluster.of(3, daily);
     three.elect(1);
@@ -560,15 +623,19 @@ class ScheduleTest {
     Schedule schedule = everyMinute(OverlapPolicy.BUFFER_ONE, 2);
     create(three, schedule);
     three.advance(10 * MINUTE);
-    List<RunSummary> ended = runs(three).stream().filter(run -> run.status() == RunStatus.COMPLETED).toList();
+    List<RunSummary> ended =
+        runs(three).stream().filter(run -> run.status() == RunStatus.COMPLETED).toList();
     assertThat(ended).hasSizeGreaterThan(1);
     for (RunSummary run : ended) {
       String time = run.workflowId().substring("s@".length());
-      assertThat(three.describe(2, run.workflowId()).result()).isEqualTo("\"" + time + " " + run.workflowId() + "\"");
+      assertThat(three.describe(2, run.workflowId()).result())
+          .isEqualTo("\"" + time + " " + run.workflowId() + "\"");
     }
     three.submit("sleeper", "s@noon", "1");
     three.advance(2 * MINUTE);
-    assertThat(three.describe(2, "s@noon").result()).as("started by a client").isEqualTo("\"none s@noon\"");
+    assertThat(three.describe(2, "s@noon").result())
+        .as("started by a client")
+        .isEqualTo("\"none s@noon\"");
     alike(three);
   }
 

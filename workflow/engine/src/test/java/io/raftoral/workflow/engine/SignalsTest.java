@@ -16,7 +16,8 @@ import org.junit.jupiter.api.Test;
 
 /** Signals, updates and queries of a run, whatever happens to its nodes. */
 class SignalsTest extends Scenarios {
-  // --------------------------------------------------------------------------------------------- signals
+  // ---------------------------------------------------------------------------------------------
+  // signals
 
   @Test
   void signalsAreReceivedInOrderAndOnceWhateverHappensInBetween() {
@@ -41,7 +42,9 @@ class SignalsTest extends Scenarios {
               for (int i = 0; i < 8; i++) {
                 seen.append(context.receive("often", String.class));
               }
-              return seen + context.receive("early", String.class) + context.poll("early", String.class).orElse("-");
+              return seen
+                  + context.receive("early", String.class)
+                  + context.poll("early", String.class).orElse("-");
             });
     send(three, "early", "e", "x", false);
     for (int i = 0; i < 8; i++) {
@@ -89,7 +92,8 @@ class SignalsTest extends Scenarios {
     everywhere(
         (context, input) -> {
           ReplicatedVar<String> seen = context.replicated("seen", String.class, "");
-          context.<String>onSignal("add", String.class, value -> seen.update(before -> before + value));
+          context.<String>onSignal(
+              "add", String.class, value -> seen.update(before -> before + value));
           context.sleep(Duration.ofSeconds(10));
           String early = seen.get();
           boolean enough = context.await(() -> seen.get().length() >= 3, Duration.ofSeconds(60));
@@ -120,17 +124,25 @@ class SignalsTest extends Scenarios {
               context.await(() -> false);
               return "";
             });
-    CompletableFuture<?> nobody = three.engine(1).requests().execute(new Request.Signal("nobody", "r", "a", json("1"), false));
+    CompletableFuture<?> nobody =
+        three
+            .engine(1)
+            .requests()
+            .execute(new Request.Signal("nobody", "r", "a", json("1"), false));
     three.settle();
-    assertThat(nobody.exceptionNow()).isInstanceOf(RefusedException.class).hasMessageContaining("no workflow");
+    assertThat(nobody.exceptionNow())
+        .isInstanceOf(RefusedException.class)
+        .hasMessageContaining("no workflow");
 
     send(three, "bad", "r", "x", false);
     assertThat(three.describe(2, "w").failureMessage()).contains("handler of \"bad\"");
     CompletableFuture<?> late = sent(three, "bad", "r2", "x", false);
-    assertThat(((RefusedException) late.exceptionNow()).code()).isEqualTo(RefusedException.Code.RUN_ENDED);
+    assertThat(((RefusedException) late.exceptionNow()).code())
+        .isEqualTo(RefusedException.Code.RUN_ENDED);
   }
 
-  // --------------------------------------------------------------------------------------------- updates
+  // ---------------------------------------------------------------------------------------------
+  // updates
 
   private static final WorkflowCode<String, String> BASKET =
       (context, input) -> {
@@ -159,14 +171,18 @@ class SignalsTest extends Scenarios {
       assertThat(text(three.engine(node).waits().awaitUpdate("w", "r1").join())).isEqualTo("1");
       assertThat(text(three.engine(node).waits().awaitUpdate("w", "r2").join()))
           .isEqualTo(IllegalArgumentException.class.getName());
-      assertThat(new String(three.engine(node).views().query("w", "sum", json("null")), StandardCharsets.UTF_8))
+      assertThat(
+              new String(
+                  three.engine(node).views().query("w", "sum", json("null")),
+                  StandardCharsets.UTF_8))
           .isEqualTo("1");
     }
     CompletableFuture<Result> waiting = three.engine(3).waits().awaitUpdate("w", "r3");
     send(three, "add", "r3", "yz", true);
     assertThat(text(waiting.join())).isEqualTo("3");
     assertThat(three.describe(1, "w").result()).isEqualTo("\"sum 3\"");
-    assertThat(three.engine(2).waits().awaitUpdate("w", "never").exceptionNow()).isInstanceOf(RefusedException.class);
+    assertThat(three.engine(2).waits().awaitUpdate("w", "never").exceptionNow())
+        .isInstanceOf(RefusedException.class);
   }
 
   @Test
@@ -183,13 +199,17 @@ class SignalsTest extends Scenarios {
   @Test
   void aDeclaredQueryIsAnsweredFromCommittedVariablesOfARunThatHasEndedToo() {
     WorkflowType<String, String> type =
-        type(
-                (context, input) -> {
-                  context.replicated("n", Integer.class, 0).set(20);
-                  return "";
-                })
-            .withQuery("twice", Integer.class, (run, none) -> 2 * run.variable("n", Integer.class, 0))
-            .withQuery("plus", Integer.class, Integer.class, (run, more) -> more + run.variable("n", Integer.class, 0));
+        type((context, input) -> {
+              context.replicated("n", Integer.class, 0).set(20);
+              return "";
+            })
+            .withQuery(
+                "twice", Integer.class, (run, none) -> 2 * run.variable("n", Integer.class, 0))
+            .withQuery(
+                "plus",
+                Integer.class,
+                Integer.class,
+                (run, more) -> more + run.variable("n", Integer.class, 0));
     TestCluster three = three(type);
     three.submit("w", "w", "\"in\"");
     three.settle();

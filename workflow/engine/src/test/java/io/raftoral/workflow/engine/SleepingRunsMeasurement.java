@@ -20,8 +20,8 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.Semaphore;
 
 /**
- * What workflows that sleep cost one engine: heap, disk and the time to open it again. Not a test: run {@code main} with
- * the number of runs, and with {@code -Xmx300m}.
+ * What workflows that sleep cost one engine: heap, disk and the time to open it again. Not a test:
+ * run {@code main} with the number of runs, and with {@code -Xmx300m}.
  */
 public final class SleepingRunsMeasurement {
   private static final int STARTS_UNDER_WAY = 2_000;
@@ -45,24 +45,29 @@ public final class SleepingRunsMeasurement {
           });
 
   /**
-   * Measures with as many runs as the first argument says, 200 000 if there is none. They are added to what the directory
-   * has that the second one names: so a million can be had in several pieces.
+   * Measures with as many runs as the first argument says, 200 000 if there is none. They are added
+   * to what the directory has that the second one names: so a million can be had in several pieces.
    */
   public static void main(String[] args) throws Exception {
     int runs = args.length == 0 ? 200_000 : Integer.parseInt(args[0]);
-    Path directory = args.length < 2 ? Files.createTempDirectory("sleeping-runs") : Path.of(args[1]);
+    Path directory =
+        args.length < 2 ? Files.createTempDirectory("sleeping-runs") : Path.of(args[1]);
     EngineConfig config =
-        EngineConfig.of("m", "n1", 1).withLimits(LIMITS).withSleep(new EngineConfig.Sleep(500, 60_000));
+        EngineConfig.of("m", "n1", 1)
+            .withLimits(LIMITS)
+            .withSleep(new EngineConfig.Sleep(500, 60_000));
     long began = System.nanoTime();
     try (RocksStateStore store = RocksStateStore.open(directory);
         VirtualThreadRuntime runtime = new VirtualThreadRuntime("n1")) {
-      WorkflowEngine engine = new WorkflowEngine(config, List.of(SUBSCRIPTION), store, runtime, NodeListener.NONE);
+      WorkflowEngine engine =
+          new WorkflowEngine(config, List.of(SUBSCRIPTION), store, runtime, NodeListener.NONE);
       long before = engine.status().openRuns();
       try (SingleNodeLog _ = new SingleNodeLog(engine, engine.applied().term() + 1)) {
         start(engine, before, runs);
         System.out.printf("%,d runs started in %.1f s, beside %,d%n", runs, seconds(began), before);
         awaitThat(() -> engine.status().asleepRuns() >= before + runs);
-        System.out.printf("all asleep after %.1f s, %d in memory%n", seconds(began), engine.status().awakeRuns());
+        System.out.printf(
+            "all asleep after %.1f s, %d in memory%n", seconds(began), engine.status().awakeRuns());
         heap("heap with all of them asleep");
         engine.close();
       }
@@ -78,7 +83,8 @@ public final class SleepingRunsMeasurement {
         VirtualThreadRuntime runtime = new VirtualThreadRuntime("n1")) {
       System.out.printf("store opened in %.0f ms%n", 1_000 * seconds(opening));
       long from = System.nanoTime();
-      WorkflowEngine engine = new WorkflowEngine(config, List.of(SUBSCRIPTION), store, runtime, NodeListener.NONE);
+      WorkflowEngine engine =
+          new WorkflowEngine(config, List.of(SUBSCRIPTION), store, runtime, NodeListener.NONE);
       try (SingleNodeLog _ = new SingleNodeLog(engine, engine.applied().term() + 1)) {
         awaitThat(() -> engine.status().active());
         System.out.printf(
@@ -90,7 +96,8 @@ public final class SleepingRunsMeasurement {
     }
   }
 
-  private static void start(WorkflowEngine engine, long from, int runs) throws InterruptedException {
+  private static void start(WorkflowEngine engine, long from, int runs)
+      throws InterruptedException {
     awaitThat(() -> engine.status().active());
     Semaphore room = new Semaphore(STARTS_UNDER_WAY);
     for (long i = from; i < from + runs; i++) {
@@ -101,7 +108,9 @@ public final class SleepingRunsMeasurement {
       }
       byte[] input = ("\"customer-" + i + "\"").getBytes(StandardCharsets.UTF_8);
       var _ =
-          engine.requests().execute(new Request.Start("subscription", 0, "subscription-" + i, input))
+          engine
+              .requests()
+              .execute(new Request.Start("subscription", 0, "subscription-" + i, input))
               .whenComplete((started, failed) -> room.release());
     }
     room.acquire(STARTS_UNDER_WAY);

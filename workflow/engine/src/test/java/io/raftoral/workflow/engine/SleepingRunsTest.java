@@ -22,7 +22,8 @@ class SleepingRunsTest {
   private final ProgramWorkflow program = new ProgramWorkflow();
 
   private TestCluster started(String operations) {
-    TestCluster three = program.on(TestCluster.of(3, config -> config.withSleep(QUICK), program.type));
+    TestCluster three =
+        program.on(TestCluster.of(3, config -> config.withSleep(QUICK), program.type));
     three.elect(1);
     three.settle();
     three.submit("program", "w", "\"" + operations + "\"");
@@ -90,7 +91,12 @@ class SleepingRunsTest {
   @Test
   void manyRunsAreLaidToSleepSomeAtATime() {
     WorkflowType<String, String> patient =
-        WorkflowType.of("patient", 1, String.class, String.class, (context, input) -> context.receive("go", String.class));
+        WorkflowType.of(
+            "patient",
+            1,
+            String.class,
+            String.class,
+            (context, input) -> context.receive("go", String.class));
     TestCluster three = TestCluster.of(3, config -> config.withSleep(QUICK), patient);
     three.elect(1);
     three.settle();

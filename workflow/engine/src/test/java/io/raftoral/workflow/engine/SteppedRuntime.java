@@ -13,8 +13,8 @@ import java.util.random.RandomGeneratorFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A runtime in which at most one thread runs at any time: the test's, or the thread to which it has handed the baton.
- * Everything happens in one order, and time passes when the test says so.
+ * A runtime in which at most one thread runs at any time: the test's, or the thread to which it has
+ * handed the baton. Everything happens in one order, and time passes when the test says so.
  */
 final class SteppedRuntime implements EngineRuntime {
   private static final int MAX_STEPS = 1_000_000;
@@ -83,7 +83,9 @@ final class SteppedRuntime implements EngineRuntime {
     }
   }
 
-  /** What an effect of a test does to take its time: returns when woken, throws when interrupted. */
+  /**
+   * What an effect of a test does to take its time: returns when woken, throws when interrupted.
+   */
   void block() throws InterruptedException {
     SteppedThread me = current();
     if (Thread.currentThread().isInterrupted()) {

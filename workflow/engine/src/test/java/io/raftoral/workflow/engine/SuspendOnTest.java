@@ -23,7 +23,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** An exception that {@code suspendOn} lists blocks the run, and records nothing, until fixed code arrives. */
+/**
+ * An exception that {@code suspendOn} lists blocks the run, and records nothing, until fixed code
+ * arrives.
+ */
 class SuspendOnTest {
   private static final List<Class<? extends Throwable>> BUGS = List.of(NullPointerException.class);
 
@@ -42,17 +45,19 @@ class SuspendOnTest {
 
     public String run(String input) throws Exception {
       reach("entry");
-      return Workflow.saga(saga -> {
-        charge();
-        saga.compensateWith(() -> {
-          reach("compensation");
-          refund();
-        });
-        reach("saga");
-        Workflow.all(List.<Callable<String>>of(() -> reach("branch"), () -> ""));
-        Workflow.await(() -> approved);
-        return ship(input);
-      });
+      return Workflow.saga(
+          saga -> {
+            charge();
+            saga.compensateWith(
+                () -> {
+                  reach("compensation");
+                  refund();
+                });
+            reach("saga");
+            Workflow.all(List.<Callable<String>>of(() -> reach("branch"), () -> ""));
+            Workflow.await(() -> approved);
+            return ship(input);
+          });
     }
 
     @Signal
@@ -96,7 +101,8 @@ class SuspendOnTest {
       cluster.startAll("'home'");
       cluster.signalAll("approve", "'me'");
       assertThat(world).doesNotContain("refund");
-      cluster.assertAllBlocked("NullPointerException: bug in " + place, "SuspendOnTest.java:", "Deploy a fix");
+      cluster.assertAllBlocked(
+          "NullPointerException: bug in " + place, "SuspendOnTest.java:", "Deploy a fix");
 
       cluster.deploy(build(Order.class, world, "none"));
       cluster.assertAllCompleted("'shipped'");
@@ -118,7 +124,8 @@ class SuspendOnTest {
 
   @Test
   void aBugInACompensationWaitsForFixedCode() {
-    DeployedCluster cluster = new DeployedCluster(OwnersMode.LEADER, build(Order.class, world, "compensation"));
+    DeployedCluster cluster =
+        new DeployedCluster(OwnersMode.LEADER, build(Order.class, world, "compensation"));
     cluster.start("a", "'home'");
     cluster.execute(new Request.Cancel("a", "cancel", "changed my mind", false));
     assertThat(cluster.problems("a")).singleElement().asString().contains("bug in compensation");
@@ -128,26 +135,40 @@ class SuspendOnTest {
   }
 
   private WorkflowType<String, String> plain(AtomicBoolean broken) {
-    return WorkflowType.of("order", 1, String.class, String.class, (context, input) ->
-        context.saga(saga -> {
-          context.sideEffect("charge", Boolean.class, call -> world.add("charge")).call();
-          saga.compensateWith(() -> {
-            context.sideEffect("refund", Boolean.class, call -> world.add("refund")).call();
-            context.receive("refunded", String.class);
-          });
-          if (broken.get()) {
-            throw input.equals("listed") ? new NullPointerException() : new IllegalStateException();
-          }
-          return "shipped";
-        }));
+    return WorkflowType.of(
+        "order",
+        1,
+        String.class,
+        String.class,
+        (context, input) ->
+            context.saga(
+                saga -> {
+                  context.sideEffect("charge", Boolean.class, call -> world.add("charge")).call();
+                  saga.compensateWith(
+                      () -> {
+                        context
+                            .sideEffect("refund", Boolean.class, call -> world.add("refund"))
+                            .call();
+                        context.receive("refunded", String.class);
+                      });
+                  if (broken.get()) {
+                    throw input.equals("listed")
+                        ? new NullPointerException()
+                        : new IllegalStateException();
+                  }
+                  return "shipped";
+                }));
   }
 
   @Test
   void retryContinuesWithoutRepeatingAnEffect() {
     AtomicBoolean broken = new AtomicBoolean(true);
-    DeployedCluster cluster = new DeployedCluster(OwnersMode.LEADER, plain(broken).withSuspendOn(BUGS));
+    DeployedCluster cluster =
+        new DeployedCluster(OwnersMode.LEADER, plain(broken).withSuspendOn(BUGS));
     cluster.start("a", "'listed'");
-    assertThat(cluster.describe("a").journal()).extracting(RunDescription.Checkpoint::name).containsExactly("charge");
+    assertThat(cluster.describe("a").journal())
+        .extracting(RunDescription.Checkpoint::name)
+        .containsExactly("charge");
     broken.set(false);
     cluster.three.engine(1).views().resolveBlocked("a", true);
     cluster.three.advance(500);
@@ -157,7 +178,8 @@ class SuspendOnTest {
 
   @Test
   void anExceptionThatIsNotListedCompensates() {
-    DeployedCluster cluster = new DeployedCluster(OwnersMode.LEADER, plain(new AtomicBoolean(true)).withSuspendOn(BUGS));
+    DeployedCluster cluster =
+        new DeployedCluster(OwnersMode.LEADER, plain(new AtomicBoolean(true)).withSuspendOn(BUGS));
     cluster.start("a", "'other'");
     assertThat(world).containsExactly("charge", "refund");
   }
@@ -179,19 +201,34 @@ class SuspendOnTest {
     AtomicBoolean broken = new AtomicBoolean(true);
     World[] bank = new World[1];
     WorkflowType<String, String> type =
-        WorkflowType.of("order", 1, String.class, String.class, (context, input) ->
-            context.all(List.<Callable<String>>of(
-                () -> context.sideEffect("charge", String.class, call -> {
-                  bank[0].call(call);
-                  return "charged";
-                }).withDelivery(Delivery.AT_MOST_ONCE).call(),
-                () -> {
-                  context.sleep(Duration.ofMillis(100));
-                  if (broken.get()) {
-                    throw new NullPointerException();
-                  }
-                  return "";
-                })).getFirst());
+        WorkflowType.of(
+            "order",
+            1,
+            String.class,
+            String.class,
+            (context, input) ->
+                context
+                    .all(
+                        List.<Callable<String>>of(
+                            () ->
+                                context
+                                    .sideEffect(
+                                        "charge",
+                                        String.class,
+                                        call -> {
+                                          bank[0].call(call);
+                                          return "charged";
+                                        })
+                                    .withDelivery(Delivery.AT_MOST_ONCE)
+                                    .call(),
+                            () -> {
+                              context.sleep(Duration.ofMillis(100));
+                              if (broken.get()) {
+                                throw new NullPointerException();
+                              }
+                              return "";
+                            }))
+                    .getFirst());
     DeployedCluster cluster = new DeployedCluster(OwnersMode.LEADER, type.withSuspendOn(BUGS));
     bank[0] = cluster.three.world;
     bank[0].block();

@@ -42,9 +42,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Engines on one replicated log. A leader's entries are uncommitted until {@link #commit()}, and reach a node's engine
- * when they are {@linkplain #deliver delivered}; a leader does not know that it was deposed until it is {@linkplain
- * #tellRole told}.
+ * Engines on one replicated log. A leader's entries are uncommitted until {@link #commit()}, and
+ * reach a node's engine when they are {@linkplain #deliver delivered}; a leader does not know that
+ * it was deposed until it is {@linkplain #tellRole told}.
  */
 final class TestCluster {
   static final long GROUP = 1;
@@ -78,7 +78,10 @@ final class TestCluster {
   /** The first node's connections to the second one are refused: {@code from * 10 + to}. */
   final Set<Integer> refusing = new TreeSet<>();
 
-  /** The fingerprints that nodes announce for their types. Lambdas of one class share theirs by default. */
+  /**
+   * The fingerprints that nodes announce for their types. Lambdas of one class share theirs by
+   * default.
+   */
   ToIntFunction<WorkflowType<?, ?>> fingerprints = type -> CodePrint.of(type.code());
 
   /** One node of it. */
@@ -107,7 +110,10 @@ final class TestCluster {
     /** While true it is not told who leads either, as the thread that applies would. */
     boolean missesRoles;
 
-    /** Whether threads run in the midst of a batch, as real ones may: the store has all of it, and they were told of a part. */
+    /**
+     * Whether threads run in the midst of a batch, as real ones may: the store has all of it, and
+     * they were told of a part.
+     */
     boolean threadsInterfere;
 
     private long believesInTerm;
@@ -129,10 +135,13 @@ final class TestCluster {
               .withFormat(format)
               .withSharing(new EngineConfig.Sharing(false, new Holder(id, 1), ELECTION_MS, labels));
       if (shared) {
-        config = config.withSharing(new EngineConfig.Sharing(true, new Holder(id, ++lives), ELECTION_MS, labels));
+        config =
+            config.withSharing(
+                new EngineConfig.Sharing(true, new Holder(id, ++lives), ELECTION_MS, labels));
         group.quorum(true);
       }
-      WorkflowEngine opened = new WorkflowEngine(config, registered, store, runtime, new Recorder(), fingerprints);
+      WorkflowEngine opened =
+          new WorkflowEngine(config, registered, store, runtime, new Recorder(), fingerprints);
       opened.peerChannel((to, request) -> ask(id, (int) to, request));
       engine = opened;
       delivered = opened.applied().index();
@@ -186,13 +195,17 @@ final class TestCluster {
   }
 
   static TestCluster of(
-      int size, java.util.function.UnaryOperator<EngineConfig> change, WorkflowType<?, ?>... types) {
+      int size,
+      java.util.function.UnaryOperator<EngineConfig> change,
+      WorkflowType<?, ?>... types) {
     return unopened(size, change, types).open();
   }
 
   /** A cluster whose nodes can still be given other workflows. */
   static TestCluster unopened(
-      int size, java.util.function.UnaryOperator<EngineConfig> change, WorkflowType<?, ?>... types) {
+      int size,
+      java.util.function.UnaryOperator<EngineConfig> change,
+      WorkflowType<?, ?>... types) {
     TestCluster cluster = new TestCluster(List.of(types));
     cluster.template = change.apply(cluster.template);
     List<Long> voters = new ArrayList<>();
@@ -204,7 +217,10 @@ final class TestCluster {
     return cluster;
   }
 
-  /** A cluster in which each node acts for a share of the workflows, once all have said what they can do. */
+  /**
+   * A cluster in which each node acts for a share of the workflows, once all have said what they
+   * can do.
+   */
   static TestCluster shared(int size, WorkflowType<?, ?>... types) {
     return unopened(size, config -> config, types).share().open();
   }
@@ -215,10 +231,15 @@ final class TestCluster {
     return this;
   }
 
-  /** What one process asks of another, at some later time; no answer comes through where the way is cut. */
+  /**
+   * What one process asks of another, at some later time; no answer comes through where the way is
+   * cut.
+   */
   private CompletableFuture<Answer> ask(int from, int to, Request.OfOwner request) {
     CompletableFuture<Answer> answer = new CompletableFuture<>();
-    runtime.schedule(ELECTION_MS / 2, () -> answer.completeExceptionally(new TimeoutException("no answer of node " + to)));
+    runtime.schedule(
+        ELECTION_MS / 2,
+        () -> answer.completeExceptionally(new TimeoutException("no answer of node " + to)));
     later(
         () -> {
           WorkflowEngine asked = node(to).engine;
@@ -265,12 +286,17 @@ final class TestCluster {
 
   // ------------------------------------------------------------------------------------------------ Raft
 
-  /** Elects a node. What the old leader had not committed is lost; the old leader does not know yet. */
+  /**
+   * Elects a node. What the old leader had not committed is lost; the old leader does not know yet.
+   */
   void elect(int node) {
     elect(node, 0);
   }
 
-  /** Likewise, but the first {@code kept} uncommitted entries have reached the new leader, which commits them. */
+  /**
+   * Likewise, but the first {@code kept} uncommitted entries have reached the new leader, which
+   * commits them.
+   */
   void elect(int node, int kept) {
     for (int i = 0; i < kept; i++) {
       log.add(uncommitted.get(i));
@@ -285,10 +311,13 @@ final class TestCluster {
   /** Tells a node what it is by now. Committed entries that it has not seen come later. */
   void tellRole(int id) {
     TestNode node = node(id);
-    if (node.engine != null && !node.missesRoles && (node.believesInTerm != term || node.believesToLead != (leader == id))) {
+    if (node.engine != null
+        && !node.missesRoles
+        && (node.believesInTerm != term || node.believesToLead != (leader == id))) {
       node.believesInTerm = term;
       node.believesToLead = leader == id;
-      node.engine.roleChanged(new RoleChange(term, leader, leader == id, leader == id ? quietNanos : 0));
+      node.engine.roleChanged(
+          new RoleChange(term, leader, leader == id, leader == id ? quietNanos : 0));
     }
   }
 
@@ -303,21 +332,55 @@ final class TestCluster {
     }
   }
 
-  /** What a node's driver knows, whatever its engine was told. Members that are up hold the whole log. */
+  /**
+   * What a node's driver knows, whatever its engine was told. Members that are up hold the whole
+   * log.
+   */
   Status status(int id) {
     ConfState members =
         log.reversed().stream()
-            .flatMap(entry -> entry instanceof Committed.Configuration change ? Stream.of(change.confState()) : Stream.empty())
+            .flatMap(
+                entry ->
+                    entry instanceof Committed.Configuration change
+                        ? Stream.of(change.confState())
+                        : Stream.empty())
             .findFirst()
             .orElseThrow();
     long last = log.size();
     List<Status.Peer> peers =
         nodes.values().stream()
             .filter(node -> leads(id) && node.engine != null)
-            .map(node -> new Status.Peer(node.id, Status.Replication.REPLICATE, last, last + 1, false, false, 0, true, 0, 0))
+            .map(
+                node ->
+                    new Status.Peer(
+                        node.id,
+                        Status.Replication.REPLICATE,
+                        last,
+                        last + 1,
+                        false,
+                        false,
+                        0,
+                        true,
+                        0,
+                        0))
             .toList();
     RoleName role = leads(id) ? RoleName.LEADER : RoleName.FOLLOWER;
-    return new Status(id, role, term, leader, leader, 0, last, node(id).delivered, 1, last, term, 0, members, 0, peers);
+    return new Status(
+        id,
+        role,
+        term,
+        leader,
+        leader,
+        0,
+        last,
+        node(id).delivered,
+        1,
+        last,
+        term,
+        0,
+        members,
+        0,
+        peers);
   }
 
   long nodesUp() {
@@ -411,7 +474,9 @@ final class TestCluster {
     return log.size();
   }
 
-  /** Runs threads, commits, delivers and tells roles until nothing moves, without letting time pass. */
+  /**
+   * Runs threads, commits, delivers and tells roles until nothing moves, without letting time pass.
+   */
   void settle() {
     for (int round = 0; round < MAX_ROUNDS; round++) {
       boolean any = runtime.runUntilIdle();
@@ -458,14 +523,18 @@ final class TestCluster {
     }
   }
 
-  // --------------------------------------------------------------------------------------------- crashes
+  // ---------------------------------------------------------------------------------------------
+  // crashes
 
   /** Kills a node; what its store has not made durable is gone. */
   void crash(int id) {
     crash(id, 0);
   }
 
-  /** Likewise, but of the batches that were not flushed, the first {@code survivors} are found afterwards. */
+  /**
+   * Likewise, but of the batches that were not flushed, the first {@code survivors} are found
+   * afterwards.
+   */
   void crash(int id, int survivors) {
     TestNode node = node(id);
     node.engine().kill();
@@ -501,16 +570,26 @@ final class TestCluster {
     target.delivered = engine(from).applied().index();
   }
 
-  // --------------------------------------------------------------------------------------------- requests
+  // ---------------------------------------------------------------------------------------------
+  // requests
 
   CompletableFuture<Answer> start(String type, String id, String json) {
-    return engine(leader).requests().execute(new Request.Start(type, 0, id, json.getBytes(StandardCharsets.UTF_8)));
+    return engine(leader)
+        .requests()
+        .execute(new Request.Start(type, 0, id, json.getBytes(StandardCharsets.UTF_8)));
   }
 
   /** Lets a node say what it can run. */
   void announce(int id) {
     CompletableFuture<?> said =
-        engine(leader).requests().execute(new Request.Announce(id, "n" + id, engine(id).views().announcedTypes(), "n" + id + "/" + ++announced));
+        engine(leader)
+            .requests()
+            .execute(
+                new Request.Announce(
+                    id,
+                    "n" + id,
+                    engine(id).views().announcedTypes(),
+                    "n" + id + "/" + ++announced));
     settle();
     if (!said.isDone() || said.isCompletedExceptionally()) {
       throw new AssertionError("what node " + id + " has was not taken: " + said);
@@ -531,7 +610,8 @@ final class TestCluster {
   }
 
   RunDescription describe(int node, String id) {
-    return Objects.requireNonNull(engine(node).views().describe(id), "node " + node + " knows no " + id);
+    return Objects.requireNonNull(
+        engine(node).views().describe(id), "node " + node + " knows no " + id);
   }
 
   Map<String, String> variables(int node, String id) {

@@ -22,7 +22,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Harmless changes block nothing. The same differences are still reported if no deployment explains them. */
+/**
+ * Harmless changes block nothing. The same differences are still reported if no deployment explains
+ * them.
+ */
 class ToleratedChangesTest {
   private final List<String> world = new ArrayList<>();
 
@@ -35,8 +38,12 @@ class ToleratedChangesTest {
     return context.receive("ship", String.class);
   }
 
-  /** Opens half of the runs with each build, so that both the rollout and the rollback replay the other's entries. */
-  private static DeployedCluster rollOutAndBack(OwnersMode owners, WorkflowType<?, ?> older, WorkflowType<?, ?> newer) {
+  /**
+   * Opens half of the runs with each build, so that both the rollout and the rollback replay the
+   * other's entries.
+   */
+  private static DeployedCluster rollOutAndBack(
+      OwnersMode owners, WorkflowType<?, ?> older, WorkflowType<?, ?> newer) {
     DeployedCluster cluster = new DeployedCluster(owners, older);
     IDS.subList(0, 3).forEach(id -> cluster.start(id, "''"));
     cluster.deployTo(1, newer);
@@ -50,7 +57,8 @@ class ToleratedChangesTest {
     return cluster;
   }
 
-  // -------------------------------------------------------------------------------------------- arguments
+  // --------------------------------------------------------------------------------------------
+  // arguments
 
   @DistributedWorkflow
   static class Configured {
@@ -72,13 +80,18 @@ class ToleratedChangesTest {
   @ParameterizedTest
   @EnumSource
   void aChangedArgumentIsReportedAndTheRunContinues(OwnersMode owners) {
-    DeployedCluster cluster = rollOutAndBack(owners, build(Configured.class, "old@shop"), build(Configured.class, "new@shop"));
+    DeployedCluster cluster =
+        rollOutAndBack(
+            owners, build(Configured.class, "old@shop"), build(Configured.class, "new@shop"));
     cluster.assertAllCompleted("'shipped'");
     cluster.assertNeverBlocked();
-    assertThat(cluster.describe("a").divergences()).isNotEmpty().allSatisfy(each -> assertThat(each.problem().message()).contains("argument"));
+    assertThat(cluster.describe("a").divergences())
+        .isNotEmpty()
+        .allSatisfy(each -> assertThat(each.problem().message()).contains("argument"));
   }
 
-  // ------------------------------------------------------------------------------------------- properties
+  // -------------------------------------------------------------------------------------------
+  // properties
 
   record Cart(String customer, Map<String, Integer> items) {}
 
@@ -91,13 +104,22 @@ class ToleratedChangesTest {
     return ship(context);
   }
 
-  private static final WorkflowType<String, String> CART = type((context, input) -> assign(context, Cart.class, new Cart("c", Map.of("tea", 1))));
+  private static final WorkflowType<String, String> CART =
+      type((context, input) -> assign(context, Cart.class, new Cart("c", Map.of("tea", 1))));
 
   @ParameterizedTest
   @EnumSource
   void aFieldAddedToAReplicatedRecordIsTolerated(OwnersMode owners) {
     DeployedCluster cluster =
-        rollOutAndBack(owners, CART, type((context, input) -> assign(context, CartWithPoints.class, new CartWithPoints("c", Map.of("tea", 1), 5))));
+        rollOutAndBack(
+            owners,
+            CART,
+            type(
+                (context, input) ->
+                    assign(
+                        context,
+                        CartWithPoints.class,
+                        new CartWithPoints("c", Map.of("tea", 1), 5))));
     cluster.assertAllCompleted("'shipped'");
     cluster.assertNoAlert();
     assertThat(cluster.three.engine(3).status().toleratedDifferences()).isPositive();
@@ -113,29 +135,48 @@ class ToleratedChangesTest {
 
   @Test
   void aMissingMapKeyBlocks() {
-    assertBlocks(type((context, input) -> assign(context, Cart.class, new Cart("c", Map.of("tea", 1, "milk", 1)))));
+    assertBlocks(
+        type(
+            (context, input) ->
+                assign(context, Cart.class, new Cart("c", Map.of("tea", 1, "milk", 1)))));
   }
 
   @Test
   void aRenamedFieldOrAnotherValueBlocks() {
-    assertBlocks(type((context, input) -> assign(context, RenamedCart.class, new RenamedCart("c", Map.of("tea", 1)))));
-    assertBlocks(type((context, input) -> assign(context, CartWithPoints.class, new CartWithPoints("d", Map.of("tea", 1), 5))));
+    assertBlocks(
+        type(
+            (context, input) ->
+                assign(context, RenamedCart.class, new RenamedCart("c", Map.of("tea", 1)))));
+    assertBlocks(
+        type(
+            (context, input) ->
+                assign(
+                    context, CartWithPoints.class, new CartWithPoints("d", Map.of("tea", 1), 5))));
   }
 
-  private static <T> String startChild(WorkflowContext context, WorkflowType<T, String> child, T input) {
-    return context.startChild(child, context.workflowId() + "-child", input).result() + ship(context);
+  private static <T> String startChild(
+      WorkflowContext context, WorkflowType<T, String> child, T input) {
+    return context.startChild(child, context.workflowId() + "-child", input).result()
+        + ship(context);
   }
 
   @ParameterizedTest
   @EnumSource
   void aFieldAddedToAChildInputIsTolerated(OwnersMode owners) {
-    WorkflowType<Cart, String> oldChild = WorkflowType.of("child", 1, Cart.class, String.class, (context, cart) -> cart.customer());
+    WorkflowType<Cart, String> oldChild =
+        WorkflowType.of("child", 1, Cart.class, String.class, (context, cart) -> cart.customer());
     WorkflowType<CartWithPoints, String> newChild =
-        WorkflowType.of("child", 1, CartWithPoints.class, String.class, (context, cart) -> cart.customer());
-    WorkflowType<?, ?> older = type((context, input) -> startChild(context, oldChild, new Cart("c", Map.of())));
+        WorkflowType.of(
+            "child", 1, CartWithPoints.class, String.class, (context, cart) -> cart.customer());
+    WorkflowType<?, ?> older =
+        type((context, input) -> startChild(context, oldChild, new Cart("c", Map.of())));
     DeployedCluster cluster = new DeployedCluster(owners, older, oldChild);
     IDS.subList(0, 3).forEach(id -> cluster.start(id, "''"));
-    cluster.deploy(type((context, input) -> startChild(context, newChild, new CartWithPoints("c", Map.of(), 5))), newChild);
+    cluster.deploy(
+        type(
+            (context, input) ->
+                startChild(context, newChild, new CartWithPoints("c", Map.of(), 5))),
+        newChild);
     IDS.subList(3, 6).forEach(id -> cluster.start(id, "''"));
     cluster.deploy(older, oldChild);
     cluster.signalAll("ship", "''");
@@ -155,12 +196,15 @@ class ToleratedChangesTest {
         rollOutAndBack(
             owners,
             type((context, input) -> load(context, Cart.class, new Cart("c", Map.of()))),
-            type((context, input) -> load(context, CartWithPoints.class, new CartWithPoints("c", Map.of(), 5))));
+            type(
+                (context, input) ->
+                    load(context, CartWithPoints.class, new CartWithPoints("c", Map.of(), 5))));
     cluster.assertAllCompleted("'shipped'");
     cluster.assertNoAlert();
   }
 
-  // ----------------------------------------------------------------------------------------------- timers
+  // -----------------------------------------------------------------------------------------------
+  // timers
 
   private static String awaitShipment(WorkflowContext context, long minutes) {
     return context.receive("ship", String.class, Duration.ofMinutes(minutes)).orElse("expired");
@@ -181,7 +225,8 @@ class ToleratedChangesTest {
   @ParameterizedTest
   @EnumSource
   void theRecordedDeadlineStands(OwnersMode owners) {
-    DeployedCluster cluster = new DeployedCluster(owners, type((context, input) -> awaitShipment(context, 1)));
+    DeployedCluster cluster =
+        new DeployedCluster(owners, type((context, input) -> awaitShipment(context, 1)));
     cluster.startAll("''");
     cluster.deploy(type((context, input) -> awaitShipment(context, 5)));
     cluster.start("young", "''");
@@ -190,15 +235,23 @@ class ToleratedChangesTest {
     assertThat(cluster.describe("young").summary().status()).isEqualTo(RunStatus.RUNNING);
   }
 
-  // ---------------------------------------------------------------------------------------------- retries
+  // ----------------------------------------------------------------------------------------------
+  // retries
 
-  /** Calls an effect that always fails. The sleep in the catch block looks like a backoff in the journal. */
+  /**
+   * Calls an effect that always fails. The sleep in the catch block looks like a backoff in the
+   * journal.
+   */
   private String giveUp(WorkflowContext context, int attempts, long backoffMs, long totalMs) {
     try {
-      context.sideEffect("call", String.class, call -> {
-            world.add(call.workflowId());
-            throw new IllegalStateException("down");
-          })
+      context
+          .sideEffect(
+              "call",
+              String.class,
+              call -> {
+                world.add(call.workflowId());
+                throw new IllegalStateException("down");
+              })
           .withRetry(RetryPolicy.exponential(attempts, Duration.ofMillis(backoffMs)))
           .withTotalTimeout(Duration.ofMillis(totalMs))
           .call();
@@ -239,7 +292,8 @@ class ToleratedChangesTest {
   @ParameterizedTest
   @EnumSource
   void laterAttemptsFollowTheNewPolicy(OwnersMode owners) {
-    DeployedCluster cluster = new DeployedCluster(owners, type((context, input) -> giveUp(context, 2, 30_000, 600_000)));
+    DeployedCluster cluster =
+        new DeployedCluster(owners, type((context, input) -> giveUp(context, 2, 30_000, 600_000)));
     cluster.start("a", "''");
     cluster.deploy(type((context, input) -> giveUp(context, 4, 10, 600_000)));
     assertThat(world).hasSize(1);
@@ -247,7 +301,8 @@ class ToleratedChangesTest {
     assertThat(world).hasSize(4);
   }
 
-  // -------------------------------------------------------------------------------------- non-determinism
+  // --------------------------------------------------------------------------------------
+  // non-determinism
 
   private static void assertReported(OwnersMode owners, WorkflowType<?, ?> type, String expected) {
     DeployedCluster cluster = new DeployedCluster(owners, type);
@@ -257,28 +312,38 @@ class ToleratedChangesTest {
     assertThat(cluster.describe("a").result()).isEqualTo("\"shipped\"");
     assertThat(cluster.describe("a").divergences())
         .hasSize(2)
-        .allSatisfy(each -> assertThat(each.problem().message()).contains(expected, "not deterministic", "ToleratedChangesTest.java:"));
+        .allSatisfy(
+            each ->
+                assertThat(each.problem().message())
+                    .contains(expected, "not deterministic", "ToleratedChangesTest.java:"));
   }
 
   @ParameterizedTest
   @EnumSource
   void aNonDeterministicDurationIsReported(OwnersMode owners) {
     AtomicInteger replicas = new AtomicInteger();
-    assertReported(owners, type((context, input) -> awaitShipment(context, replicas.incrementAndGet())), "timer-set of");
+    assertReported(
+        owners,
+        type((context, input) -> awaitShipment(context, replicas.incrementAndGet())),
+        "timer-set of");
   }
 
   @ParameterizedTest
   @EnumSource
   void aNonDeterministicRetryPolicyIsReported(OwnersMode owners) {
     AtomicInteger replicas = new AtomicInteger();
-    assertReported(owners, type((context, input) -> giveUp(context, 2, replicas.incrementAndGet(), 60_000)), "a retry of effect call");
+    assertReported(
+        owners,
+        type((context, input) -> giveUp(context, 2, replicas.incrementAndGet(), 60_000)),
+        "a retry of effect call");
   }
 
   @ParameterizedTest
   @EnumSource
   void nonDeterminismInADeployedBuildIsReported(OwnersMode owners) {
     AtomicInteger replicas = new AtomicInteger();
-    DeployedCluster cluster = new DeployedCluster(owners, type((context, input) -> awaitShipment(context, 100)));
+    DeployedCluster cluster =
+        new DeployedCluster(owners, type((context, input) -> awaitShipment(context, 100)));
     cluster.start("old", "''");
     cluster.deploy(type((context, input) -> awaitShipment(context, replicas.incrementAndGet())));
     cluster.start("young", "''");

@@ -15,23 +15,33 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** {@code nextEffectIs} repairs a step that was deployed without a marker: runs with and without it finish. */
+/**
+ * {@code nextEffectIs} repairs a step that was deployed without a marker: runs with and without it
+ * finish.
+ */
 class UnmarkedStepTest {
   private final List<String> world = new ArrayList<>();
 
   private Effect<Boolean> effect(WorkflowContext context, String name) {
-    return context.sideEffect(name, Boolean.class, call -> world.add(call.workflowId() + " " + name));
+    return context.sideEffect(
+        name, Boolean.class, call -> world.add(call.workflowId() + " " + name));
   }
 
   /** With a handler, an at-most-once effect is recorded in a branch of its own. */
-  private WorkflowType<String, String> order(Delivery delivery, Consumer<WorkflowContext> beforeCharge) {
-    return WorkflowType.of("order", 1, String.class, String.class, (context, input) -> {
-      context.onSignal("note", String.class, note -> {});
-      context.receive("pay", String.class);
-      beforeCharge.accept(context);
-      effect(context, "charge").withDelivery(delivery).call();
-      return context.receive("ship", String.class);
-    });
+  private WorkflowType<String, String> order(
+      Delivery delivery, Consumer<WorkflowContext> beforeCharge) {
+    return WorkflowType.of(
+        "order",
+        1,
+        String.class,
+        String.class,
+        (context, input) -> {
+          context.onSignal("note", String.class, note -> {});
+          context.receive("pay", String.class);
+          beforeCharge.accept(context);
+          effect(context, "charge").withDelivery(delivery).call();
+          return context.receive("ship", String.class);
+        });
   }
 
   private void screenUnlessCharged(WorkflowContext context) {
@@ -57,7 +67,9 @@ class UnmarkedStepTest {
       IDS.subList(2, 6).forEach(id -> cluster.signal(id, "pay", "''"));
       cluster.signalAll("ship", "'shipped'");
       cluster.assertAllCompleted("'shipped'");
-      assertThat(world).startsWith("a charge", "b screen", "b charge", "c screen", "c charge").hasSize(11);
+      assertThat(world)
+          .startsWith("a charge", "b screen", "b charge", "c screen", "c charge")
+          .hasSize(11);
       assertThat(cluster.describe("c").divergences()).isEmpty();
     }
   }
@@ -79,15 +91,27 @@ class UnmarkedStepTest {
   void anAtMostOnceEffectInFlightIsNotRepeated() {
     World[] bank = new World[1];
     AtomicBoolean repaired = new AtomicBoolean();
-    WorkflowType<String, String> type = WorkflowType.of("order", 1, String.class, String.class, (context, input) -> {
-      if (repaired.get()) {
-        screenUnlessCharged(context);
-      }
-      return context.sideEffect("charge", String.class, call -> {
-        bank[0].call(call);
-        return "charged";
-      }).withDelivery(Delivery.AT_MOST_ONCE).call();
-    });
+    WorkflowType<String, String> type =
+        WorkflowType.of(
+            "order",
+            1,
+            String.class,
+            String.class,
+            (context, input) -> {
+              if (repaired.get()) {
+                screenUnlessCharged(context);
+              }
+              return context
+                  .sideEffect(
+                      "charge",
+                      String.class,
+                      call -> {
+                        bank[0].call(call);
+                        return "charged";
+                      })
+                  .withDelivery(Delivery.AT_MOST_ONCE)
+                  .call();
+            });
     DeployedCluster cluster = new DeployedCluster(OwnersMode.LEADER, type);
     bank[0] = cluster.three.world;
     bank[0].block();

@@ -45,20 +45,30 @@ class UnreadableHistoryTest {
 
   /** Charges, performs a step, and waits for a signal. Any exception refunds the order. */
   private WorkflowType<String, String> saga(Consumer<WorkflowContext> step) {
-    return WorkflowType.of("order", 1, String.class, String.class, (context, input) ->
-        context.saga(saga -> {
-          act(context, "charge");
-          saga.compensateWith(() -> act(context, "refund"));
-          step.accept(context);
-          return context.receive("ship", String.class);
-        }));
+    return WorkflowType.of(
+        "order",
+        1,
+        String.class,
+        String.class,
+        (context, input) ->
+            context.saga(
+                saga -> {
+                  act(context, "charge");
+                  saga.compensateWith(() -> act(context, "refund"));
+                  step.accept(context);
+                  return context.receive("ship", String.class);
+                }));
   }
 
   private void act(WorkflowContext context, String name) {
     context.sideEffect(name, Boolean.class, call -> world.add(name)).call();
   }
 
-  private void assertRollbackBlocks(DeployedCluster cluster, List<WorkflowType<?, ?>> older, List<WorkflowType<?, ?>> newer, String what) {
+  private void assertRollbackBlocks(
+      DeployedCluster cluster,
+      List<WorkflowType<?, ?>> older,
+      List<WorkflowType<?, ?>> newer,
+      String what) {
     cluster.deploy(older.toArray(WorkflowType[]::new));
     cluster.signalAll("ship", "'shipped'");
     assertThat(world).doesNotContain("refund");
@@ -69,7 +79,8 @@ class UnreadableHistoryTest {
     assertThat(world).containsOnly("charge").hasSameSizeAs(IDS);
   }
 
-  private void assertRollbackBlocks(OwnersMode owners, WorkflowType<?, ?> older, WorkflowType<?, ?> newer, String what) {
+  private void assertRollbackBlocks(
+      OwnersMode owners, WorkflowType<?, ?> older, WorkflowType<?, ?> newer, String what) {
     DeployedCluster cluster = new DeployedCluster(owners, older);
     cluster.deploy(newer);
     cluster.startAll("''");
@@ -79,20 +90,31 @@ class UnreadableHistoryTest {
   @ParameterizedTest
   @EnumSource
   void anUnknownEnumConstantBlocksAfterARollback(OwnersMode owners) {
-    assertRollbackBlocks(owners, order(OldRisk.class, OldRisk.LOW), order(NewRisk.class, NewRisk.REVIEW), "the result of effect assess");
+    assertRollbackBlocks(
+        owners,
+        order(OldRisk.class, OldRisk.LOW),
+        order(NewRisk.class, NewRisk.REVIEW),
+        "the result of effect assess");
   }
 
   @ParameterizedTest
   @EnumSource
   void aChangedReturnTypeBlocks(OwnersMode owners) {
-    assertRollbackBlocks(owners, order(Integer.class, 7), order(Receipt.class, new Receipt("7")), "the result of effect assess");
+    assertRollbackBlocks(
+        owners,
+        order(Integer.class, 7),
+        order(Receipt.class, new Receipt("7")),
+        "the result of effect assess");
   }
 
   @ParameterizedTest
   @EnumSource
   void anotherRecordIsNotReadAsAnEmptyOne(OwnersMode owners) {
     assertRollbackBlocks(
-        owners, order(Payment.class, new Payment("7")), order(Receipt.class, new Receipt("7")), "the result of effect assess");
+        owners,
+        order(Payment.class, new Payment("7")),
+        order(Receipt.class, new Receipt("7")),
+        "the result of effect assess");
   }
 
   @ParameterizedTest
@@ -100,14 +122,25 @@ class UnreadableHistoryTest {
   void aComputedValueInABranchBlocks(OwnersMode owners) {
     assertRollbackBlocks(
         owners,
-        saga(context -> context.all(List.<Callable<OldRisk>>of(() -> context.compute("risk", OldRisk.class, () -> OldRisk.LOW)))),
-        saga(context -> context.all(List.<Callable<NewRisk>>of(() -> context.compute("risk", NewRisk.class, () -> NewRisk.REVIEW)))),
+        saga(
+            context ->
+                context.all(
+                    List.<Callable<OldRisk>>of(
+                        () -> context.compute("risk", OldRisk.class, () -> OldRisk.LOW)))),
+        saga(
+            context ->
+                context.all(
+                    List.<Callable<NewRisk>>of(
+                        () -> context.compute("risk", NewRisk.class, () -> NewRisk.REVIEW)))),
         "the result of computation risk");
   }
 
   private <T> List<WorkflowType<?, ?>> withChild(Class<T> type, T value) {
-    WorkflowType<String, T> child = WorkflowType.of("child", 1, String.class, type, (context, input) -> value);
-    return List.of(saga(context -> context.startChild(child, context.workflowId() + "-child", "").result()), child);
+    WorkflowType<String, T> child =
+        WorkflowType.of("child", 1, String.class, type, (context, input) -> value);
+    return List.of(
+        saga(context -> context.startChild(child, context.workflowId() + "-child", "").result()),
+        child);
   }
 
   @ParameterizedTest
@@ -116,7 +149,8 @@ class UnreadableHistoryTest {
     List<WorkflowType<?, ?>> newer = withChild(NewRisk.class, NewRisk.REVIEW);
     DeployedCluster cluster = new DeployedCluster(owners, newer.toArray(WorkflowType[]::new));
     cluster.startAll("''");
-    assertRollbackBlocks(cluster, withChild(OldRisk.class, OldRisk.LOW), newer, "the result of child");
+    assertRollbackBlocks(
+        cluster, withChild(OldRisk.class, OldRisk.LOW), newer, "the result of child");
   }
 
   @ParameterizedTest
@@ -127,11 +161,19 @@ class UnreadableHistoryTest {
     cluster.startAll("''");
     cluster.signalAll("risk", "'REVIEW'");
     assertRollbackBlocks(
-        cluster, List.of(saga(context -> context.receive("risk", OldRisk.class))), List.of(newer), "the received signal risk");
+        cluster,
+        List.of(saga(context -> context.receive("risk", OldRisk.class))),
+        List.of(newer),
+        "the received signal risk");
   }
 
   private static <T> WorkflowType<T, String> withInput(Class<T> type) {
-    return WorkflowType.of("order", 1, type, String.class, (context, input) -> context.receive("ship", String.class) + input);
+    return WorkflowType.of(
+        "order",
+        1,
+        type,
+        String.class,
+        (context, input) -> context.receive("ship", String.class) + input);
   }
 
   @ParameterizedTest
@@ -161,9 +203,13 @@ class UnreadableHistoryTest {
     assertThat(world).containsOnly("charge").hasSameSizeAs(IDS);
   }
 
-  // ------------------------------------------------------------------------------------------ exceptions
+  // ------------------------------------------------------------------------------------------
+  // exceptions
 
-  /** Catches a declined voucher, and then waits. Its loader decides whether the exception class exists. */
+  /**
+   * Catches a declined voucher, and then waits. Its loader decides whether the exception class
+   * exists.
+   */
   @DistributedWorkflow(name = "order")
   public static class Voucher {
     private final List<String> world;
@@ -173,16 +219,17 @@ class UnreadableHistoryTest {
     }
 
     public String run(String input) throws Exception {
-      return Workflow.saga(saga -> {
-        act("charge");
-        saga.compensateWith(() -> refund());
-        try {
-          redeem();
-        } catch (Declined expected) {
-          // The order continues at the full price.
-        }
-        return Workflow.receive("ship", String.class);
-      });
+      return Workflow.saga(
+          saga -> {
+            act("charge");
+            saga.compensateWith(() -> refund());
+            try {
+              redeem();
+            } catch (Declined expected) {
+              // The order continues at the full price.
+            }
+            return Workflow.receive("ship", String.class);
+          });
     }
 
     @SideEffect
@@ -201,7 +248,10 @@ class UnreadableHistoryTest {
     }
   }
 
-  /** Stands for a build in which {@link Declined} has another name: it can neither find nor catch it. */
+  /**
+   * Stands for a build in which {@link Declined} has another name: it can neither find nor catch
+   * it.
+   */
   private WorkflowType<?, ?> withoutDeclined() {
     return new RenamingLoader(Voucher.class, Declined.class).build(world);
   }
@@ -209,10 +259,12 @@ class UnreadableHistoryTest {
   @ParameterizedTest
   @EnumSource
   void aRenamedExceptionBlocks(OwnersMode owners) {
-    assertRollbackBlocks(owners, withoutDeclined(), build(Voucher.class, world), "the failure of effect redeem");
+    assertRollbackBlocks(
+        owners, withoutDeclined(), build(Voucher.class, world), "the failure of effect redeem");
   }
 
-  // --------------------------------------------------------------------------- failures without a deployment
+  // --------------------------------------------------------------------------- failures without a
+  // deployment
 
   /** Can be encoded, but not decoded. */
   record OneWay(String text) {
@@ -231,15 +283,19 @@ class UnreadableHistoryTest {
   @ParameterizedTest
   @ValueSource(ints = {Format.FIRST, Format.THIRD, Format.NEWEST})
   void aValueThatItsWriterCannotReadStillReachesTheCode(int format) {
-    WorkflowType<?, ?> type = saga(context -> {
-      try {
-        context.sideEffect("assess", OneWay.class, call -> new OneWay("" + world.add("assess")))
-            .withRetry(RetryPolicy.exponential(2, Duration.ofMillis(10)))
-            .call();
-      } catch (PayloadException expected) {
-        context.replicated("status", String.class, "").set("unreadable");
-      }
-    });
+    WorkflowType<?, ?> type =
+        saga(
+            context -> {
+              try {
+                context
+                    .sideEffect(
+                        "assess", OneWay.class, call -> new OneWay("" + world.add("assess")))
+                    .withRetry(RetryPolicy.exponential(2, Duration.ofMillis(10)))
+                    .call();
+              } catch (PayloadException expected) {
+                context.replicated("status", String.class, "").set("unreadable");
+              }
+            });
     DeployedCluster cluster = new DeployedCluster(OwnersMode.LEADER, format, type);
     cluster.startAll("''");
     cluster.deploy(type);
@@ -250,7 +306,8 @@ class UnreadableHistoryTest {
     assertThat(world).filteredOn("assess"::equals).hasSameSizeAs(IDS);
   }
 
-  // ------------------------------------------------------------------------------ runs of earlier releases
+  // ------------------------------------------------------------------------------ runs of earlier
+  // releases
 
   @ParameterizedTest
   @EnumSource
@@ -258,7 +315,11 @@ class UnreadableHistoryTest {
     WorkflowType<?, ?> newer = order(NewRisk.class, NewRisk.REVIEW);
     DeployedCluster cluster = new DeployedCluster(owners, Format.THIRD, newer);
     cluster.startAll("''");
-    assertRollbackBlocks(cluster, List.of(order(OldRisk.class, OldRisk.LOW)), List.of(newer), "the result of effect assess");
+    assertRollbackBlocks(
+        cluster,
+        List.of(order(OldRisk.class, OldRisk.LOW)),
+        List.of(newer),
+        "the result of effect assess");
   }
 
   @Test
@@ -266,25 +327,32 @@ class UnreadableHistoryTest {
     WorkflowType<?, ?> newer = build(Voucher.class, world);
     DeployedCluster cluster = new DeployedCluster(OwnersMode.LEADER, Format.THIRD, newer);
     cluster.startAll("''");
-    assertRollbackBlocks(cluster, List.of(withoutDeclined()), List.of(newer), "the failure of effect redeem");
+    assertRollbackBlocks(
+        cluster, List.of(withoutDeclined()), List.of(newer), "the failure of effect redeem");
   }
 
-  /** Earlier releases recorded an undecodable value, threw, and recorded what the catch block did. */
+  /**
+   * Earlier releases recorded an undecodable value, threw, and recorded what the catch block did.
+   */
   @Test
   void aRunOfAnEarlierFormatThatHandledTheFailureFinishes() {
-    WorkflowType<?, ?> recorder = saga(context -> {
-      context.sideEffect("assess", String.class, call -> "unreadable").call();
-      act(context, "report");
-    });
+    WorkflowType<?, ?> recorder =
+        saga(
+            context -> {
+              context.sideEffect("assess", String.class, call -> "unreadable").call();
+              act(context, "report");
+            });
     DeployedCluster cluster = new DeployedCluster(OwnersMode.LEADER, Format.THIRD, recorder);
     cluster.startAll("''");
-    cluster.deploy(saga(context -> {
-      try {
-        context.sideEffect("assess", OldRisk.class, call -> OldRisk.LOW).call();
-      } catch (PayloadException expected) {
-        act(context, "report");
-      }
-    }));
+    cluster.deploy(
+        saga(
+            context -> {
+              try {
+                context.sideEffect("assess", OldRisk.class, call -> OldRisk.LOW).call();
+              } catch (PayloadException expected) {
+                act(context, "report");
+              }
+            }));
     cluster.signalAll("ship", "'shipped'");
     cluster.assertAllCompleted("'shipped'");
     cluster.assertNoAlert();

@@ -41,8 +41,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Two engines on real virtual threads, and one thread that appends, commits and applies for both of them as fast as it
- * can. Role flips come at any moment of the workflows' lives.
+ * Two engines on real virtual threads, and one thread that appends, commits and applies for both of
+ * them as fast as it can. Role flips come at any moment of the workflows' lives.
  */
 class VirtualThreadsTest {
   private static final int RUNS = 200;
@@ -63,7 +63,8 @@ class VirtualThreadsTest {
             if (start % 2 == 1) {
               // Its effects run on threads of their own, beside the handler.
               ReplicatedVar<Integer> heard = context.replicated("heard", Integer.class, 0);
-              context.<Integer>onSignal("tell", Integer.class, more -> heard.update(before -> before + more));
+              context.<Integer>onSignal(
+                  "tell", Integer.class, more -> heard.update(before -> before + more));
             }
             for (int i = 0; i < ASSIGNMENTS; i++) {
               sum.update(value -> value + 1);
@@ -80,7 +81,8 @@ class VirtualThreadsTest {
                                   Long.class,
                                   effect -> {
                                     atMostOnce
-                                        .computeIfAbsent(effect.idempotencyKey(), key -> new AtomicInteger())
+                                        .computeIfAbsent(
+                                            effect.idempotencyKey(), key -> new AtomicInteger())
                                         .incrementAndGet();
                                     return 1L;
                                   })
@@ -116,7 +118,12 @@ class VirtualThreadsTest {
       }
       // Whether it still finds the run, and a leader, does not matter.
       byte[] one = "1".getBytes(StandardCharsets.UTF_8);
-      var _ = pipe.engines.get(i / 20 % 2).requests().execute(new Request.Signal("run-" + (i - i % 2 + 1), "tell " + i, "tell", one, false));
+      var _ =
+          pipe.engines
+              .get(i / 20 % 2)
+              .requests()
+              .execute(
+                  new Request.Signal("run-" + (i - i % 2 + 1), "tell " + i, "tell", one, false));
     }
 
     // One for each assignment, and for each of three effects.
@@ -167,7 +174,10 @@ class VirtualThreadsTest {
     assertThat(pipe.failures).isEmpty();
   }
 
-  /** Runs what is scheduled from a workflow's thread before that thread goes on, as a busy machine may. */
+  /**
+   * Runs what is scheduled from a workflow's thread before that thread goes on, as a busy machine
+   * may.
+   */
   private record EarlyAlarms(EngineRuntime runtime) implements EngineRuntime {
     @Override
     public Cancellable schedule(long delayMs, Runnable task) {
@@ -216,7 +226,12 @@ class VirtualThreadsTest {
           pipe.engines
               .get(pipe.leader)
               .requests()
-              .execute(new Request.Start("adder", 0, "run-" + run, String.valueOf(run).getBytes(StandardCharsets.UTF_8)));
+              .execute(
+                  new Request.Start(
+                      "adder",
+                      0,
+                      "run-" + run,
+                      String.valueOf(run).getBytes(StandardCharsets.UTF_8)));
       try {
         started.get(PATIENCE_S, TimeUnit.SECONDS);
         return;
@@ -254,7 +269,10 @@ class VirtualThreadsTest {
         engine.bind(new PipeGroup(i));
       }
       thread.start();
-      tasks.add(() -> applyAll(new Committed.Configuration(++index, 0, ConfState.ofVoters(List.of(1L, 2L)))));
+      tasks.add(
+          () ->
+              applyAll(
+                  new Committed.Configuration(++index, 0, ConfState.ofVoters(List.of(1L, 2L)))));
     }
 
     void elect(int who) {

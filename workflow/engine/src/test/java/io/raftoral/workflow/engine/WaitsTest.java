@@ -52,7 +52,8 @@ class WaitsTest {
   /** A node may have the old end, and have yet to hear that the id was started again. */
   @Test
   void theEndOfAnEarlierRunIsNotTheOneThatIsWaitedFor() {
-    StateReader nothing = new StateReader(new KeyLayout(TestCluster.GROUP), new MemoryStateStore(new MemoryDisk()));
+    StateReader nothing =
+        new StateReader(new KeyLayout(TestCluster.GROUP), new MemoryStateStore(new MemoryDisk()));
     Waits waits = new Waits(nothing, (id, run) -> false);
     CompletableFuture<RunEnd> second = waits.awaitEnd("a", 2);
     CompletableFuture<RunEnd> other = waits.awaitEnd("aa");

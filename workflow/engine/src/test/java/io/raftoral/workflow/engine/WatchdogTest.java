@@ -56,7 +56,10 @@ class WatchdogTest {
             });
     log = new SingleNodeLog(engine, 1);
     await().until(() -> engine.status().active());
-    var _ = engine.requests().execute(new Request.Start("w", 1, "w", "\"in\"".getBytes(StandardCharsets.UTF_8)));
+    var _ =
+        engine
+            .requests()
+            .execute(new Request.Start("w", 1, "w", "\"in\"".getBytes(StandardCharsets.UTF_8)));
     return engine;
   }
 
@@ -110,9 +113,11 @@ class WatchdogTest {
     RunProblem problem = Objects.requireNonNull(engine.views().replica("w").problem());
     assertThat(problem.kind()).isEqualTo(RunProblem.Kind.STUCK);
     assertThat(problem.line()).contains("WatchdogTest.java:");
-    assertThat(problem.message()).contains("more than " + STUCK_AFTER_MS + " ms", "WatchdogTest.java:");
+    assertThat(problem.message())
+        .contains("more than " + STUCK_AFTER_MS + " ms", "WatchdogTest.java:");
     assertThat(problem.stack()).anyMatch(frame -> frame.contains("WatchdogTest"));
-    assertThat(Objects.requireNonNull(engine.views().describe("w")).problem()).contains("WatchdogTest.java:");
+    assertThat(Objects.requireNonNull(engine.views().describe("w")).problem())
+        .contains("WatchdogTest.java:");
     await().until(() -> told.size() == 1);
 
     released.set(true);
@@ -138,7 +143,8 @@ class WatchdogTest {
 
   @Test
   void anAnnotatedClassIsReportedUnderItsOwnName() {
-    WorkflowEngine engine = running(Registration.of(Spinning.class, true, LintPolicy.NONE, released));
+    WorkflowEngine engine =
+        running(Registration.of(Spinning.class, true, LintPolicy.NONE, released));
 
     await().until(() -> engine.status().stuckRuns() == 1);
     RunProblem problem = Objects.requireNonNull(engine.views().replica("w").problem());
@@ -173,7 +179,9 @@ class WatchdogTest {
               context.sleep(Duration.ofMillis(4 * STUCK_AFTER_MS));
               context
                   .sideEffect(
-                      "slow", Boolean.class, effect -> latch.await(4 * STUCK_AFTER_MS, TimeUnit.MILLISECONDS))
+                      "slow",
+                      Boolean.class,
+                      effect -> latch.await(4 * STUCK_AFTER_MS, TimeUnit.MILLISECONDS))
                   .call();
               return input;
             });

@@ -62,6 +62,7 @@ class BackupServerTest extends NodeOfThree {
   private void assertOverloaded() {
     assertThatThrownBy(backups::openBackup)
         .isInstanceOfSatisfying(
-            RefusedException.class, refused -> assertThat(refused.code()).isEqualTo(RefusedException.Code.OVERLOADED));
+            RefusedException.class,
+            refused -> assertThat(refused.code()).isEqualTo(RefusedException.Code.OVERLOADED));
   }
 }

@@ -36,7 +36,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Backups of clusters that run, and the clusters that are made of them: real nodes, sockets and disks. */
+/**
+ * Backups of clusters that run, and the clusters that are made of them: real nodes, sockets and
+ * disks.
+ */
 @Timeout(120)
 class BackupTest {
   /** Idempotency keys of all effects, by workflow id. */
@@ -51,9 +54,16 @@ class BackupTest {
           Integer.class,
           (context, input) -> {
             var first = context.replicated("first", Integer.class, 0);
-            first.set(context.<Integer>sideEffect("one", Integer.class, call -> ran(call.workflowId(), call.idempotencyKey())).call());
+            first.set(
+                context
+                    .<Integer>sideEffect(
+                        "one", Integer.class, call -> ran(call.workflowId(), call.idempotencyKey()))
+                    .call());
             Integer added = context.receive("go", Integer.class);
-            context.<Integer>sideEffect("two", Integer.class, call -> ran(call.workflowId(), call.idempotencyKey())).call();
+            context
+                .<Integer>sideEffect(
+                    "two", Integer.class, call -> ran(call.workflowId(), call.idempotencyKey()))
+                .call();
             return input + first.get() + added;
           });
 
@@ -98,11 +108,16 @@ class BackupTest {
         assertThat(client.handle("under way", Integer.class).result()).isEqualTo(23);
         assertThatThrownBy(() -> client.describe("too late")).isInstanceOf(RefusedException.class);
         assertThat(running.converged().nodes())
-            .allSatisfy(node -> assertThat(node.term()).isGreaterThan(backup.term() + NewCluster.FENCING_TOKEN_GAP));
+            .allSatisfy(
+                node ->
+                    assertThat(node.term())
+                        .isGreaterThan(backup.term() + NewCluster.FENCING_TOKEN_GAP));
       }
     }
-    // The second effect ran in both clusters, and the service that was called can tell that it was one and the same.
-    List<String> keys = new ArrayList<>(KEYS.getOrDefault("under way", new ConcurrentLinkedQueue<>()));
+    // The second effect ran in both clusters, and the service that was called can tell that it was
+    // one and the same.
+    List<String> keys =
+        new ArrayList<>(KEYS.getOrDefault("under way", new ConcurrentLinkedQueue<>()));
     assertThat(keys).hasSize(3);
     assertThat(keys.get(1)).isEqualTo(keys.get(2)).isNotEqualTo(keys.getFirst());
   }
@@ -110,7 +125,11 @@ class BackupTest {
   /** Pays in a place of the queue "bank". */
   private static WorkflowType<Integer, String> paying(EffectBody<String> bank) {
     return WorkflowType.of(
-        "paying", 1, Integer.class, String.class, (context, _) -> context.sideEffect("pay", String.class, bank).withLimit("bank").call());
+        "paying",
+        1,
+        Integer.class,
+        String.class,
+        (context, _) -> context.sideEffect("pay", String.class, bank).withLimit("bank").call());
   }
 
   @Test
@@ -127,13 +146,22 @@ class BackupTest {
       for (String id : List.of("ada-1", "ada-2", "ada-3", "bob-1", "bob-2")) {
         client.with(inOrders(id)).start(hanging, id, 0);
       }
-      bank = await().atMost(Duration.ofMinutes(1)).until(() -> client.queues().describe("bank"), queue -> queue.running() == 1 && queue.waiting() == 1);
+      bank =
+          await()
+              .atMost(Duration.ofMinutes(1))
+              .until(
+                  () -> client.queues().describe("bank"),
+                  queue -> queue.running() == 1 && queue.waiting() == 1);
       client.queues().pause("orders");
       orders = client.queues().describe("orders");
       client.backup(file, false);
     }
-    assertThat(orders.places()).extracting(QueuePlace::workflowId).containsExactly("ada-1", "bob-1");
-    assertThat(orders.waits()).extracting(QueueWait::workflowId).containsExactly("ada-2", "ada-3", "bob-2");
+    assertThat(orders.places())
+        .extracting(QueuePlace::workflowId)
+        .containsExactly("ada-1", "bob-1");
+    assertThat(orders.waits())
+        .extracting(QueueWait::workflowId)
+        .containsExactly("ada-2", "ada-3", "bob-2");
 
     Queue<String> paid = new ConcurrentLinkedQueue<>();
     WorkflowType<Integer, String> quick =
@@ -149,21 +177,33 @@ class BackupTest {
       assertThat(client.queues().describe("orders"))
           .extracting(QueueDescription::limits, QueueDescription::paused, QueueDescription::waits)
           .containsExactly(orders.limits(), true, orders.waits());
-      assertThatThrownBy(() -> client.with(inOrders("ada-2")).start(quick, "again", 0)).hasMessageContaining("deduplication key");
+      assertThatThrownBy(() -> client.with(inOrders("ada-2")).start(quick, "again", 0))
+          .hasMessageContaining("deduplication key");
       client.queues().resume("orders");
 
       // The call of the old cluster may still be at the bank.
       Instant free = bank.places().getFirst().since().plus(keptFor);
       for (String id : List.of("ada-1", "bob-1", "ada-3", "bob-2")) {
-        assertThat(Instant.parse(client.handle(id, String.class).result(Duration.ofMinutes(1)))).as(id).isAfterOrEqualTo(free);
+        assertThat(Instant.parse(client.handle(id, String.class).result(Duration.ofMinutes(1))))
+            .as(id)
+            .isAfterOrEqualTo(free);
       }
-      assertThat(paid).hasSize(5).containsSubsequence("ada-1", "ada-2", "ada-3").containsSubsequence("bob-1", "bob-2");
-      await().atMost(Duration.ofMinutes(1)).until(() -> client.queues().list().stream().allMatch(queue -> queue.running() + queue.waiting() == 0));
+      assertThat(paid)
+          .hasSize(5)
+          .containsSubsequence("ada-1", "ada-2", "ada-3")
+          .containsSubsequence("bob-1", "bob-2");
+      await()
+          .atMost(Duration.ofMinutes(1))
+          .until(
+              () ->
+                  client.queues().list().stream()
+                      .allMatch(queue -> queue.running() + queue.waiting() == 0));
     }
   }
 
   private static StartOptions inOrders(String id) {
-    return StartOptions.DEFAULT.withQueue(QueueEntry.in("orders").withKey(id.substring(0, id.indexOf('-'))).withDeduplicationKey(id));
+    return StartOptions.DEFAULT.withQueue(
+        QueueEntry.in("orders").withKey(id.substring(0, id.indexOf('-'))).withDeduplicationKey(id));
   }
 
   @Test
@@ -190,7 +230,8 @@ class BackupTest {
   }
 
   @Test
-  void aNodeThatWasNotRestoredWithTheOthersIsKeptOutAndJoinsWithABackupOfTheNewCluster() throws IOException {
+  void aNodeThatWasNotRestoredWithTheOthersIsKeptOutAndJoinsWithABackupOfTheNewCluster()
+      throws IOException {
     Path file = directory.resolve("backup");
     try (TestCluster old = cluster("old", 1)) {
       old.start("n1").client().start(TWO_EFFECTS, "1", 1);
@@ -236,9 +277,11 @@ class BackupTest {
       byte[] flipped = whole.clone();
       flipped[at] ^= 4;
       Files.write(file, flipped);
-      assertThatThrownBy(() -> fresh.builder("n1").restore(file)).isInstanceOf(ConfigurationException.class);
+      assertThatThrownBy(() -> fresh.builder("n1").restore(file))
+          .isInstanceOf(ConfigurationException.class);
       Files.write(file, java.util.Arrays.copyOf(whole, at));
-      assertThatThrownBy(() -> fresh.builder("n1").restore(file)).isInstanceOf(ConfigurationException.class);
+      assertThatThrownBy(() -> fresh.builder("n1").restore(file))
+          .isInstanceOf(ConfigurationException.class);
     }
     assertThat(fresh.directory("n1")).doesNotExist();
   }

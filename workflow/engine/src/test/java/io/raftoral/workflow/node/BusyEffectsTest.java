@@ -18,7 +18,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** More effects than there are processors never give their threads back, and do not listen to interrupts. */
+/**
+ * More effects than there are processors never give their threads back, and do not listen to
+ * interrupts.
+ */
 @Timeout(120)
 class BusyEffectsTest {
   private static final int BUSY = Runtime.getRuntime().availableProcessors() + 2;
@@ -60,9 +63,11 @@ class BusyEffectsTest {
         ends.add(client.start(busy, "busy" + i, i));
       }
       assertThat(client.start(quick, "quick", 1).result()).isEqualTo(2);
-      assertThat(ends).allSatisfy(end -> assertThat(end.result()).isEqualTo(TimeoutException.class.getName()));
+      assertThat(ends)
+          .allSatisfy(end -> assertThat(end.result()).isEqualTo(TimeoutException.class.getName()));
       // More if the busy machine cost the node its lease: the next term runs them again.
-      assertThat(((MetricsSource) node).measurements().engine().leftEffects()).isGreaterThanOrEqualTo(BUSY);
+      assertThat(((MetricsSource) node).measurements().engine().leftEffects())
+          .isGreaterThanOrEqualTo(BUSY);
 
       released.set(true);
       await()

@@ -26,11 +26,15 @@ class CertificateWatchTest {
   private final AtomicLong aheadMs = new AtomicLong();
 
   private List<String> warnings(Duration lifetime, Duration later) throws Exception {
-    TlsContext tls = TlsContext.load(new TestAuthority(directory).issue(CertificateIdentity.node("shop", "n1"), lifetime));
+    TlsContext tls =
+        TlsContext.load(
+            new TestAuthority(directory).issue(CertificateIdentity.node("shop", "n1"), lifetime));
     aheadMs.set(later.toMillis());
-    try (VirtualThreadRuntime runtime = new VirtualThreadRuntime("n1", () -> System.currentTimeMillis() + aheadMs.get());
+    try (VirtualThreadRuntime runtime =
+            new VirtualThreadRuntime("n1", () -> System.currentTimeMillis() + aheadMs.get());
         CertificateMonitor watch = new CertificateMonitor(runtime, "n1", new Security.Tls(tls))) {
-      assertThat(watch.remainingSeconds()).isCloseTo((double) lifetime.minus(later).toSeconds(), Offset.offset(600.0));
+      assertThat(watch.remainingSeconds())
+          .isCloseTo((double) lifetime.minus(later).toSeconds(), Offset.offset(600.0));
       return watch.warnings();
     }
   }
@@ -38,14 +42,23 @@ class CertificateWatchTest {
   @Test
   void aMonthBeforeItsEndACertificateIsToBeReplaced() throws Exception {
     assertThat(warnings(Duration.ofDays(365), Duration.ofDays(330))).isEmpty();
-    assertThat(warnings(Duration.ofDays(365), Duration.ofDays(340))).singleElement().asString().contains("in 24 days");
-    assertThat(warnings(Duration.ofDays(365), Duration.ofDays(366))).singleElement().asString().contains("ended on");
+    assertThat(warnings(Duration.ofDays(365), Duration.ofDays(340)))
+        .singleElement()
+        .asString()
+        .contains("in 24 days");
+    assertThat(warnings(Duration.ofDays(365), Duration.ofDays(366)))
+        .singleElement()
+        .asString()
+        .contains("ended on");
   }
 
   @Test
   void oneThatAMachineRenewsEveryDayIsAllRightForMostOfIt() throws Exception {
     assertThat(warnings(Duration.ofHours(24), Duration.ofHours(16))).isEmpty();
-    assertThat(warnings(Duration.ofHours(24), Duration.ofHours(21))).singleElement().asString().contains("in 2 hours");
+    assertThat(warnings(Duration.ofHours(24), Duration.ofHours(21)))
+        .singleElement()
+        .asString()
+        .contains("in 2 hours");
   }
 
   @Test
@@ -53,7 +66,10 @@ class CertificateWatchTest {
     Instant now = Instant.now();
     TlsFiles files =
         new TestAuthority(directory.resolve("tls"))
-            .issue(CertificateIdentity.node("shop", "n1"), now.minus(Duration.ofDays(100)), now.plus(Duration.ofDays(5)));
+            .issue(
+                CertificateIdentity.node("shop", "n1"),
+                now.minus(Duration.ofDays(100)),
+                now.plus(Duration.ofDays(5)));
     try (RaftoralNode node =
         Raftoral.node("n1")
             .cluster("shop")
@@ -62,7 +78,10 @@ class CertificateWatchTest {
             .dataDir(directory.resolve("data"))
             .tls(new Tls(files.authority(), files.certificate(), files.key()))
             .start()) {
-      assertThat(node.status().warnings()).singleElement().asString().startsWith("its certificate ends on");
+      assertThat(node.status().warnings())
+          .singleElement()
+          .asString()
+          .startsWith("its certificate ends on");
     }
   }
 

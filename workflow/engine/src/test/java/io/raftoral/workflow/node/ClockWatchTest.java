@@ -12,11 +12,13 @@ class ClockWatchTest {
 
   @Test
   void theMedianIsRightWhereMostClocksAre() {
-    assertThat(ClockSkewMonitor.ClockMedian.of(3, List.of(0L, 20L, -30L), NO_TIME).isSkewed()).isFalse();
+    assertThat(ClockSkewMonitor.ClockMedian.of(3, List.of(0L, 20L, -30L), NO_TIME).isSkewed())
+        .isFalse();
     assertThat(ClockSkewMonitor.ClockMedian.of(3, List.of(0L, -31 * DAY, -31 * DAY + 40), NO_TIME))
         .isEqualTo(new ClockSkewMonitor.ClockMedian(true, -31 * DAY + 40))
         .matches(ClockSkewMonitor.ClockMedian::isSkewed);
-    ClockSkewMonitor.ClockMedian oneIsOff = ClockSkewMonitor.ClockMedian.of(3, List.of(0L, 100L, 31 * DAY), NO_TIME);
+    ClockSkewMonitor.ClockMedian oneIsOff =
+        ClockSkewMonitor.ClockMedian.of(3, List.of(0L, 100L, 31 * DAY), NO_TIME);
     assertThat(oneIsOff.isSkewed()).isFalse();
     assertThat(oneIsOff.agreesWith(31 * DAY)).isFalse();
   }
@@ -25,19 +27,33 @@ class ClockWatchTest {
   void fewerThanAMajorityDecideNothing() {
     assertThat(ClockSkewMonitor.ClockMedian.of(3, List.of(0L), NO_TIME).known()).isFalse();
     assertThat(ClockSkewMonitor.ClockMedian.of(0, List.of(), NO_TIME).known()).isFalse();
-    assertThat(ClockSkewMonitor.ClockMedian.of(1, List.of(0L), NO_TIME)).isEqualTo(new ClockSkewMonitor.ClockMedian(true, 0));
+    assertThat(ClockSkewMonitor.ClockMedian.of(1, List.of(0L), NO_TIME))
+        .isEqualTo(new ClockSkewMonitor.ClockMedian(true, 0));
   }
 
   @Test
   void ofTwoThatDifferTheGroupsTimeTellsTheRightOne() {
-    assertThat(ClockSkewMonitor.ClockMedian.of(3, List.of(0L, -31 * DAY), OptionalLong.of(-31 * DAY - 500)).isSkewed()).isTrue();
-    assertThat(ClockSkewMonitor.ClockMedian.of(3, List.of(0L, 31 * DAY), OptionalLong.of(-500)).isSkewed()).isFalse();
-    assertThat(ClockSkewMonitor.ClockMedian.of(3, List.of(0L, 10L), OptionalLong.of(-3 * DAY)).isSkewed()).as("all were down").isFalse();
+    assertThat(
+            ClockSkewMonitor.ClockMedian.of(
+                    3, List.of(0L, -31 * DAY), OptionalLong.of(-31 * DAY - 500))
+                .isSkewed())
+        .isTrue();
+    assertThat(
+            ClockSkewMonitor.ClockMedian.of(3, List.of(0L, 31 * DAY), OptionalLong.of(-500))
+                .isSkewed())
+        .isFalse();
+    assertThat(
+            ClockSkewMonitor.ClockMedian.of(3, List.of(0L, 10L), OptionalLong.of(-3 * DAY))
+                .isSkewed())
+        .as("all were down")
+        .isFalse();
   }
 
   @Test
   void whereThereIsNoTimeYetTheEarlierOneCounts() {
-    assertThat(ClockSkewMonitor.ClockMedian.of(3, List.of(0L, 31 * DAY), NO_TIME)).isEqualTo(new ClockSkewMonitor.ClockMedian(true, 0));
-    assertThat(ClockSkewMonitor.ClockMedian.of(3, List.of(0L, -31 * DAY), NO_TIME)).isEqualTo(new ClockSkewMonitor.ClockMedian(true, -31 * DAY));
+    assertThat(ClockSkewMonitor.ClockMedian.of(3, List.of(0L, 31 * DAY), NO_TIME))
+        .isEqualTo(new ClockSkewMonitor.ClockMedian(true, 0));
+    assertThat(ClockSkewMonitor.ClockMedian.of(3, List.of(0L, -31 * DAY), NO_TIME))
+        .isEqualTo(new ClockSkewMonitor.ClockMedian(true, -31 * DAY));
   }
 }

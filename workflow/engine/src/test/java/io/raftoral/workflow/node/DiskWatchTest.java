@@ -20,12 +20,29 @@ class DiskWatchTest {
         node, Status.Replication.REPLICATE, match, match + 1, node == 4, false, 0, active, 0, 0);
   }
 
-  private static DiskSpaceMonitor.LowDiskAction advice(NodeCondition own, Map<Long, NodeCondition> others, Status.Peer... peers) {
-    ConfState members = new ConfState(List.of(1L, 2L, 3L), List.of(4L), List.of(), List.of(), false);
+  private static DiskSpaceMonitor.LowDiskAction advice(
+      NodeCondition own, Map<Long, NodeCondition> others, Status.Peer... peers) {
+    ConfState members =
+        new ConfState(List.of(1L, 2L, 3L), List.of(4L), List.of(), List.of(), false);
     Status status =
         new Status(
-            1, RoleName.LEADER, 7, 1, 1, Message.NOBODY, 5_000, 5_000, 1, 5_000, 7, 0, members, 0, List.of(peers));
-    return DiskSpaceMonitor.LowDiskAction.of(own, status, id -> others.getOrDefault(id, NodeCondition.SILENT), id -> "n" + id);
+            1,
+            RoleName.LEADER,
+            7,
+            1,
+            1,
+            Message.NOBODY,
+            5_000,
+            5_000,
+            1,
+            5_000,
+            7,
+            0,
+            members,
+            0,
+            List.of(peers));
+    return DiskSpaceMonitor.LowDiskAction.of(
+        own, status, id -> others.getOrDefault(id, NodeCondition.SILENT), id -> "n" + id);
   }
 
   private static NodeCondition low(long mib) {
@@ -36,34 +53,45 @@ class DiskWatchTest {
     return new NodeCondition(mib * MIB, false);
   }
 
-  private static final Status.Peer[] ALL = {peer(2, 5_000, true), peer(3, 5_000, true), peer(4, 5_000, true)};
+  private static final Status.Peer[] ALL = {
+    peer(2, 5_000, true), peer(3, 5_000, true), peer(4, 5_000, true)
+  };
 
   @Test
   void aLeaderWithRoomGoesOnWhereMostVotersHaveSome() {
-    assertThat(advice(ample(900), Map.of(2L, low(1)), ALL)).isEqualTo(DiskSpaceMonitor.LowDiskAction.NONE);
-    assertThat(advice(ample(900), Map.of(), ALL)).as("nodes of release 0.1.0").isEqualTo(DiskSpaceMonitor.LowDiskAction.NONE);
+    assertThat(advice(ample(900), Map.of(2L, low(1)), ALL))
+        .isEqualTo(DiskSpaceMonitor.LowDiskAction.NONE);
+    assertThat(advice(ample(900), Map.of(), ALL))
+        .as("nodes of release 0.1.0")
+        .isEqualTo(DiskSpaceMonitor.LowDiskAction.NONE);
   }
 
   @Test
   void leadershipGoesToTheVoterWithMostRoom() {
     Map<Long, NodeCondition> others = Map.of(2L, ample(900), 3L, ample(4_000), 4L, ample(9_000));
-    assertThat(advice(low(100), others, ALL)).isEqualTo(new DiskSpaceMonitor.LowDiskAction(3, null));
+    assertThat(advice(low(100), others, ALL))
+        .isEqualTo(new DiskSpaceMonitor.LowDiskAction(3, null));
   }
 
   @Test
   void aVoterThatIsSilentOrFarBehindIsPassedOver() {
     Map<Long, NodeCondition> others = Map.of(2L, ample(900), 3L, ample(4_000));
-    assertThat(advice(low(100), others, peer(2, 4_900, true), peer(3, 5_000, false)).successor()).isEqualTo(2);
-    assertThat(advice(low(100), others, peer(2, 4_900, true), peer(3, 3_000, true)).successor()).isEqualTo(2);
+    assertThat(advice(low(100), others, peer(2, 4_900, true), peer(3, 5_000, false)).successor())
+        .isEqualTo(2);
+    assertThat(advice(low(100), others, peer(2, 4_900, true), peer(3, 3_000, true)).successor())
+        .isEqualTo(2);
   }
 
   @Test
   void withoutClearlyMoreRoomElsewhereTheLeaderStaysAndTakesNothingNew() {
-    DiskSpaceMonitor.LowDiskAction alike = advice(low(100), Map.of(2L, low(110), 3L, ample(260)), ALL);
+    DiskSpaceMonitor.LowDiskAction alike =
+        advice(low(100), Map.of(2L, low(110), 3L, ample(260)), ALL);
     assertThat(alike.successor()).isEqualTo(Message.NOBODY);
     assertThat(alike.refusal()).contains("n1 has only 100 MiB");
 
-    assertThat(advice(low(0), Map.of(), ALL).refusal()).as("nodes of release 0.1.0").contains("n1 has only 0 MiB");
+    assertThat(advice(low(0), Map.of(), ALL).refusal())
+        .as("nodes of release 0.1.0")
+        .contains("n1 has only 0 MiB");
   }
 
   @Test

@@ -27,7 +27,8 @@ class DivergenceReporterTest {
 
   @Test
   void aReportWhoseFutureFailsDoesNotBlockLaterOnes() throws InterruptedException {
-    reportTwo(() -> CompletableFuture.failedFuture(new IllegalStateException("broken by the test")));
+    reportTwo(
+        () -> CompletableFuture.failedFuture(new IllegalStateException("broken by the test")));
     assertThat(accepted.poll(10, TimeUnit.SECONDS)).isEqualTo("second");
   }
 
@@ -42,7 +43,10 @@ class DivergenceReporterTest {
 
   @Test
   void aReportIsRetriedWhileThereIsNoLeader() throws InterruptedException {
-    reportTwo(() -> CompletableFuture.completedFuture(new Answer.Refused(Answer.Refusal.NO_LEADER, "no leader")));
+    reportTwo(
+        () ->
+            CompletableFuture.completedFuture(
+                new Answer.Refused(Answer.Refusal.NO_LEADER, "no leader")));
     assertThat(accepted.poll(10, TimeUnit.SECONDS)).isEqualTo("first");
     assertThat(accepted.poll(10, TimeUnit.SECONDS)).isEqualTo("second");
   }

@@ -35,10 +35,13 @@ import org.jspecify.annotations.Nullable;
 /** A replica that does as the test says. */
 final class FakeReplica implements Replica {
   volatile RoleChange role = new RoleChange(1, 0, false);
-  volatile Supplier<CompletableFuture<Answer>> onStart = () -> CompletableFuture.completedFuture(new Answer.Started(1));
-  volatile Supplier<CompletableFuture<@Nullable Void>> onBarrier = () -> CompletableFuture.completedFuture(null);
+  volatile Supplier<CompletableFuture<Answer>> onStart =
+      () -> CompletableFuture.completedFuture(new Answer.Started(1));
+  volatile Supplier<CompletableFuture<@Nullable Void>> onBarrier =
+      () -> CompletableFuture.completedFuture(null);
   volatile Supplier<CompletableFuture<NodeStatus>> onStatus = CompletableFuture::new;
-  volatile Supplier<SnapshotView> onOpenView = () -> new ImageView(SnapshotMetadata.EMPTY, new byte[0]);
+  volatile Supplier<SnapshotView> onOpenView =
+      () -> new ImageView(SnapshotMetadata.EMPTY, new byte[0]);
   volatile Supplier<StateImage.Digest> onDigest = () -> new StateImage.Digest(1, "d");
 
   /** The answer to updates, as far as this replica knows. */
@@ -97,7 +100,8 @@ final class FakeReplica implements Replica {
 
   @Override
   public CompletableFuture<Answer> serve(Request.OfOwner request) {
-    return CompletableFuture.completedFuture(new Answer.Refused(Answer.Refusal.NO_LEADER, "nobody owns anything"));
+    return CompletableFuture.completedFuture(
+        new Answer.Refused(Answer.Refusal.NO_LEADER, "nobody owns anything"));
   }
 
   @Override
@@ -115,7 +119,8 @@ final class FakeReplica implements Replica {
   @Override
   public CompletableFuture<Answer> await(Request.Wait wait) {
     if (!(wait instanceof Request.AwaitEnd await)) {
-      return CompletableFuture.completedFuture(new Answer.Answered(updated.getBytes(StandardCharsets.UTF_8)));
+      return CompletableFuture.completedFuture(
+          new Answer.Answered(updated.getBytes(StandardCharsets.UTF_8)));
     }
     CompletableFuture<RunEnd> end = end(await.workflowId());
     CompletableFuture<Answer> answer = end.thenApply(RunEnd::answer);
@@ -134,14 +139,19 @@ final class FakeReplica implements Replica {
           runs.containsKey(history.workflowId())
               ? new Answer.Told(
                   new HistoryPage(
-                      List.of(new HistoryEntry("", 1, Instant.EPOCH, "now", "", history.pageToken(), 1)), "next"))
+                      List.of(
+                          new HistoryEntry(
+                              "", 1, Instant.EPOCH, "now", "", history.pageToken(), 1)),
+                      "next"))
               : Answer.unknown(history.workflowId());
       case Request.ListRuns _ ->
-          new Answer.Listed(new RunPage(runs.values().stream().map(RunDescription::summary).toList(), ""));
+          new Answer.Listed(
+              new RunPage(runs.values().stream().map(RunDescription::summary).toList(), ""));
       case Request.Query query -> Answer.unknown(query.workflowId());
       case Request.AskQueues _ -> new Answer.Queues(List.of());
       case Request.AskSchedules _ -> new Answer.Schedules(List.of());
-      case Request.Search _, Request.AskStatistics _, Request.AskTypes _ -> throw new UnsupportedOperationException("no index");
+      case Request.Search _, Request.AskStatistics _, Request.AskTypes _ ->
+          throw new UnsupportedOperationException("no index");
     };
   }
 
@@ -168,7 +178,10 @@ final class FakeReplica implements Replica {
   @Override
   public RunReplica replica(Request.Replicas asked) {
     decisions.add(asked.decision());
-    return new RunReplica("n1", runs.containsKey(asked.workflowId()) ? RunReplica.State.SHADOW : RunReplica.State.UNKNOWN, null);
+    return new RunReplica(
+        "n1",
+        runs.containsKey(asked.workflowId()) ? RunReplica.State.SHADOW : RunReplica.State.UNKNOWN,
+        null);
   }
 
   @Override

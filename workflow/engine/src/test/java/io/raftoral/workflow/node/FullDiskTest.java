@@ -36,10 +36,14 @@ class FullDiskTest {
     }
     machines =
         new OddMachines(
-            directory, 3, ECHO,
+            directory,
+            3,
+            ECHO,
             name ->
                 new NodeEnvironment(
-                    () -> new NodeEnvironment.DiskUsage(freeMib.getOrDefault(name, 0L) * MIB, 20_000 * MIB),
+                    () ->
+                        new NodeEnvironment.DiskUsage(
+                            freeMib.getOrDefault(name, 0L) * MIB, 20_000 * MIB),
                     System::currentTimeMillis));
   }
 
@@ -65,13 +69,18 @@ class FullDiskTest {
 
     await().atMost(TestCluster.PATIENCE).until(() -> !leader().node().equals(full.node()));
     assertThat(client().start(ECHO, "after", 7).result()).isEqualTo(7);
-    await().atMost(TestCluster.PATIENCE).untilAsserted(
-        () -> {
-          NodeStatus now =
-              client().clusterStatus().nodes().stream().filter(node -> node.node().equals(full.node())).findFirst().orElseThrow();
-          assertThat(now.freeDiskBytes()).isEqualTo(20 * MIB);
-          assertThat(now.warnings()).singleElement().asString().contains("20 MiB of disk left");
-        });
+    await()
+        .atMost(TestCluster.PATIENCE)
+        .untilAsserted(
+            () -> {
+              NodeStatus now =
+                  client().clusterStatus().nodes().stream()
+                      .filter(node -> node.node().equals(full.node()))
+                      .findFirst()
+                      .orElseThrow();
+              assertThat(now.freeDiskBytes()).isEqualTo(20 * MIB);
+              assertThat(now.warnings()).singleElement().asString().contains("20 MiB of disk left");
+            });
   }
 
   @Test
@@ -81,11 +90,17 @@ class FullDiskTest {
 
     freeMib.replaceAll((name, free) -> 4_000L);
 
-    await().atMost(TestCluster.PATIENCE).untilAsserted(
-        () ->
-            assertThat(leader().warnings())
-                .singleElement().asString()
-                .contains("4000 MiB", "runs that have ended are kept for ever, 1 so far", "set a retention"));
+    await()
+        .atMost(TestCluster.PATIENCE)
+        .untilAsserted(
+            () ->
+                assertThat(leader().warnings())
+                    .singleElement()
+                    .asString()
+                    .contains(
+                        "4000 MiB",
+                        "runs that have ended are kept for ever, 1 so far",
+                        "set a retention"));
   }
 
   @Test
@@ -103,16 +118,19 @@ class FullDiskTest {
   void whereNobodyHasRoomNothingNewBeginsUntilThereIsSome() {
     freeMib.replaceAll((name, free) -> 20L);
 
-    // A leader that has just been elected looks at its disk within a second: until then it takes what is new.
+    // A leader that has just been elected looks at its disk within a second: until then it takes
+    // what is new.
     AtomicInteger tries = new AtomicInteger();
     await()
         .atMost(TestCluster.PATIENCE)
         .untilAsserted(
             () ->
-                assertThatThrownBy(() -> client().start(ECHO, "refused-" + tries.incrementAndGet(), 1))
+                assertThatThrownBy(
+                        () -> client().start(ECHO, "refused-" + tries.incrementAndGet(), 1))
                     .isInstanceOfSatisfying(
                         RefusedException.class,
-                        refused -> assertThat(refused.code()).isEqualTo(RefusedException.Code.OVERLOADED))
+                        refused ->
+                            assertThat(refused.code()).isEqualTo(RefusedException.Code.OVERLOADED))
                     .hasMessageContaining("20 MiB of disk left"));
 
     freeMib.replaceAll((name, free) -> 10_000L);

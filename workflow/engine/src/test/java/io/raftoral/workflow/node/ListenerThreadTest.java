@@ -15,7 +15,8 @@ import org.junit.jupiter.api.Timeout;
 
 @Timeout(30)
 class ListenerThreadTest {
-  private static final RunProblem PROBLEM = new RunProblem(RunProblem.Kind.STUCK, "stuck", 0, "", "", "", List.of());
+  private static final RunProblem PROBLEM =
+      new RunProblem(RunProblem.Kind.STUCK, "stuck", 0, "", "", "", List.of());
 
   private final List<Long> terms = new CopyOnWriteArrayList<>();
 
@@ -45,7 +46,8 @@ class ListenerThreadTest {
       thread.activated("n1", 1);
       thread.deactivated("n1", 1);
       thread.activated("n1", 2);
-      IntStream.range(0, 2 * ListenerThread.MAX_QUEUED_EVENTS).forEach(_ -> thread.runBlocked("n1", "w", PROBLEM));
+      IntStream.range(0, 2 * ListenerThread.MAX_QUEUED_EVENTS)
+          .forEach(_ -> thread.runBlocked("n1", "w", PROBLEM));
       assertThat(terms).isEmpty();
       free.countDown();
       await().until(() -> terms.size() == 3);

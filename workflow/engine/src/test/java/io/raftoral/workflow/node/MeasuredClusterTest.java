@@ -32,7 +32,11 @@ class MeasuredClusterTest {
   }
 
   private double leads(RaftoralNode node) {
-    return registry.get("raftoral.raft.role").tags("node", node.name(), "role", "leader").gauge().value();
+    return registry
+        .get("raftoral.raft.role")
+        .tags("node", node.name(), "role", "leader")
+        .gauge()
+        .value();
   }
 
   private double silentMembers(RaftoralNode node) {
@@ -47,7 +51,8 @@ class MeasuredClusterTest {
     ((RunningNode) leader).onFailure(new IOException("the disk is gone"));
 
     await().atMost(TestCluster.PATIENCE).until(() -> leads(leader) == 0);
-    assertThat(registry.get("raftoral.disk.free").tags("node", leader.name()).gauge().value()).isPositive();
+    assertThat(registry.get("raftoral.disk.free").tags("node", leader.name()).gauge().value())
+        .isPositive();
   }
 
   @Test

@@ -21,13 +21,24 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 
-/** Which way a request takes to another member. This node is n1, n2 leads, and n3 owns the workflow. */
+/**
+ * Which way a request takes to another member. This node is n1, n2 leads, and n3 owns the workflow.
+ */
 class MemberRoutingTest extends NodeOfThree {
-  private static final Request RENEWAL = new Request.AskPermit(new Holder(3, 1), false, false, false, false, 0);
+  private static final Request RENEWAL =
+      new Request.AskPermit(new Holder(3, 1), false, false, false, false, 0);
 
   private final Set<Long> unreachable = ConcurrentHashMap.newKeySet();
   private final List<String> routes = new CopyOnWriteArrayList<>();
-  private final Members table = new Members("c", "", 1, Map.of(), members().roster(), node -> channel(node, ""), node -> channel(node, " control"));
+  private final Members table =
+      new Members(
+          "c",
+          "",
+          1,
+          Map.of(),
+          members().roster(),
+          node -> channel(node, ""),
+          node -> channel(node, " control"));
 
   MemberRoutingTest() {
     table.relayThroughLeader(() -> 2);
@@ -42,7 +53,9 @@ class MemberRoutingTest extends NodeOfThree {
           if (!(call.request() instanceof Request.AskMembers)) {
             routes.add("n" + node + lane + (call.relayed() && !call.forwarded() ? " relays" : ""));
           }
-          return unreachable.contains(node) ? failed(Reason.TIMED_OUT, true) : bytes(new Answer.Accepted());
+          return unreachable.contains(node)
+              ? failed(Reason.TIMED_OUT, true)
+              : bytes(new Answer.Accepted());
         } catch (InvalidProtocolBufferException e) {
           return CompletableFuture.failedFuture(e);
         }

@@ -50,7 +50,8 @@ class NodeLifecycleTest {
   @Test
   void aNodeThatIsAloneListensOnAnyPortAndServes() {
     try (RaftoralNode node = alone().start();
-        RaftoralClient remote = RaftoralClient.connect(List.of(node.address()), TestCluster.PATIENCE)) {
+        RaftoralClient remote =
+            RaftoralClient.connect(List.of(node.address()), TestCluster.PATIENCE)) {
       assertThat(node.name()).isEqualTo("n1");
       assertThat(node.address()).startsWith("127.0.0.1:").doesNotEndWith(":0");
       assertThat(remote.start(TWICE, "a", 21).result()).isEqualTo(42);
@@ -65,13 +66,17 @@ class NodeLifecycleTest {
   void aClientCanBeMadeBeforeItsNodeStarts() {
     NodeBuilder builder = alone();
     RaftoralClient client = builder.client();
-    assertThatThrownBy(client::clusterStatus).isInstanceOf(NodeStoppedException.class).hasMessageContaining("not started");
+    assertThatThrownBy(client::clusterStatus)
+        .isInstanceOf(NodeStoppedException.class)
+        .hasMessageContaining("not started");
     for (int i = 0; i < 2; i++) {
       try (RaftoralNode node = builder.start()) {
         assertThat(client.start(TWICE, "run " + i, 21).result()).isEqualTo(42);
         assertThat(node.health().leads()).isTrue();
       }
-      assertThatThrownBy(client::clusterStatus).isInstanceOf(NodeStoppedException.class).hasMessageContaining("closed");
+      assertThatThrownBy(client::clusterStatus)
+          .isInstanceOf(NodeStoppedException.class)
+          .hasMessageContaining("closed");
     }
   }
 
@@ -100,10 +105,12 @@ class NodeLifecycleTest {
   void anInjectorFindsWhatConstructorsTake() {
     NodeBuilder builder =
         alone()
-            .dependencies(parameter -> new AtomicReference<>("a " + parameter.getType().getSimpleName()))
+            .dependencies(
+                parameter -> new AtomicReference<>("a " + parameter.getType().getSimpleName()))
             .register(Greeting.class);
     try (RaftoralNode node = builder.start()) {
-      assertThat(node.client().start(Greeting::run, "g", "you").result()).isEqualTo("a AtomicReference, you");
+      assertThat(node.client().start(Greeting::run, "g", "you").result())
+          .isEqualTo("a AtomicReference, you");
     }
   }
 
@@ -113,7 +120,8 @@ class NodeLifecycleTest {
       RaftoralNode node = alone().start();
       assertThat(node.client().start(TWICE, "run " + i, i).result()).isEqualTo(2 * i);
       for (int before = 0; before < i; before++) {
-        assertThat(node.client().handle("run " + before, Integer.class).result()).isEqualTo(2 * before);
+        assertThat(node.client().handle("run " + before, Integer.class).result())
+            .isEqualTo(2 * before);
       }
       if (i % 2 == 0) {
         node.kill();
@@ -129,8 +137,11 @@ class NodeLifecycleTest {
     node.close();
     node.close();
     node.kill();
-    assertThatThrownBy(node::status).isInstanceOf(NodeStoppedException.class).hasMessage("node n1 was closed");
-    assertThatThrownBy(() -> node.client().clusterStatus()).isInstanceOf(NodeStoppedException.class);
+    assertThatThrownBy(node::status)
+        .isInstanceOf(NodeStoppedException.class)
+        .hasMessage("node n1 was closed");
+    assertThatThrownBy(() -> node.client().clusterStatus())
+        .isInstanceOf(NodeStoppedException.class);
   }
 
   @Test
@@ -162,7 +173,10 @@ class NodeLifecycleTest {
         .hasMessageContaining("raftoral")
         .hasMessageContaining("other");
     NodeBuilder n2 =
-        Raftoral.node("n2").listen("127.0.0.1:0").peers("n2=127.0.0.1:0").dataDir(directory.resolve("n1"));
+        Raftoral.node("n2")
+            .listen("127.0.0.1:0")
+            .peers("n2=127.0.0.1:0")
+            .dataDir(directory.resolve("n1"));
     assertThatThrownBy(n2::start)
         .isInstanceOf(ConfigurationException.class)
         .hasMessageContaining("n1")
@@ -203,7 +217,8 @@ class NodeLifecycleTest {
           }
         };
     try (RaftoralNode node = alone().listener(listener).start();
-        RaftoralClient remote = RaftoralClient.connect(List.of(node.address()), Duration.ofMillis(300))) {
+        RaftoralClient remote =
+            RaftoralClient.connect(List.of(node.address()), Duration.ofMillis(300))) {
       node.client().start(TWICE, "a", 1).result();
       IllegalStateException cause = new IllegalStateException("the disk is gone");
       ((RunningNode) node).onFailure(cause);
@@ -211,7 +226,8 @@ class NodeLifecycleTest {
       assertThatThrownBy(() -> node.client().describe("a"))
           .isInstanceOf(NodeStoppedException.class)
           .hasMessageContaining("the disk is gone");
-      RefusedException refused = catchThrowableOfType(RefusedException.class, () -> remote.describe("a"));
+      RefusedException refused =
+          catchThrowableOfType(RefusedException.class, () -> remote.describe("a"));
       assertThat(refused.code()).isEqualTo(RefusedException.Code.UNAVAILABLE);
       assertThat(refused).hasMessageContaining("the disk is gone");
     }

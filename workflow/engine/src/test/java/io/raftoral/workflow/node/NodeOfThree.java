@@ -39,14 +39,16 @@ abstract class NodeOfThree {
   final RequestThreads threads = new RequestThreads("n1", 100);
   final Queue<Supplier<CompletableFuture<byte[]>>> others = new ArrayDeque<>();
   final Queue<ClientCodec.Call> forwarded = new ArrayDeque<>();
-  final RequestServer server = new RequestServer(replica, members(), threads, 2, 3, new LatencyRecorder.Composite());
+  final RequestServer server =
+      new RequestServer(replica, members(), threads, 2, 3, new LatencyRecorder.Composite());
 
   Members members() {
     List<Roster.Node> nodes = new ArrayList<>();
     for (int i = 1; i <= 3; i++) {
       nodes.add(new Roster.Node(i, "n" + i, "127.0.0.1:" + i, Roster.Standing.VOTER));
     }
-    return new Members("c", "", 1, Map.of(), new Roster(0, nodes), id -> new Channel(), id -> new Channel());
+    return new Members(
+        "c", "", 1, Map.of(), new Roster(0, nodes), id -> new Channel(), id -> new Channel());
   }
 
   /** To any other node. */
@@ -69,7 +71,8 @@ abstract class NodeOfThree {
   }
 
   static CompletableFuture<byte[]> failed(Reason reason, boolean maybeExecuted) {
-    return CompletableFuture.failedFuture(new RequestFailedException(reason, "broken by the test", maybeExecuted));
+    return CompletableFuture.failedFuture(
+        new RequestFailedException(reason, "broken by the test", maybeExecuted));
   }
 
   static CompletableFuture<byte[]> bytes(Answer answer) {
@@ -86,7 +89,8 @@ abstract class NodeOfThree {
 
   static void assertRefused(Answer answer, Refusal refusal) {
     assertThat(answer)
-        .isInstanceOfSatisfying(Answer.Refused.class, refused -> assertThat(refused.refusal()).isEqualTo(refusal));
+        .isInstanceOfSatisfying(
+            Answer.Refused.class, refused -> assertThat(refused.refusal()).isEqualTo(refusal));
   }
 
   @AfterEach
@@ -95,7 +99,8 @@ abstract class NodeOfThree {
   }
 
   static NodeStatus status(String name) {
-    return new NodeStatus(name, "127.0.0.1:9", true, "follower", 1, "n2", false, 1, 1, 1, "d", 0, 0);
+    return new NodeStatus(
+        name, "127.0.0.1:9", true, "follower", 1, "n2", false, 1, 1, 1, "d", 0, 0);
   }
 
   static @Nullable Answer awaitQuietly(CountDownLatch latch) {

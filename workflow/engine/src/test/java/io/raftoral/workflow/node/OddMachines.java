@@ -31,7 +31,11 @@ final class OddMachines implements AutoCloseable {
    *
    * @param machines by the names of the nodes
    */
-  OddMachines(Path directory, int count, WorkflowType<?, ?> type, Function<String, NodeEnvironment> machines) {
+  OddMachines(
+      Path directory,
+      int count,
+      WorkflowType<?, ?> type,
+      Function<String, NodeEnvironment> machines) {
     SortedMap<String, HostPort> peers = new TreeMap<>();
     List<Integer> ports = FreePorts.find(count);
     for (int i = 0; i < count; i++) {
@@ -41,9 +45,32 @@ final class OddMachines implements AutoCloseable {
         (name, address) -> {
           NodeSettings settings =
               new NodeSettings(
-                  "c", name, address, address, peers, List.of(), directory.resolve(name), null, false,
-                  TestCluster.ELECTION_TIMEOUT, Duration.ofSeconds(5), RunLimits.DEFAULT, 100, 10, 64 << 20,
-                  LogStoreType.SEGMENTS, null, List.of(), Owners.LEADER, Set.of(), List.of(type), NodeListener.NONE, List.of(), List.of(), null, false,
+                  "c",
+                  name,
+                  address,
+                  address,
+                  peers,
+                  List.of(),
+                  directory.resolve(name),
+                  null,
+                  false,
+                  TestCluster.ELECTION_TIMEOUT,
+                  Duration.ofSeconds(5),
+                  RunLimits.DEFAULT,
+                  100,
+                  10,
+                  64 << 20,
+                  LogStoreType.SEGMENTS,
+                  null,
+                  List.of(),
+                  Owners.LEADER,
+                  Set.of(),
+                  List.of(type),
+                  NodeListener.NONE,
+                  List.of(),
+                  List.of(),
+                  null,
+                  false,
                   ReplayCheck.REPORT);
           nodes.put(name, RunningNode.start(settings, machines.apply(name)));
         });

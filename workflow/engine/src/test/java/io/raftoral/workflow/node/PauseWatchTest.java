@@ -46,7 +46,10 @@ class PauseWatchTest {
     assertThat(pausesMs).containsExactly(100L, 1_200L);
   }
 
-  /** The clock for durations stands still meanwhile; that a clock is set a little, or back, is no pause. */
+  /**
+   * The clock for durations stands still meanwhile; that a clock is set a little, or back, is no
+   * pause.
+   */
   @Test
   void aMachineThatWasSuspendedIsSeenByTheTimeOfDay() {
     try (PauseMonitor watch = new PauseMonitor("n1", Duration.ofSeconds(1), latencies)) {
@@ -59,6 +62,7 @@ class PauseWatchTest {
   }
 
   private static void slept(PauseMonitor watch, long ms, long dayMs) {
-    watch.recordSleep(TimeUnit.MILLISECONDS.toNanos(ms), TimeUnit.MILLISECONDS.toNanos(dayMs), System.nanoTime());
+    watch.recordSleep(
+        TimeUnit.MILLISECONDS.toNanos(ms), TimeUnit.MILLISECONDS.toNanos(dayMs), System.nanoTime());
   }
 }

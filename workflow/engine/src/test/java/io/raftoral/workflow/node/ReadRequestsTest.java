@@ -40,7 +40,9 @@ class ReadRequestsTest extends NodeOfThree {
     replica.role = FOLLOWS_N2;
     replica.knows("id");
     RunSummary summary = new RunSummary("id", 1, "t", 1, RunStatus.RUNNING, Instant.EPOCH, null, 7);
-    Answer told = new Answer.Described(new RunDescription(summary, "1", null, null, null, Map.of(), List.of(), null));
+    Answer told =
+        new Answer.Described(
+            new RunDescription(summary, "1", null, null, null, Map.of(), List.of(), null));
     others.add(() -> bytes(told));
     assertThat(ask(new Request.Describe("id"), LONG)).isEqualTo(told);
     assertThat(forwarded).singleElement().matches(ClientCodec.Call::forwarded);
@@ -51,7 +53,8 @@ class ReadRequestsTest extends NodeOfThree {
       others.add(none);
       assertThat(ask(new Request.Describe("id"), LONG))
           .isInstanceOfSatisfying(
-              Answer.Described.class, own -> assertThat(own.description().summary().checkpoints()).isZero());
+              Answer.Described.class,
+              own -> assertThat(own.description().summary().checkpoints()).isZero());
     }
   }
 
@@ -61,7 +64,8 @@ class ReadRequestsTest extends NodeOfThree {
     replica.knows("id");
     Answer none = new Answer.Listed(new RunPage(List.of(), ""));
     others.add(() -> bytes(none));
-    assertThat(ask(new Request.ListRuns(RunFilter.ALL.withStuckFor(Duration.ZERO)), LONG)).isEqualTo(none);
+    assertThat(ask(new Request.ListRuns(RunFilter.ALL.withStuckFor(Duration.ZERO)), LONG))
+        .isEqualTo(none);
   }
 
   @Test
@@ -77,7 +81,8 @@ class ReadRequestsTest extends NodeOfThree {
         };
     assertThat(ask(new Request.Describe("id"), LONG)).isInstanceOf(Answer.Described.class);
     assertThat(ask(new Request.ListRuns(RunFilter.ALL), LONG))
-        .isInstanceOfSatisfying(Answer.Listed.class, listed -> assertThat(listed.page().runs()).hasSize(1));
+        .isInstanceOfSatisfying(
+            Answer.Listed.class, listed -> assertThat(listed.page().runs()).hasSize(1));
     assertRefused(ask(new Request.Describe("other"), LONG), Refusal.UNKNOWN_WORKFLOW);
   }
 
@@ -92,13 +97,17 @@ class ReadRequestsTest extends NodeOfThree {
     assertThat(ask(new Request.AwaitUpdate("id", "request"), LONG))
         .isInstanceOfSatisfying(
             Answer.Answered.class,
-            answered -> assertThat(new String(answered.json(), StandardCharsets.UTF_8)).isEqualTo("new"));
+            answered ->
+                assertThat(new String(answered.json(), StandardCharsets.UTF_8)).isEqualTo("new"));
   }
 
   @Test
   void theEndOfAnEarlierRunWhichANodeStillHasIsNotTold() throws Exception {
     replica.knows("id");
-    replica.ends.put("id", CompletableFuture.completedFuture(new RunEnd("id", 1, RunStatus.FAILED, new Result.Failure("E", "old", List.of()))));
+    replica.ends.put(
+        "id",
+        CompletableFuture.completedFuture(
+            new RunEnd("id", 1, RunStatus.FAILED, new Result.Failure("E", "old", List.of()))));
     replica.onBarrier =
         () -> {
           replica.ends.put("id", new CompletableFuture<>());
@@ -119,16 +128,24 @@ class ReadRequestsTest extends NodeOfThree {
   void theEndOfARunIsAwaited() throws Exception {
     replica.knows("id");
     replica.onBarrier = FakeReplica::noBarrier;
-    CompletableFuture<Answer> answer = server.serve(new Request.AwaitEnd("id", 1), false, Deadline.after(LONG));
+    CompletableFuture<Answer> answer =
+        server.serve(new Request.AwaitEnd("id", 1), false, Deadline.after(LONG));
     assertThat(answer).isNotDone();
-    replica.end("id").complete(new RunEnd("id", 1, RunStatus.COMPLETED, new Result.Value(new byte[] {'7'})));
+    replica
+        .end("id")
+        .complete(new RunEnd("id", 1, RunStatus.COMPLETED, new Result.Value(new byte[] {'7'})));
     assertThat(answer.get(5, TimeUnit.SECONDS))
         .isInstanceOfSatisfying(
             Answer.Completed.class,
-            completed -> assertThat(new String(completed.resultJson(), StandardCharsets.UTF_8)).isEqualTo("7"));
+            completed ->
+                assertThat(new String(completed.resultJson(), StandardCharsets.UTF_8))
+                    .isEqualTo("7"));
     replica.ends.put(
-        "bad", CompletableFuture.completedFuture(new RunEnd("bad", 2, RunStatus.FAILED, new Result.Failure("E", "no", List.of()))));
-    assertThat(ask(new Request.AwaitEnd("bad", 2), LONG)).isEqualTo(new Answer.Failed(RunStatus.FAILED, "E", "no"));
+        "bad",
+        CompletableFuture.completedFuture(
+            new RunEnd("bad", 2, RunStatus.FAILED, new Result.Failure("E", "no", List.of()))));
+    assertThat(ask(new Request.AwaitEnd("bad", 2), LONG))
+        .isEqualTo(new Answer.Failed(RunStatus.FAILED, "E", "no"));
   }
 
   @Test
@@ -153,8 +170,12 @@ class ReadRequestsTest extends NodeOfThree {
         .isInstanceOfSatisfying(
             Answer.Cluster.class,
             cluster -> {
-              assertThat(cluster.status().nodes()).extracting(NodeStatus::node).containsExactly("n1", "n2", "n3");
-              assertThat(cluster.status().nodes()).extracting(NodeStatus::reachable).containsExactly(true, true, false);
+              assertThat(cluster.status().nodes())
+                  .extracting(NodeStatus::node)
+                  .containsExactly("n1", "n2", "n3");
+              assertThat(cluster.status().nodes())
+                  .extracting(NodeStatus::reachable)
+                  .containsExactly(true, true, false);
               assertThat(cluster.status().nodes().getLast().address()).isEqualTo("127.0.0.1:3");
             });
   }
@@ -162,7 +183,8 @@ class ReadRequestsTest extends NodeOfThree {
   @Test
   void aNodeThatHasMissedAChangeOfMembersCatchesUpBeforeItListsThem() throws Exception {
     AtomicBoolean caughtUp = new AtomicBoolean();
-    replica.onBarrier = () -> CompletableFuture.runAsync(() -> caughtUp.set(true), Thread::startVirtualThread);
+    replica.onBarrier =
+        () -> CompletableFuture.runAsync(() -> caughtUp.set(true), Thread::startVirtualThread);
     replica.onStatus =
         () -> {
           assertThat(caughtUp).isTrue();
@@ -176,7 +198,10 @@ class ReadRequestsTest extends NodeOfThree {
     assertThat(answer)
         .isInstanceOfSatisfying(
             Answer.Cluster.class,
-            cluster -> assertThat(cluster.status().nodes()).extracting(NodeStatus::reachable).containsExactly(true, true, true));
+            cluster ->
+                assertThat(cluster.status().nodes())
+                    .extracting(NodeStatus::reachable)
+                    .containsExactly(true, true, true));
   }
 
   @Test
@@ -195,7 +220,9 @@ class ReadRequestsTest extends NodeOfThree {
                     asleep,
                     new RunReplica("n3", RunReplica.State.UNREACHABLE, null))));
     assertThat(replica.decisions).containsExactly(Decision.RETRY);
-    assertThat(forwarded).extracting(ClientCodec.Call::request).containsOnly(new Request.Replicas("w", Decision.RETRY));
+    assertThat(forwarded)
+        .extracting(ClientCodec.Call::request)
+        .containsOnly(new Request.Replicas("w", Decision.RETRY));
     assertThat(forwarded).allMatch(ClientCodec.Call::forwarded);
   }
 
@@ -217,7 +244,8 @@ class ReadRequestsTest extends NodeOfThree {
     replica.knows("w");
     assertThat(ask(new Request.History("w", "from"), LONG))
         .isInstanceOfSatisfying(
-            Answer.Told.class, told -> assertThat(told.page().entries().getFirst().value()).isEqualTo("from"));
+            Answer.Told.class,
+            told -> assertThat(told.page().entries().getFirst().value()).isEqualTo("from"));
     assertRefused(ask(new Request.History("other", ""), LONG), Refusal.UNKNOWN_WORKFLOW);
     replica.onBarrier = FakeReplica::noBarrier;
     assertRefused(ask(new Request.History("w", ""), SHORT), Refusal.NO_LEADER);
@@ -225,7 +253,8 @@ class ReadRequestsTest extends NodeOfThree {
 
   @Test
   void aStatusThatTheBusyWorkersRejectWasRefused() throws Exception {
-    replica.onStatus = () -> CompletableFuture.failedFuture(new RejectedExecutionException("queue is full"));
+    replica.onStatus =
+        () -> CompletableFuture.failedFuture(new RejectedExecutionException("queue is full"));
 
     assertRefused(ask(new Request.AskNode(), LONG), Refusal.OVERLOADED);
   }
@@ -242,8 +271,10 @@ class ReadRequestsTest extends NodeOfThree {
           return digest;
         };
     replica.onStatus = () -> CompletableFuture.completedFuture(status("n1"));
-    CompletableFuture<Answer> first = server.serve(new Request.AskNode(), true, Deadline.after(LONG));
-    CompletableFuture<Answer> second = server.serve(new Request.AskNode(), true, Deadline.after(LONG));
+    CompletableFuture<Answer> first =
+        server.serve(new Request.AskNode(), true, Deadline.after(LONG));
+    CompletableFuture<Answer> second =
+        server.serve(new Request.AskNode(), true, Deadline.after(LONG));
     held.countDown();
     assertThat(first.get(5, TimeUnit.SECONDS)).isEqualTo(new Answer.Node(status("n1")));
     assertThat(second.get(5, TimeUnit.SECONDS)).isEqualTo(new Answer.Node(status("n1")));

@@ -29,7 +29,9 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs are recorded once on a real node with encryption, and replayed from its backup and exports. */
+/**
+ * Runs are recorded once on a real node with encryption, and replayed from its backup and exports.
+ */
 class ReplayerTest {
   private static final int OPEN_RUNS = 20;
   private static final AtomicInteger EFFECTS = new AtomicInteger();
@@ -47,7 +49,10 @@ class ReplayerTest {
         String.class,
         String.class,
         (context, _) -> {
-          context.all(List.of(1, 2), 1, _ -> context.sideEffect(pack, Integer.class, _ -> EFFECTS.incrementAndGet()).call());
+          context.all(
+              List.of(1, 2),
+              1,
+              _ -> context.sideEffect(pack, Integer.class, _ -> EFFECTS.incrementAndGet()).call());
           String paid = context.receive("paid", String.class);
           context.sideEffect(ship, Integer.class, _ -> EFFECTS.incrementAndGet()).call();
           return paid;
@@ -58,7 +63,10 @@ class ReplayerTest {
 
   @BeforeAll
   static void record() throws IOException {
-    Path keys = Files.writeString(directory.resolve("keys"), "encrypt k1 " + Base64.getEncoder().encodeToString(new byte[32]));
+    Path keys =
+        Files.writeString(
+            directory.resolve("keys"),
+            "encrypt k1 " + Base64.getEncoder().encodeToString(new byte[32]));
     codec = AesGcm.withKeysIn(keys);
     backup = directory.resolve("backup");
     try (TestCluster cluster = new TestCluster(directory, 1, RECORDED)) {
@@ -76,7 +84,8 @@ class ReplayerTest {
       for (String id : List.of("finished", "open-7")) {
         RunExport export = new RunExport(id, client.describe(id).summary().run());
         List<Object> parts = new ArrayList<>();
-        ((ProtocolClient) client).export(directory.resolve(id), part -> parts.add(part) ? export.apply(part) : part);
+        ((ProtocolClient) client)
+            .export(directory.resolve(id), part -> parts.add(part) ? export.apply(part) : part);
         partsOfExport = parts.size();
       }
     }
@@ -94,7 +103,8 @@ class ReplayerTest {
   void compatibleCodeReplaysAllOpenRunsWithoutSideEffects() {
     int effects = EFFECTS.get();
     // Only the finished run has reached the renamed step.
-    assertThat(ofBackup().register(order("pack", "dispatch")).replay()).isEqualTo(new ReplayReport(OPEN_RUNS, 0, List.of()));
+    assertThat(ofBackup().register(order("pack", "dispatch")).replay())
+        .isEqualTo(new ReplayReport(OPEN_RUNS, 0, List.of()));
     assertThat(EFFECTS).hasValue(effects);
   }
 
@@ -102,7 +112,13 @@ class ReplayerTest {
   void aRenamedStepInABranchFailsWithItsRunAndSourceLine() {
     assertThatThrownBy(() -> ofBackup().register(order("wrap", "ship")).assertCompatible())
         .isInstanceOf(AssertionError.class)
-        .hasMessageContainingAll("20 of 20 runs cannot be replayed", "open-", "wrap", "pack", "ReplayerTest.java", "and 10 more");
+        .hasMessageContainingAll(
+            "20 of 20 runs cannot be replayed",
+            "open-",
+            "wrap",
+            "pack",
+            "ReplayerTest.java",
+            "and 10 more");
   }
 
   @Test
@@ -114,42 +130,60 @@ class ReplayerTest {
 
   @Test
   void aMissingKeyFailsAndIsNamed() {
-    ReplayReport report = Replayer.ofExport(directory.resolve("open-7")).register(RECORDED).replay();
-    assertThat(report.failures()).singleElement().satisfies(failure -> assertThat(failure.problem().message()).contains("k1"));
+    ReplayReport report =
+        Replayer.ofExport(directory.resolve("open-7")).register(RECORDED).replay();
+    assertThat(report.failures())
+        .singleElement()
+        .satisfies(failure -> assertThat(failure.problem().message()).contains("k1"));
   }
 
   @Test
   void aFinishedRunIsReplayedToItsEnd() {
     assertThat(ofExport("finished").register(RECORDED).replay().replayedRuns()).isEqualTo(1);
-    assertThat(ofExport("finished").register(order("pack", "dispatch")).replay().failedRuns()).isEqualTo(1);
-    assertThat(ofBackup().only("finished").register(order("pack", "dispatch")).replay().failedRuns()).isEqualTo(1);
+    assertThat(ofExport("finished").register(order("pack", "dispatch")).replay().failedRuns())
+        .isEqualTo(1);
+    assertThat(
+            ofBackup().only("finished").register(order("pack", "dispatch")).replay().failedRuns())
+        .isEqualTo(1);
   }
 
   @Test
   void anExportTransfersAndContainsLittleMoreThanItsRun() throws IOException {
     assertThat(ofExport("open-7").register(RECORDED).replay().replayedRuns()).isEqualTo(1);
-    assertThat(Files.size(directory.resolve("open-7"))).isLessThan(Files.size(backup) / (OPEN_RUNS - 1));
+    assertThat(Files.size(directory.resolve("open-7")))
+        .isLessThan(Files.size(backup) / (OPEN_RUNS - 1));
     assertThat(partsOfExport).isLessThanOrEqualTo(4);
   }
 
   @Test
   void codeThatBlocksTimesOutInsteadOfPassing() {
     CompletableFuture<String> never = new CompletableFuture<>();
-    WorkflowType<String, String> blocking = WorkflowType.of("order", 1, String.class, String.class, (_, _) -> never.join());
+    WorkflowType<String, String> blocking =
+        WorkflowType.of("order", 1, String.class, String.class, (_, _) -> never.join());
     ReplayReport report = ofBackup().register(blocking).timeout(Duration.ofMillis(50)).replay();
     never.complete("");
-    assertThat(report.failures()).hasSize(OPEN_RUNS).allMatch(failure -> failure.problem().kind() == RunProblem.Kind.STUCK);
+    assertThat(report.failures())
+        .hasSize(OPEN_RUNS)
+        .allMatch(failure -> failure.problem().kind() == RunProblem.Kind.STUCK);
   }
 
   @Test
   void wrongFilesAndUnknownRunsAreRejected() throws IOException {
     Path export = directory.resolve("finished");
     byte[] whole = Files.readAllBytes(export);
-    Path truncated = Files.write(directory.resolve("truncated"), Arrays.copyOf(whole, whole.length - 1));
+    Path truncated =
+        Files.write(directory.resolve("truncated"), Arrays.copyOf(whole, whole.length - 1));
     assertThatThrownBy(() -> Replayer.ofExport(truncated).replay()).hasMessageContaining("damaged");
-    assertThatThrownBy(() -> Replayer.ofExport(backup).replay()).hasMessageContaining("is not an exported run");
-    assertThatThrownBy(() -> ofBackup().only("typo").replay()).hasMessageContaining("no run of workflow \"typo\"");
-    assertThatThrownBy(() -> Raftoral.node("n1").peers("n1=127.0.0.1:1").dataDir(directory.resolve("new")).restore(export))
+    assertThatThrownBy(() -> Replayer.ofExport(backup).replay())
+        .hasMessageContaining("is not an exported run");
+    assertThatThrownBy(() -> ofBackup().only("typo").replay())
+        .hasMessageContaining("no run of workflow \"typo\"");
+    assertThatThrownBy(
+            () ->
+                Raftoral.node("n1")
+                    .peers("n1=127.0.0.1:1")
+                    .dataDir(directory.resolve("new"))
+                    .restore(export))
         .isInstanceOf(ConfigurationException.class)
         .hasMessageContaining("no backup");
   }

@@ -165,12 +165,14 @@ class RequestServerTest extends NodeOfThree {
     replica.onStart =
         () -> {
           asked.incrementAndGet();
-          return CompletableFuture.failedFuture(FakeReplica.refused(RefusedException.Code.OVERLOADED));
+          return CompletableFuture.failedFuture(
+              FakeReplica.refused(RefusedException.Code.OVERLOADED));
         };
     Requester embedded = server.requester();
     assertThatThrownBy(() -> embedded.ask(START, Deadline.afterMs(500)))
         .isInstanceOfSatisfying(
-            RefusedException.class, refused -> assertThat(refused.code()).isEqualTo(RefusedException.Code.OVERLOADED));
+            RefusedException.class,
+            refused -> assertThat(refused.code()).isEqualTo(RefusedException.Code.OVERLOADED));
     assertThat(asked).as("it tries again while there is time").hasValueGreaterThan(1);
   }
 
@@ -184,7 +186,9 @@ class RequestServerTest extends NodeOfThree {
     others.add(() -> failed(Reason.TOO_LARGE, false));
     assertRefused(ask(START, LONG), Refusal.LIMIT_EXCEEDED);
     replica.role = LEADS;
-    replica.onStart = () -> CompletableFuture.failedFuture(FakeReplica.refused(RefusedException.Code.UNKNOWN_TYPE));
+    replica.onStart =
+        () ->
+            CompletableFuture.failedFuture(FakeReplica.refused(RefusedException.Code.UNKNOWN_TYPE));
     assertRefused(ask(START, LONG), Refusal.UNKNOWN_TYPE);
     replica.onStart = () -> CompletableFuture.failedFuture(new LimitExceededException("too large"));
     assertRefused(ask(START, LONG), Refusal.LIMIT_EXCEEDED);
@@ -199,7 +203,8 @@ class RequestServerTest extends NodeOfThree {
     assertRefused(ask(START, LONG), Refusal.OVERLOADED);
     for (int i = 0; i < 3; i++) {
       replica.knows("w" + i);
-      assertThat(server.serve(new Request.AwaitEnd("w" + i), false, Deadline.after(LONG))).isNotDone();
+      assertThat(server.serve(new Request.AwaitEnd("w" + i), false, Deadline.after(LONG)))
+          .isNotDone();
     }
     assertRefused(ask(new Request.AwaitEnd("w4"), LONG), Refusal.OVERLOADED);
     replica.role = LEADS;
@@ -221,7 +226,8 @@ class RequestServerTest extends NodeOfThree {
             }
             return failed(Reason.CONNECTION_LOST, true);
           });
-      RequestServer.PendingRequest asked = new RequestServer.PendingRequest(START, false, Deadline.after(LONG), answer);
+      RequestServer.PendingRequest asked =
+          new RequestServer.PendingRequest(START, false, Deadline.after(LONG), answer);
       new CommandRouter(START, asked, replica, members(), busy).run();
       assertRefused(answer.get(5, TimeUnit.SECONDS), Refusal.OUTCOME_UNKNOWN);
       held.countDown();
@@ -235,13 +241,17 @@ class RequestServerTest extends NodeOfThree {
     replica.knows("id");
     Thread.currentThread().interrupt();
     assertThatThrownBy(
-            () -> server.requester().ask(new Request.AwaitEnd("id"), Deadline.after(Duration.ofDays(1))))
+            () ->
+                server
+                    .requester()
+                    .ask(new Request.AwaitEnd("id"), Deadline.after(Duration.ofDays(1))))
         .isInstanceOf(RequestOutcomeUnknownException.class);
     assertThat(Thread.interrupted()).isTrue();
     // Another run: what the interrupted one waited for may be cancelled by now, or may not.
     replica.knows("other");
     for (int i = 0; i < 3; i++) {
-      assertThat(server.serve(new Request.AwaitEnd("other"), false, Deadline.after(LONG))).isNotDone();
+      assertThat(server.serve(new Request.AwaitEnd("other"), false, Deadline.after(LONG)))
+          .isNotDone();
     }
   }
 
@@ -260,7 +270,8 @@ class RequestServerTest extends NodeOfThree {
     replica.role = NO_LEADER;
     replica.knows("id");
     CompletableFuture<Answer> start = server.serve(START, false, Deadline.after(LONG));
-    CompletableFuture<Answer> end = server.serve(new Request.AwaitEnd("id"), false, Deadline.after(LONG));
+    CompletableFuture<Answer> end =
+        server.serve(new Request.AwaitEnd("id"), false, Deadline.after(LONG));
     server.stop("n1 was closed by the test");
     assertRefused(start.get(1, TimeUnit.SECONDS), Refusal.OUTCOME_UNKNOWN);
     assertRefused(end.get(1, TimeUnit.SECONDS), Refusal.UNAVAILABLE);
@@ -288,7 +299,8 @@ class RequestServerTest extends NodeOfThree {
     byte[] call = ClientCodec.encode(new ClientCodec.Call(new Request.AwaitEnd("id"), false));
     long before = System.nanoTime();
     server.handle(call, 1_000, reply::complete);
-    assertThat(ClientCodec.decodeReply(reply.get(5, TimeUnit.SECONDS)).answer()).isEqualTo(new Answer.StillRunning());
+    assertThat(ClientCodec.decodeReply(reply.get(5, TimeUnit.SECONDS)).answer())
+        .isEqualTo(new Answer.StillRunning());
     assertThat(System.nanoTime() - before).isGreaterThan(TimeUnit.MILLISECONDS.toNanos(800));
   }
 }

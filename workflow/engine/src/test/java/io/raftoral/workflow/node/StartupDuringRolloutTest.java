@@ -28,24 +28,40 @@ class StartupDuringRolloutTest {
     AtomicInteger reports = new AtomicInteger();
     WorkflowType<String, Integer> report =
         WorkflowType.of(
-            "report", 1, String.class, Integer.class,
-            (context, text) -> context.sideEffect("count", Integer.class, call -> reports.incrementAndGet()).call());
+            "report",
+            1,
+            String.class,
+            Integer.class,
+            (context, text) ->
+                context
+                    .sideEffect("count", Integer.class, call -> reports.incrementAndGet())
+                    .call());
     try (TestCluster three = new TestCluster(directory, 3, ECHO).startAll()) {
       three.leader().client().start(ECHO, "first", "").result(TestCluster.PATIENCE);
       three.others = (name, builder) -> builder.register(report);
       for (String name : List.of("n1", "n2", "n3")) {
         three.stop(three.node(name));
         RaftoralClient client = three.start(name).client();
-        client.schedules().put("reports", ScheduleTiming.every(Duration.ofSeconds(1)), report, "", ScheduleOptions.DEFAULT);
+        client
+            .schedules()
+            .put(
+                "reports",
+                ScheduleTiming.every(Duration.ofSeconds(1)),
+                report,
+                "",
+                ScheduleOptions.DEFAULT);
         if (name.equals("n1")) {
           assertThatThrownBy(() -> client.start(report, "early", ""))
               .isInstanceOfSatisfying(
-                  RefusedException.class, refused -> assertThat(refused.code()).isEqualTo(RefusedException.Code.UNKNOWN_TYPE));
+                  RefusedException.class,
+                  refused ->
+                      assertThat(refused.code()).isEqualTo(RefusedException.Code.UNKNOWN_TYPE));
           assertThat(reports).hasValue(0);
         }
       }
       await().atMost(TestCluster.PATIENCE).until(() -> reports.get() > 0);
-      assertThat(three.node("n3").client().start(report, "late", "").result(TestCluster.PATIENCE)).isPositive();
+      assertThat(three.node("n3").client().start(report, "late", "").result(TestCluster.PATIENCE))
+          .isPositive();
     }
   }
 }

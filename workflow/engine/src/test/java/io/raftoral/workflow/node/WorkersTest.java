@@ -46,7 +46,12 @@ class WorkersTest {
   record Job(String task, String text) {}
 
   private static final WorkflowType<Job, Integer> COUNT =
-      WorkflowType.of("count", 1, Job.class, Integer.class, (context, job) -> context.task(task(job.task()), job.text()).call());
+      WorkflowType.of(
+          "count",
+          1,
+          Job.class,
+          Integer.class,
+          (context, job) -> context.task(task(job.task()), job.text()).call());
 
   @SuppressWarnings("NullAway.Init")
   private TestCluster cluster;
@@ -55,7 +60,8 @@ class WorkersTest {
   private RaftoralClient client;
 
   private static TaskType<String, Integer> task(String name) {
-    return TaskType.of(name, String.class, Integer.class).withRetry(RetryPolicy.exponential(5, Duration.ofMillis(1)));
+    return TaskType.of(name, String.class, Integer.class)
+        .withRetry(RetryPolicy.exponential(5, Duration.ofMillis(1)));
   }
 
   @BeforeAll
@@ -72,8 +78,11 @@ class WorkersTest {
     cluster.close();
   }
 
-  private static List<WorkflowHandle<Integer>> start(RaftoralClient through, String task, int runs, String text) {
-    return IntStream.range(0, runs).mapToObj(i -> through.start(COUNT, task + "-" + i, new Job(task, text))).toList();
+  private static List<WorkflowHandle<Integer>> start(
+      RaftoralClient through, String task, int runs, String text) {
+    return IntStream.range(0, runs)
+        .mapToObj(i -> through.start(COUNT, task + "-" + i, new Job(task, text)))
+        .toList();
   }
 
   private WorkflowHandle<Integer> start(String task) {
@@ -89,7 +98,10 @@ class WorkersTest {
   }
 
   private static int waiting(RaftoralClient through, String task) {
-    return through.tasks().status().tasks().stream().filter(each -> each.name().equals(task)).mapToInt(TaskStatus.Demand::waiting).sum();
+    return through.tasks().status().tasks().stream()
+        .filter(each -> each.name().equals(task))
+        .mapToInt(TaskStatus.Demand::waiting)
+        .sum();
   }
 
   @Test
@@ -97,7 +109,10 @@ class WorkersTest {
     Set<String> owners = ConcurrentHashMap.newKeySet();
     List<WorkflowHandle<Integer>> runs = start(client, "inside", 30, "abc");
     try (Worker _ =
-        cluster.node("n1").client().worker()
+        cluster
+            .node("n1")
+            .client()
+            .worker()
             .handle(
                 task("inside"),
                 (text, effect) -> {
@@ -114,7 +129,8 @@ class WorkersTest {
   void closingAWorkerFinishesItsTasksAndTakesNoMore() throws InterruptedException {
     CountDownLatch proceed = new CountDownLatch(1);
     Worker worker =
-        client.worker()
+        client
+            .worker()
             .concurrency(2)
             .handle(
                 task("drain"),
@@ -130,14 +146,16 @@ class WorkersTest {
     proceed.countDown();
     closing.join();
 
-    assertThat(client.tasks().complete(take("drain").id(), "7").verdict()).isEqualTo(Verdict.ACCEPTED);
+    assertThat(client.tasks().complete(take("drain").id(), "7").verdict())
+        .isEqualTo(Verdict.ACCEPTED);
     assertThat(runs).extracting(WorkflowHandle::result).containsExactlyInAnyOrder(1, 1, 7);
   }
 
   @Test
   void aTaskThatOutlastsTheShutdownTimeoutIsRetriedWithoutWaitingForItsLease() {
     Worker worker =
-        client.worker()
+        client
+            .worker()
             .lease(Duration.ofMinutes(10))
             .handle(
                 task("slow"),
@@ -148,7 +166,10 @@ class WorkersTest {
                 })
             .start();
     WorkflowHandle<Integer> run = start("slow");
-    await().atMost(PATIENCE).until(() -> run.describe().activities().stream().anyMatch(each -> each.reportedAt() != null));
+    await()
+        .atMost(PATIENCE)
+        .until(
+            () -> run.describe().activities().stream().anyMatch(each -> each.reportedAt() != null));
     worker.close(Duration.ZERO);
 
     Tasks.Execution retry = take("slow");
@@ -160,7 +181,12 @@ class WorkersTest {
   void inputsThatExceedOneResponseTogetherAreAllDelivered() {
     String text = "x".repeat(900_000);
     List<WorkflowHandle<Integer>> runs = start(client, "large", 12, text);
-    try (Worker _ = client.worker().concurrency(12).handle(task("large"), (input, effect) -> input.length() * effect.attempt()).start()) {
+    try (Worker _ =
+        client
+            .worker()
+            .concurrency(12)
+            .handle(task("large"), (input, effect) -> input.length() * effect.attempt())
+            .start()) {
       assertThat(runs).allSatisfy(run -> assertThat(run.result()).isEqualTo(text.length()));
     }
   }
@@ -179,12 +205,23 @@ class WorkersTest {
     assertThat(client.tasks().heartbeat(first.id(), null).verdict()).isEqualTo(Verdict.GONE);
     assertThat(second.effect().operationKey()).isEqualTo(first.effect().operationKey());
     String[] tags = {"task", "late", "node", second.effect().node()};
-    await().atMost(PATIENCE).untilAsserted(() -> {
-      assertThat(meters.get("raftoral.tasks.leases.expired").tags(tags).functionCounter().count()).isEqualTo(1);
-      assertThat(meters.get("raftoral.tasks.demand").tags(tags).gauge().value()).isEqualTo(1);
-      assertThat(meters.get("raftoral.tasks.waiting").tags(tags).gauge().value()).isZero();
-      assertThat(meters.get("raftoral.tasks.workers").tags(tags).gauge().value()).isEqualTo(1);
-    });
+    await()
+        .atMost(PATIENCE)
+        .untilAsserted(
+            () -> {
+              assertThat(
+                      meters
+                          .get("raftoral.tasks.leases.expired")
+                          .tags(tags)
+                          .functionCounter()
+                          .count())
+                  .isEqualTo(1);
+              assertThat(meters.get("raftoral.tasks.demand").tags(tags).gauge().value())
+                  .isEqualTo(1);
+              assertThat(meters.get("raftoral.tasks.waiting").tags(tags).gauge().value()).isZero();
+              assertThat(meters.get("raftoral.tasks.workers").tags(tags).gauge().value())
+                  .isEqualTo(1);
+            });
     client.tasks().complete(second.id(), "2");
     assertThat(run.result()).isEqualTo(2);
   }
@@ -202,16 +239,24 @@ class WorkersTest {
   void anInvalidResultFailsTheTaskWithoutARetry() {
     Map<String, Verdict> results =
         Map.of(
-            "{\"unclosed", Verdict.MALFORMED,
-            "[1]", Verdict.MALFORMED,
-            "1 2", Verdict.MALFORMED,
-            "", Verdict.MALFORMED,
-            "1".repeat(2 << 20), Verdict.TOO_LARGE,
-            "1".repeat(5 << 20), Verdict.TOO_LARGE);
+            "{\"unclosed",
+            Verdict.MALFORMED,
+            "[1]",
+            Verdict.MALFORMED,
+            "1 2",
+            Verdict.MALFORMED,
+            "",
+            Verdict.MALFORMED,
+            "1".repeat(2 << 20),
+            Verdict.TOO_LARGE,
+            "1".repeat(5 << 20),
+            Verdict.TOO_LARGE);
     results.forEach(
         (json, verdict) -> {
-          WorkflowHandle<Integer> run = start("invalid" + json.length() + verdict.name() + json.hashCode());
-          Tasks.Receipt receipt = client.tasks().complete(take(run.id().replaceFirst("-0$", "")).id(), json);
+          WorkflowHandle<Integer> run =
+              start("invalid" + json.length() + verdict.name() + json.hashCode());
+          Tasks.Receipt receipt =
+              client.tasks().complete(take(run.id().replaceFirst("-0$", "")).id(), json);
           assertThat(receipt.verdict()).isEqualTo(verdict);
           assertThat(receipt.message()).contains("the result").contains("is not run again");
           assertThatThrownBy(run::result).hasMessageContaining("is not run again");
@@ -225,7 +270,8 @@ class WorkersTest {
     assertThatThrownBy(() -> client.tasks().complete("17", "1"))
         .isInstanceOf(RefusedException.class)
         .hasMessageContaining("is not an execution ID");
-    for (String other : List.of(id.replaceFirst("\\.\\w+\\.", ".abc."), id.replaceFirst("n\\d", "n9"))) {
+    for (String other :
+        List.of(id.replaceFirst("\\.\\w+\\.", ".abc."), id.replaceFirst("n\\d", "n9"))) {
       assertThat(client.tasks().complete(other, "1").verdict()).isEqualTo(Verdict.GONE);
     }
     client.tasks().complete(id, "2");
@@ -240,12 +286,17 @@ class WorkersTest {
     Tasks.Execution second = take("released");
     assertThat(second.effect()).isEqualTo(first.effect());
     assertThat(client.tasks().complete(first.id(), "1").verdict()).isEqualTo(Verdict.GONE);
-    client.tasks().fail(second.id(), new Tasks.TaskFailure("Declined", "no funds", false, Duration.ZERO, Map.of()));
+    client
+        .tasks()
+        .fail(
+            second.id(),
+            new Tasks.TaskFailure("Declined", "no funds", false, Duration.ZERO, Map.of()));
     assertThatThrownBy(run::result).hasMessageContaining("Declined: no funds");
   }
 
   @Test
-  void aNodeThatShutsDownWaitsForTheResultsOfItsTasks(@TempDir Path directory) throws InterruptedException {
+  void aNodeThatShutsDownWaitsForTheResultsOfItsTasks(@TempDir Path directory)
+      throws InterruptedException {
     CountDownLatch proceed = new CountDownLatch(1);
     AtomicInteger executions = new AtomicInteger();
     try (TestCluster rolling = new TestCluster(directory, 3, COUNT)) {
@@ -253,7 +304,8 @@ class WorkersTest {
       rolling.others = cluster.others;
       try (RaftoralClient remote = rolling.startAll().remote();
           Worker worker =
-              remote.worker()
+              remote
+                  .worker()
                   .handle(
                       task("roll"),
                       (text, effect) -> {
@@ -280,12 +332,21 @@ class WorkersTest {
     try (TestCluster secret = new TestCluster(directory, 1, COUNT)) {
       secret.others = (name, builder) -> builder.valueCodec(codec);
       try (RaftoralClient keyless = secret.startAll().remote();
-          RaftoralClient keyed = RaftoralClient.connect(ClientOptions.of(secret.addresses()).withValueCodec(codec))) {
+          RaftoralClient keyed =
+              RaftoralClient.connect(ClientOptions.of(secret.addresses()).withValueCodec(codec))) {
         WorkflowHandle<Integer> run = start(keyed, "secret", 1, "abc").getFirst();
-        assertThatThrownBy(() -> keyless.tasks().take("raw", List.of("secret"), 1, PATIENCE, PATIENCE, () -> true))
+        assertThatThrownBy(
+                () ->
+                    keyless
+                        .tasks()
+                        .take("raw", List.of("secret"), 1, PATIENCE, PATIENCE, () -> true))
             .isInstanceOf(PayloadException.class)
             .hasMessageContaining("no codec here");
-        try (Worker _ = keyed.worker().handle(task("secret"), (text, effect) -> text.length() * effect.attempt()).start()) {
+        try (Worker _ =
+            keyed
+                .worker()
+                .handle(task("secret"), (text, effect) -> text.length() * effect.attempt())
+                .start()) {
           assertThat(run.result()).isEqualTo(3);
         }
       }
@@ -308,13 +369,19 @@ class WorkersTest {
       assertThat(usage.usedBytes()).isLessThanOrEqualTo(budget);
       assertThat((long) usage.loadedRuns() * 2 * text.length()).isLessThan(budget);
       assertThat(usage.suspendedRuns()).isGreaterThan(backlog / 2);
-      assertThat(runs.getFirst().describe().activities().getFirst().brief()).isEqualTo("waits for a worker for task backlog");
+      assertThat(runs.getFirst().describe().activities().getFirst().brief())
+          .isEqualTo("waits for a worker for task backlog");
 
       WorkflowHandle<Integer> other = start(node.client(), "other", 1, "abc").getFirst();
-      try (Worker _ = node.client().worker().handle(task("other"), (input, effect) -> input.length()).start()) {
+      try (Worker _ =
+          node.client().worker().handle(task("other"), (input, effect) -> input.length()).start()) {
         assertThat(other.result()).isEqualTo(3);
       }
-      try (Worker _ = node.client().worker().handle(task("backlog"), (input, effect) -> effect.attempt()).start()) {
+      try (Worker _ =
+          node.client()
+              .worker()
+              .handle(task("backlog"), (input, effect) -> effect.attempt())
+              .start()) {
         assertThat(runs).allSatisfy(run -> assertThat(run.result()).isEqualTo(1));
       }
       assertThat(waiting(node.client(), "backlog")).isZero();

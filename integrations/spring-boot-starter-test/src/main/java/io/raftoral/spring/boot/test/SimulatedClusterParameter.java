@@ -12,7 +12,8 @@ import org.springframework.test.context.junit.jupiter.SpringExtension;
 
 /** Opens a simulated cluster for test methods that ask for one. */
 final class SimulatedClusterParameter implements ParameterResolver, AfterEachCallback {
-  private static final ExtensionContext.Namespace OWN = ExtensionContext.Namespace.create(SimulatedClusterParameter.class);
+  private static final ExtensionContext.Namespace OWN =
+      ExtensionContext.Namespace.create(SimulatedClusterParameter.class);
   private static final int NODES = 3;
 
   @Override
@@ -28,7 +29,8 @@ final class SimulatedClusterParameter implements ParameterResolver, AfterEachCal
             .types()
             .toArray(WorkflowType<?, ?>[]::new);
     SimulatedCluster.Builder builder = SimulatedCluster.of(NODES).register(types);
-    TaskHandlers handlers = SpringExtension.getApplicationContext(context).getBean(TaskHandlers.class);
+    TaskHandlers handlers =
+        SpringExtension.getApplicationContext(context).getBean(TaskHandlers.class);
     if (!handlers.isEmpty()) {
       builder.worker(handlers::registerOn);
     }
@@ -40,7 +42,8 @@ final class SimulatedClusterParameter implements ParameterResolver, AfterEachCal
   /** Fails the test if one of Raftoral's own promises was broken, or a workflow diverged. */
   @Override
   public void afterEach(ExtensionContext context) {
-    SimulatedCluster cluster = context.getStore(OWN).remove(SimulatedCluster.class, SimulatedCluster.class);
+    SimulatedCluster cluster =
+        context.getStore(OWN).remove(SimulatedCluster.class, SimulatedCluster.class);
     if (cluster != null) {
       cluster.close();
     }

@@ -11,7 +11,11 @@ public record Ledger(Path file, String build) {
   /** Records one execution of a side effect. */
   public void record(String step, String order) {
     try {
-      Files.writeString(file, build + " " + step + " " + order + "\n", StandardOpenOption.CREATE, StandardOpenOption.APPEND);
+      Files.writeString(
+          file,
+          build + " " + step + " " + order + "\n",
+          StandardOpenOption.CREATE,
+          StandardOpenOption.APPEND);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -35,7 +35,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Three Spring processes under load are updated like a StatefulSet: one at a time, each when the last is ready. */
+/**
+ * Three Spring processes under load are updated like a StatefulSet: one at a time, each when the
+ * last is ready.
+ */
 class RolloutIT {
   private static final Duration PATIENCE = Duration.ofMinutes(2);
 
@@ -48,7 +51,11 @@ class RolloutIT {
 
   /** The meters behind the alerts that a deployment can cause. */
   private static final List<String> ALERTING_METERS =
-      List.of("raftoral.replay.regressions", "raftoral.replay.blocked", "raftoral.engine.divergences", "raftoral.engine.runs.blocked");
+      List.of(
+          "raftoral.replay.regressions",
+          "raftoral.replay.blocked",
+          "raftoral.engine.divergences",
+          "raftoral.engine.runs.blocked");
 
   private static final WorkflowType<String, String> CHECKOUT =
       WorkflowType.of("Checkout", 1, String.class, String.class, (_, order) -> order);
@@ -56,7 +63,8 @@ class RolloutIT {
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
   private Path directory;
 
-  private final List<String> addresses = FreePorts.find(3).stream().map(port -> "127.0.0.1:" + port).toList();
+  private final List<String> addresses =
+      FreePorts.find(3).stream().map(port -> "127.0.0.1:" + port).toList();
   private final Map<Integer, Process> processes = new TreeMap<>();
   private final ScheduledExecutorService customers = Executors.newScheduledThreadPool(CUSTOMERS);
   private final AtomicInteger started = new AtomicInteger();
@@ -73,19 +81,29 @@ class RolloutIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"every-node", "leader"})
-  void anIncompatibleBuildStopsAtTheFirstNodeAndACompatibleOneRollsThrough(String mode) throws Exception {
+  void anIncompatibleBuildStopsAtTheFirstNodeAndACompatibleOneRollsThrough(String mode)
+      throws Exception {
     owners = mode;
     for (int node = 1; node <= 3; node++) {
       start(node, "first");
     }
     processes.keySet().forEach(this::awaitReady);
-    try (RaftoralClient client = RaftoralClient.connect(ClientOptions.of(addresses).withTimeout(STALLED))) {
+    try (RaftoralClient client =
+        RaftoralClient.connect(ClientOptions.of(addresses).withTimeout(STALLED))) {
       List<WorkflowHandle<String>> waiting =
-          IntStream.range(0, WAITING_ORDERS).mapToObj(i -> client.start(CHECKOUT, "waiting-" + i, "waiting-" + i)).toList();
+          IntStream.range(0, WAITING_ORDERS)
+              .mapToObj(i -> client.start(CHECKOUT, "waiting-" + i, "waiting-" + i))
+              .toList();
       for (int i = 0; i < CUSTOMERS; i++) {
-        var _ = customers.scheduleWithFixedDelay(() -> order(client), 0, 100, TimeUnit.MILLISECONDS);
+        var _ =
+            customers.scheduleWithFixedDelay(() -> order(client), 0, 100, TimeUnit.MILLISECONDS);
       }
-      await().atMost(PATIENCE).until(() -> client.replicas(waiting.getLast().id()).getLast().state() == RunReplica.State.ASLEEP);
+      await()
+          .atMost(PATIENCE)
+          .until(
+              () ->
+                  client.replicas(waiting.getLast().id()).getLast().state()
+                      == RunReplica.State.ASLEEP);
 
       deployIncompatibleCanary(client);
       deploy(3, "first");
@@ -99,14 +117,19 @@ class RolloutIT {
       waiting.forEach(order -> order.signal("delivered", "yes"));
       waiting.forEach(order -> assertThat(order.result()).isEqualTo("yes"));
       assertNoAlerts();
-      assertThat(client.clusterStatus().nodes()).allMatch(node -> node.warnings().isEmpty() && node.openRuns() == 0);
+      assertThat(client.clusterStatus().nodes())
+          .allMatch(node -> node.warnings().isEmpty() && node.openRuns() == 0);
     }
     List<String> ledger = Files.readAllLines(directory.resolve("ledger"));
     assertThat(failures).isEmpty();
     assertThat(completed).hasValue(started.get());
-    assertThat(ledger).noneMatch(line -> line.contains(" refund ") || line.startsWith("incompatible "));
-    assertThat(ledger).anyMatch(line -> line.startsWith("compatible screen order-")).noneMatch(line -> line.contains("screen waiting-"));
-    System.out.println("owners=" + mode + ": " + completed + " orders, the slowest took " + slowestMs + " ms");
+    assertThat(ledger)
+        .noneMatch(line -> line.contains(" refund ") || line.startsWith("incompatible "));
+    assertThat(ledger)
+        .anyMatch(line -> line.startsWith("compatible screen order-"))
+        .noneMatch(line -> line.contains("screen waiting-"));
+    System.out.println(
+        "owners=" + mode + ": " + completed + " orders, the slowest took " + slowestMs + " ms");
   }
 
   private void deployIncompatibleCanary(RaftoralClient client) throws Exception {
@@ -118,7 +141,9 @@ class RolloutIT {
     assertThat(meter(3, "raftoral.replay.gated")).isEqualTo(1);
     NodeStatus canary = client.clusterStatus().nodes().getLast();
     assertThat(canary.share()).isZero();
-    assertThat(canary.warnings()).anyMatch(warning -> warning.contains("accept-build n3") && warning.contains("Checkout.java"));
+    assertThat(canary.warnings())
+        .anyMatch(
+            warning -> warning.contains("accept-build n3") && warning.contains("Checkout.java"));
   }
 
   private void deployCompatible(RaftoralClient client, int node) throws Exception {
@@ -126,7 +151,8 @@ class RolloutIT {
     awaitReady(node);
     awaitOrders(50);
     assertNoAlerts();
-    BuildStatus build = Objects.requireNonNull(client.clusterStatus().nodes().get(node - 1).build());
+    BuildStatus build =
+        Objects.requireNonNull(client.clusterStatus().nodes().get(node - 1).build());
     assertThat(build.replayCheck()).isEqualTo(BuildStatus.PASSED);
     assertThat(build.checkedRuns()).isGreaterThanOrEqualTo(WAITING_ORDERS);
     assertThat(build.pendingMarkers()).hasSize(node == 1 ? 0 : 1);
@@ -149,7 +175,8 @@ class RolloutIT {
       order.signal("delivered", id);
       assertThat(order.result(STALLED)).isEqualTo(id);
       completed.incrementAndGet();
-      slowestMs.accumulateAndGet(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganNanos), Math::max);
+      slowestMs.accumulateAndGet(
+          TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganNanos), Math::max);
     } catch (RuntimeException | AssertionError e) {
       failures.add(e);
     }
@@ -170,20 +197,35 @@ class RolloutIT {
   private void start(int node, String build) throws IOException {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-    command.addAll(List.of("-Xmx256m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "--enable-native-access=ALL-UNNAMED"));
+    command.addAll(
+        List.of(
+            "-Xmx256m",
+            "-XX:TieredStopAtLevel=1",
+            "-XX:+UseSerialGC",
+            "--enable-native-access=ALL-UNNAMED"));
     command.addAll(List.of("-cp", System.getProperty("java.class.path"), Shop.class.getName()));
-    IntStream.range(0, 3).forEach(i -> command.add("--raftoral.peers.n" + (i + 1) + "=" + addresses.get(i)));
+    IntStream.range(0, 3)
+        .forEach(i -> command.add("--raftoral.peers.n" + (i + 1) + "=" + addresses.get(i)));
     Map.of(
-            "spring.application.name", "shop",
-            "raftoral.node", "n" + node,
-            "raftoral.data-dir", directory.resolve("n" + node),
-            "raftoral.owners", owners,
-            "raftoral.replay-check", "enforce",
-            "raftoral.workflows.packages", Shop.class.getPackageName() + "." + build,
-            "shop.ledger", directory.resolve("ledger"),
-            "shop.build", build)
+            "spring.application.name",
+            "shop",
+            "raftoral.node",
+            "n" + node,
+            "raftoral.data-dir",
+            directory.resolve("n" + node),
+            "raftoral.owners",
+            owners,
+            "raftoral.replay-check",
+            "enforce",
+            "raftoral.workflows.packages",
+            Shop.class.getPackageName() + "." + build,
+            "shop.ledger",
+            directory.resolve("ledger"),
+            "shop.build",
+            build)
         .forEach((name, value) -> command.add("--" + name + "=" + value));
-    ProcessBuilder.Redirect log = ProcessBuilder.Redirect.appendTo(directory.resolve("n" + node + ".log").toFile());
+    ProcessBuilder.Redirect log =
+        ProcessBuilder.Redirect.appendTo(directory.resolve("n" + node + ".log").toFile());
     processes.put(node, new ProcessBuilder(command).redirectError(log).start());
   }
 
@@ -202,6 +244,7 @@ class RolloutIT {
   private String ask(int node, String name) throws IOException {
     process(node).outputWriter(StandardCharsets.UTF_8).append(name).append('\n').flush();
     String response = process(node).inputReader(StandardCharsets.UTF_8).readLine();
-    return Objects.requireNonNull(response, () -> "n" + node + " has exited; its log is in " + directory);
+    return Objects.requireNonNull(
+        response, () -> "n" + node + " has exited; its log is in " + directory);
   }
 }

@@ -21,7 +21,10 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.core.env.Environment;
 
-/** The service. Each line of standard input names a health indicator or a meter, whose value it prints. */
+/**
+ * The service. Each line of standard input names a health indicator or a meter, whose value it
+ * prints.
+ */
 @ImportAutoConfiguration({
   RaftoralAutoConfiguration.class,
   RaftoralHealthAutoConfiguration.class,
@@ -32,7 +35,9 @@ import org.springframework.core.env.Environment;
 public class Shop {
   @Bean
   Ledger ledger(Environment environment) {
-    return new Ledger(Path.of(environment.getRequiredProperty("shop.ledger")), environment.getRequiredProperty("shop.build"));
+    return new Ledger(
+        Path.of(environment.getRequiredProperty("shop.ledger")),
+        environment.getRequiredProperty("shop.build"));
   }
 
   @Bean
@@ -45,12 +50,21 @@ public class Shop {
     PrintStream responses = System.out;
     System.setOut(System.err);
     try (ConfigurableApplicationContext context = SpringApplication.run(Shop.class, arguments)) {
-      BufferedReader requests = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
+      BufferedReader requests =
+          new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
       for (String name = requests.readLine(); name != null; name = requests.readLine()) {
         responses.println(
             name.startsWith("raftoral.")
-                ? context.getBean(MeterRegistry.class).get(name).meter().measure().iterator().next().getValue()
-                : Objects.requireNonNull(context.getBean(name, HealthIndicator.class).health()).getStatus());
+                ? context
+                    .getBean(MeterRegistry.class)
+                    .get(name)
+                    .meter()
+                    .measure()
+                    .iterator()
+                    .next()
+                    .getValue()
+                : Objects.requireNonNull(context.getBean(name, HealthIndicator.class).health())
+                    .getStatus());
       }
     }
   }

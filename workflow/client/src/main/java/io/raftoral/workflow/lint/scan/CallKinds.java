@@ -13,7 +13,8 @@ final class CallKinds {
 
   /** What Raftoral's own calls do at every replica alike, without an effect outside. */
   private static final Pattern INNER =
-      Pattern.compile("now|logger|id|isRunning|version|changed|context|token|workflow.*|get|size|isEmpty|contains.*");
+      Pattern.compile(
+          "now|logger|id|isRunning|version|changed|context|token|workflow.*|get|size|isEmpty|contains.*");
 
   private static final Pattern DURABLE =
       Pattern.compile(
@@ -27,13 +28,15 @@ final class CallKinds {
   private CallKinds() {}
 
   /**
-   * Whether the lambdas among a call's arguments may do anything, because what comes of them is replicated, or because they only name
-   * another workflow.
+   * Whether the lambdas among a call's arguments may do anything, because what comes of them is
+   * replicated, or because they only name another workflow.
    */
   static boolean isBody(MethodCall call) {
     return switch (call.owner()) {
       case "io/raftoral/workflow/Workflow", "io/raftoral/workflow/WorkflowContext" ->
-          call.name().equals("sideEffect") || call.name().equals("compute") || call.name().equals("startChild");
+          call.name().equals("sideEffect")
+              || call.name().equals("compute")
+              || call.name().equals("startChild");
       case "io/raftoral/workflow/Effect" -> call.name().startsWith("with");
       default -> false;
     };

@@ -21,24 +21,25 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks what the members support: which workflow type versions can be started, and which {@link Format} the log and
- * state may use.
+ * Tracks what the members support: which workflow type versions can be started, and which {@link
+ * Format} the log and state may use.
  *
- * <p>A version can be started if this node has it and every member has announced it. That includes learners, which may
- * soon vote. So no run starts whose code is missing on a possible next leader. The exception is a <em>limited</em>
- * type, which only some nodes need to have. It gets dedicated slots in the owner table, and these are assigned only to
- * nodes that {@linkplain TypePlacement can run it}.
+ * <p>A version can be started if this node has it and every member has announced it. That includes
+ * learners, which may soon vote. So no run starts whose code is missing on a possible next leader.
+ * The exception is a <em>limited</em> type, which only some nodes need to have. It gets dedicated
+ * slots in the owner table, and these are assigned only to nodes that {@linkplain TypePlacement can
+ * run it}.
  *
- * <p>A member that has never announced anything is ignored for types: it has not been up yet, and a new cluster must
- * work with a majority. For the format it counts as the oldest release, because writes in a newer format cannot be
- * undone.
+ * <p>A member that has never announced anything is ignored for types: it has not been up yet, and a
+ * new cluster must work with a majority. For the format it counts as the oldest release, because
+ * writes in a newer format cannot be undone.
  *
  * <p>Written by the apply thread and read by any thread.
  */
 public final class ClusterCapabilities implements Ownership.Policy {
   /**
-   * The pseudo-type that a node announces if it is configured to own a share of the workflows. No real workflow type
-   * can have this name.
+   * The pseudo-type that a node announces if it is configured to own a share of the workflows. No
+   * real workflow type can have this name.
    */
   public static final TypeVersion SHARING_MARKER = new TypeVersion("#owners", 1);
 
@@ -156,11 +157,16 @@ public final class ClusterCapabilities implements Ownership.Policy {
         .orElse(Format.FIRST);
   }
 
-  /** Returns whether the format is older than this release's and no member's announcement prevents raising it. */
+  /**
+   * Returns whether the format is older than this release's and no member's announcement prevents
+   * raising it.
+   */
   public boolean mayRaiseFormat() {
     Map<Long, NodeTypes> announced = nodes;
     return format < Format.NEWEST
-        && members.stream().map(announced::get).allMatch(node -> node == null || node.format() > format);
+        && members.stream()
+            .map(announced::get)
+            .allMatch(node -> node == null || node.format() > format);
   }
 
   @Override
@@ -168,15 +174,23 @@ public final class ClusterCapabilities implements Ownership.Policy {
     return format >= Format.THIRD && allMembersWantSharing();
   }
 
-  /** Returns whether all members want per-node ownership. If so, the format has been raised or soon will be. */
+  /**
+   * Returns whether all members want per-node ownership. If so, the format has been raised or soon
+   * will be.
+   */
   private boolean allMembersWantSharing() {
     Map<Long, NodeTypes> announced = nodes;
     List<Long> present = members;
-    // A single node cannot share. A newly added member that is not up yet does not turn sharing off.
+    // A single node cannot share. A newly added member that is not up yet does not turn sharing
+    // off.
     return present.size() > 1
         && present.stream()
             .map(announced::get)
-            .allMatch(node -> node == null ? owners.isInEffect() : node.format() >= Format.THIRD && node.types().contains(SHARING_MARKER));
+            .allMatch(
+                node ->
+                    node == null
+                        ? owners.isInEffect()
+                        : node.format() >= Format.THIRD && node.types().contains(SHARING_MARKER));
   }
 
   /** Returns whether every node should own a share of the slots but some have none yet. */
@@ -215,13 +229,19 @@ public final class ClusterCapabilities implements Ownership.Policy {
   }
 
   private void updateLimitedTypes() {
-    limitedTypes = TypePlacement.limitedTypes(nodes.values().stream().filter(node -> members.contains(node.node())).toList());
+    limitedTypes =
+        TypePlacement.limitedTypes(
+            nodes.values().stream().filter(node -> members.contains(node.node())).toList());
   }
 
   /** Returns the problem message for a run that has no owner because no node can run its type. */
   public String noCapableNodeMessage(TypeVersion type) {
     Set<String> labels = TypePlacement.requiredLabels(nodes.values(), type);
-    return "no node is up that can run workflow type " + type.type() + " version " + type.version() + "; start one that has it"
+    return "no node is up that can run workflow type "
+        + type.type()
+        + " version "
+        + type.version()
+        + "; start one that has it"
         + (labels.isEmpty() ? "" : ", with label " + String.join(", ", labels));
   }
 
@@ -231,27 +251,37 @@ public final class ClusterCapabilities implements Ownership.Policy {
    * @param version the version, or 0 for any
    */
   public boolean isLimited(String type, int version) {
-    return limitedTypes().stream().anyMatch(known -> known.type().equals(type) && (version == 0 || known.version() == version));
+    return limitedTypes().stream()
+        .anyMatch(
+            known -> known.type().equals(type) && (version == 0 || known.version() == version));
   }
 
-  /** Returns whether the owner table has reached the maximum number of type versions with dedicated slots. */
+  /**
+   * Returns whether the owner table has reached the maximum number of type versions with dedicated
+   * slots.
+   */
   public boolean isTypeLimitReached() {
     return owners.types().size() >= OwnerTable.MAX_TYPES;
   }
 
-  /** Returns whether a version can be started: it has dedicated slots, or every member can run it. */
+  /**
+   * Returns whether a version can be started: it has dedicated slots, or every member can run it.
+   */
   private boolean startable(TypeVersion type) {
     return hasDedicatedSlots(type)
-        || types.find(type.type(), type.version()) != null && membersLacking(type.type(), type.version()).isEmpty();
+        || types.find(type.type(), type.version()) != null
+            && membersLacking(type.type(), type.version()).isEmpty();
   }
 
   /**
-   * Returns whether a version has dedicated slots and some member still has its code. The slots outlive the code, but
-   * then no new run may start.
+   * Returns whether a version has dedicated slots and some member still has its code. The slots
+   * outlive the code, but then no new run may start.
    */
   private boolean hasDedicatedSlots(TypeVersion type) {
     return owners.types().contains(type)
-        && members.stream().map(nodes::get).anyMatch(node -> node != null && node.types().contains(type));
+        && members.stream()
+            .map(nodes::get)
+            .anyMatch(node -> node != null && node.types().contains(type));
   }
 
   /** Returns the members that have never announced what they can run. */
@@ -273,13 +303,21 @@ public final class ClusterCapabilities implements Ownership.Policy {
     Map<Long, NodeTypes> announced = nodes;
     List<String> older =
         members.stream()
-            .filter(member -> announced.get(member) == null || announced.get(member).format() < needed)
-            .map(member -> announced.get(member) == null ? "member " + member + ", which was not up yet" : announced.get(member).name())
+            .filter(
+                member -> announced.get(member) == null || announced.get(member).format() < needed)
+            .map(
+                member ->
+                    announced.get(member) == null
+                        ? "member " + member + ", which was not up yet"
+                        : announced.get(member).name())
             .toList();
     throw new RefusedException(
         RefusedException.Code.UNAVAILABLE,
-        what + " needs every member of the cluster to run a newer release"
-            + (older.isEmpty() ? "; they now do, so try again" : ", which is missing on " + String.join(", ", older)));
+        what
+            + " needs every member of the cluster to run a newer release"
+            + (older.isEmpty()
+                ? "; they now do, so try again"
+                : ", which is missing on " + String.join(", ", older)));
   }
 
   /** Returns the announcements of all nodes. */
@@ -295,14 +333,19 @@ public final class ClusterCapabilities implements Ownership.Policy {
 
   /** The newest version of a type that can be started, {@link #NONE} if there is none. */
   public int newestStartableVersion(String type) {
-    Stream<Integer> elsewhere = owners.types().stream().filter(known -> known.type().equals(type)).map(TypeVersion::version);
+    Stream<Integer> elsewhere =
+        owners.types().stream()
+            .filter(known -> known.type().equals(type))
+            .map(TypeVersion::version);
     return Stream.concat(types.versions(type).stream(), elsewhere)
         .filter(version -> startable(new TypeVersion(type, version)))
         .max(Comparator.naturalOrder())
         .orElse(NONE);
   }
 
-  /** The newest version of a type that can be started and is registered here; null if there is none. */
+  /**
+   * The newest version of a type that can be started and is registered here; null if there is none.
+   */
   public @Nullable WorkflowType<?, ?> startable(String type) {
     for (int version : types.versions(type)) {
       if (startable(new TypeVersion(type, version))) {
@@ -313,15 +356,17 @@ public final class ClusterCapabilities implements Ownership.Policy {
   }
 
   /**
-   * Returns {@code wanted} if it can be started, otherwise the newest older version with the same input and result types that can;
-   * {@link #NONE} if there is none.
+   * Returns {@code wanted} if it can be started, otherwise the newest older version with the same
+   * input and result types that can; {@link #NONE} if there is none.
    */
   public int compatibleVersion(String type, int wanted) {
     if (startable(new TypeVersion(type, wanted))) {
       return wanted;
     }
     for (int version : types.versions(type)) {
-      if (version < wanted && haveSameSignature(type, version, wanted) && startable(new TypeVersion(type, version))) {
+      if (version < wanted
+          && haveSameSignature(type, version, wanted)
+          && startable(new TypeVersion(type, version))) {
         return version;
       }
     }
@@ -331,12 +376,14 @@ public final class ClusterCapabilities implements Ownership.Policy {
   /** Whether two versions are known to have the same input and result types. */
   public boolean haveSameSignature(String type, int one, int other) {
     OptionalInt signature = deployments.signatureOf(new TypeVersion(type, one));
-    return signature.isPresent() && signature.equals(deployments.signatureOf(new TypeVersion(type, other)));
+    return signature.isPresent()
+        && signature.equals(deployments.signatureOf(new TypeVersion(type, other)));
   }
 
   /**
-   * Returns the version in which a schedule starts its runs; {@link #NONE} if it has to wait. A schedule whose input is meant for a
-   * version that is still being rolled out waits for that version.
+   * Returns the version in which a schedule starts its runs; {@link #NONE} if it has to wait. A
+   * schedule whose input is meant for a version that is still being rolled out waits for that
+   * version.
    */
   public int scheduleVersion(Schedule schedule) {
     String type = schedule.type();
@@ -346,10 +393,14 @@ public final class ClusterCapabilities implements Ownership.Policy {
     return pending && !haveSameSignature(type, newest, wanted) ? NONE : newest;
   }
 
-  /** Whether this view has caught up with {@link #deployments}, which changes earlier while a batch is applied. */
+  /**
+   * Whether this view has caught up with {@link #deployments}, which changes earlier while a batch
+   * is applied.
+   */
   public boolean hasSeenAllAnnouncements() {
     Map<Long, NodeTypes> announced = nodes;
-    return deployments.matchesAnnouncements(members.stream().map(announced::get).filter(Objects::nonNull).toList());
+    return deployments.matchesAnnouncements(
+        members.stream().map(announced::get).filter(Objects::nonNull).toList());
   }
 
   /** Sets how this node tells whether a member is up. By default all are assumed to be. */
@@ -362,17 +413,21 @@ public final class ClusterCapabilities implements Ownership.Policy {
     Map<Long, NodeTypes> announced = nodes;
     return members.stream()
         .map(announced::get)
-        .anyMatch(node -> node != null && !node.types().contains(type) && reachable.test(node.node()));
+        .anyMatch(
+            node -> node != null && !node.types().contains(type) && reachable.test(node.node()));
   }
 
-  /** Returns {@code wanted} if it can be started, otherwise the newest version that can, or {@link #NONE}. */
+  /**
+   * Returns {@code wanted} if it can be started, otherwise the newest version that can, or {@link
+   * #NONE}.
+   */
   public int resolveVersion(String type, int wanted) {
     return startable(new TypeVersion(type, wanted)) ? wanted : newestStartableVersion(type);
   }
 
   /**
-   * Returns the names of the members that need a version but lack it. Returns all members while a limited version is
-   * still waiting for its dedicated slots.
+   * Returns the names of the members that need a version but lack it. Returns all members while a
+   * limited version is still waiting for its dedicated slots.
    */
   public List<String> membersLacking(String type, int version) {
     TypeVersion wanted = new TypeVersion(type, version);
@@ -381,18 +436,26 @@ public final class ClusterCapabilities implements Ownership.Policy {
     }
     boolean limited = isLimited(wanted);
     boolean slotsPending = limited && (owners.isInEffect() || allMembersWantSharing());
-    return members.stream().filter(member -> lacks(nodes.get(member), wanted, limited, slotsPending)).map(this::describeMember).toList();
+    return members.stream()
+        .filter(member -> lacks(nodes.get(member), wanted, limited, slotsPending))
+        .map(this::describeMember)
+        .toList();
   }
 
   /** A member that has never been up is assumed to have every type except the limited ones. */
-  private static boolean lacks(@Nullable NodeTypes node, TypeVersion wanted, boolean limited, boolean slotsPending) {
+  private static boolean lacks(
+      @Nullable NodeTypes node, TypeVersion wanted, boolean limited, boolean slotsPending) {
     return node == null ? limited : slotsPending || !TypePlacement.canRun(node, wanted);
   }
 
-  /** Returns whether a version is limited according to this node's registration or another node's announcement. */
+  /**
+   * Returns whether a version is limited according to this node's registration or another node's
+   * announcement.
+   */
   private boolean isLimited(TypeVersion type) {
     WorkflowType<?, ?> here = types.find(type.type(), type.version());
-    return here != null && !here.runsOn().equals(WorkflowType.EVERY_NODE) || limitedTypes().contains(type);
+    return here != null && !here.runsOn().equals(WorkflowType.EVERY_NODE)
+        || limitedTypes().contains(type);
   }
 
   private String describeMember(long member) {

@@ -22,7 +22,10 @@ import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
 
-/** Compares this node's build with those of the other members and with the completed {@link Rollouts}. Thread-safe. */
+/**
+ * Compares this node's build with those of the other members and with the completed {@link
+ * Rollouts}. Thread-safe.
+ */
 public final class Deployments {
   /** The event time for a branch whose last outcome was produced by this incarnation. */
   public static final long NOW = Long.MAX_VALUE;
@@ -39,13 +42,17 @@ public final class Deployments {
   public record PendingMarker(String type, int version, String changeId, List<String> waitingFor) {}
 
   /**
-   * Computes the local build now, because a deployment may replace the class files while this process runs.
+   * Computes the local build now, because a deployment may replace the class files while this
+   * process runs.
    *
    * @param node this node's name
    * @param state supplies the applied deployment state
    */
   public Deployments(
-      String node, WorkflowTypes types, ToIntFunction<WorkflowType<?, ?>> fingerprints, Supplier<Snapshot> state) {
+      String node,
+      WorkflowTypes types,
+      ToIntFunction<WorkflowType<?, ?>> fingerprints,
+      Supplier<Snapshot> state) {
     this.node = node;
     this.state = state;
     SortedMap<TypeVersion, Build.Code> code = new TreeMap<>(Build.TYPE_ORDER);
@@ -85,10 +92,17 @@ public final class Deployments {
 
   /** The ID of a member's build; empty if it has not announced one. */
   public String buildOf(long member) {
-    return members().filter(each -> each.node() == member).map(each -> each.build().id()).findFirst().orElse("");
+    return members()
+        .filter(each -> each.node() == member)
+        .map(each -> each.build().id())
+        .findFirst()
+        .orElse("");
   }
 
-  /** The IDs of the last eight builds that were deployed on all members, newest last. Empty before format 4. */
+  /**
+   * The IDs of the last eight builds that were deployed on all members, newest last. Empty before
+   * format 4.
+   */
   public List<String> fullyDeployedBuilds() {
     Rollouts rollouts = state.get().rollouts();
     return rollouts == null ? List.of() : rollouts.builds();
@@ -108,8 +122,8 @@ public final class Deployments {
   }
 
   /**
-   * Whether a journal entry was applied after all members had announced this node's code of the run's type. False
-   * before format 4.
+   * Whether a journal entry was applied after all members had announced this node's code of the
+   * run's type. False before format 4.
    */
   public boolean wasWrittenByThisCode(RunInfo run, long entryTimeMs) {
     Rollouts rollouts = state.get().rollouts();
@@ -119,8 +133,11 @@ public final class Deployments {
     Rollouts.TypeRollout rollout = rollouts.of(typeOf(run));
     Rollouts.Since since = rollout.codeSince();
     // A restart copies entries that are older than the new run.
-    long number = run.origin().restartOf() == RunInfo.Origin.NO_RUN ? run.run() : RunInfo.Origin.NO_RUN;
-    return since != null && rollout.fingerprint() == localFingerprint(typeOf(run)) && since.precedes(number, entryTimeMs);
+    long number =
+        run.origin().restartOf() == RunInfo.Origin.NO_RUN ? run.run() : RunInfo.Origin.NO_RUN;
+    return since != null
+        && rollout.fingerprint() == localFingerprint(typeOf(run))
+        && since.precedes(number, entryTimeMs);
   }
 
   /** Whether a member has announced other code for the run's type than this node has. */
@@ -133,7 +150,12 @@ public final class Deployments {
   boolean matchesAnnouncements(List<NodeTypes> announced) {
     List<Member> members = state.get().members();
     return members.size() == announced.size()
-        && announced.stream().allMatch(each -> members.contains(new Member(each.node(), each.name(), Build.fromAnnouncement(each.types()))));
+        && announced.stream()
+            .allMatch(
+                each ->
+                    members.contains(
+                        new Member(
+                            each.node(), each.name(), Build.fromAnnouncement(each.types()))));
   }
 
   /** The newest version of a type that any member has announced; 0 if there is none. */
@@ -154,15 +176,18 @@ public final class Deployments {
         .findFirst();
   }
 
-  // ----------------------------------------------------------------------------------------------- markers
+  // -----------------------------------------------------------------------------------------------
+  // markers
 
   /**
-   * Returns the version of a change that a branch may take at the end of its journal: the newest that all members have
-   * had since before the branch's last event. Code without the marker may have continued past that event, and may be
-   * waiting or running a side effect, which leaves no trace in the journal.
+   * Returns the version of a change that a branch may take at the end of its journal: the newest
+   * that all members have had since before the branch's last event. Code without the marker may
+   * have continued past that event, and may be waiting or running a side effect, which leaves no
+   * trace in the journal.
    *
    * @param lastEventMs when the branch's last entry was applied or its run began, or {@link #NOW}
-   * @return 0 if there is no such version; {@code newest} before format 4, and for a computed change ID
+   * @return 0 if there is no such version; {@code newest} before format 4, and for a computed
+   *     change ID
    */
   public int activeVersion(RunInfo run, String changeId, int newest, long lastEventMs) {
     Rollouts rollouts = state.get().rollouts();
@@ -180,8 +205,9 @@ public final class Deployments {
   }
 
   /**
-   * Whether the cluster still believes that this node has an active marker of the run's type that its code lacks, as
-   * after a rollback. Until its announcement is applied, the node must not take a run past that marker.
+   * Whether the cluster still believes that this node has an active marker of the run's type that
+   * its code lacks, as after a rollback. Until its announcement is applied, the node must not take
+   * a run past that marker.
    */
   public boolean lacksActiveMarker(RunInfo run) {
     Snapshot snapshot = state.get();
@@ -191,7 +217,8 @@ public final class Deployments {
     }
     TypeVersion type = typeOf(run);
     Map<String, Integer> own = localCode(type).markers();
-    for (Map.Entry<String, NavigableMap<Integer, Rollouts.Since>> marker : rollouts.of(type).markers().entrySet()) {
+    for (Map.Entry<String, NavigableMap<Integer, Rollouts.Since>> marker :
+        rollouts.of(type).markers().entrySet()) {
       if (own.getOrDefault(marker.getKey(), 0) < marker.getValue().lastKey()) {
         return snapshot.members().stream().anyMatch(member -> member.name().equals(node));
       }
@@ -205,7 +232,8 @@ public final class Deployments {
     SortedMap<TypeVersion, SortedMap<String, Integer>> newest = new TreeMap<>(Build.TYPE_ORDER);
     for (Member member : snapshot.rollouts() == null ? List.<Member>of() : snapshot.members()) {
       for (Map.Entry<TypeVersion, Build.Code> type : member.build().types().entrySet()) {
-        SortedMap<String, Integer> markers = newest.computeIfAbsent(type.getKey(), _ -> new TreeMap<>());
+        SortedMap<String, Integer> markers =
+            newest.computeIfAbsent(type.getKey(), _ -> new TreeMap<>());
         type.getValue().markers().forEach((id, version) -> markers.merge(id, version, Math::max));
       }
     }
@@ -214,7 +242,10 @@ public final class Deployments {
       TypeVersion type = entry.getKey();
       for (Map.Entry<String, Integer> marker : entry.getValue().entrySet()) {
         List<String> lacking =
-            snapshot.members().stream().filter(member -> lacks(member, type, marker)).map(Member::name).toList();
+            snapshot.members().stream()
+                .filter(member -> lacks(member, type, marker))
+                .map(Member::name)
+                .toList();
         if (!lacking.isEmpty()) {
           pending.add(new PendingMarker(type.type(), type.version(), marker.getKey(), lacking));
         }

@@ -1,19 +1,19 @@
 package io.raftoral.workflow.engine.cluster;
 
 import io.raftoral.raft.driver.Group;
-import io.raftoral.workflow.engine.owners.Ownership;
 import io.raftoral.workflow.engine.owners.OwnerLease;
+import io.raftoral.workflow.engine.owners.Ownership;
 import java.util.BitSet;
 import java.util.function.Consumer;
 
 /**
- * The time-limited right of this node to run side effects: the owner lease or the leader lease. It expires by itself,
- * and may have been renewed while the process was paused.
+ * The time-limited right of this node to run side effects: the owner lease or the leader lease. It
+ * expires by itself, and may have been renewed while the process was paused.
  */
 public interface ExecutionLease {
   /**
-   * Returns the time, on the monotonic clock, until which no other node can run the effects; {@code Long.MIN_VALUE} if
-   * there is no lease. Never blocks.
+   * Returns the time, on the monotonic clock, until which no other node can run the effects; {@code
+   * Long.MIN_VALUE} if there is no lease. Never blocks.
    *
    * @param term the term or epoch in which the effects would run
    */
@@ -25,7 +25,8 @@ public interface ExecutionLease {
   }
 
   /**
-   * Returns whether this process still owns the slot in epoch {@code term}, according to the locally applied state.
+   * Returns whether this process still owns the slot in epoch {@code term}, according to the
+   * locally applied state.
    */
   default boolean covers(int slot, long term) {
     return true;
@@ -39,25 +40,34 @@ public interface ExecutionLease {
   /** Reports the slots with long-running effects, which should survive a pause. */
   default void reportLongRunning(BitSet slots) {}
 
-  /** Returns whether this is the leader lease. If so, no effect starts in a term whose leadership was transferred. */
+  /**
+   * Returns whether this is the leader lease. If so, no effect starts in a term whose leadership
+   * was transferred.
+   */
   default boolean isLeaderLease() {
     return true;
   }
 
   /**
-   * Tries to renew the lease now. The callback receives true if no other node could run the effects when the request
-   * was sent. If that cannot be established, it receives false, or is called late or never. The callback must be fast,
-   * must not block, and may be called before this method returns.
+   * Tries to renew the lease now. The callback receives true if no other node could run the effects
+   * when the request was sent. If that cannot be established, it receives false, or is called late
+   * or never. The callback must be fast, must not block, and may be called before this method
+   * returns.
    */
   void renewNow(long term, Consumer<Boolean> answer);
 
-  /** Returns a lease that is the owner lease while the cluster has owners, and the leader lease otherwise. */
+  /**
+   * Returns a lease that is the owner lease while the cluster has owners, and the leader lease
+   * otherwise.
+   */
   static ExecutionLease of(Group group, Ownership ownership) {
     ExecutionLease leader = ofLeader(group);
     return new ExecutionLease() {
       @Override
       public long expiryNanos(long term) {
-        return ownership.owners().isInEffect() ? ownership.lease().expiryNanos() : leader.expiryNanos(term);
+        return ownership.owners().isInEffect()
+            ? ownership.lease().expiryNanos()
+            : leader.expiryNanos(term);
       }
 
       @Override

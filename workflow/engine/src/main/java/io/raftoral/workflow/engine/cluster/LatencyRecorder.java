@@ -7,7 +7,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 
-/** Receives durations for metrics. It is called on busy engine threads, so it must be fast and must not throw. */
+/**
+ * Receives durations for metrics. It is called on busy engine threads, so it must be fast and must
+ * not throw.
+ */
 public interface LatencyRecorder {
 
   /** How an attempt of a side effect ended. */
@@ -37,7 +40,10 @@ public interface LatencyRecorder {
    */
   void requestEnded(String operation, String outcome, long nanos);
 
-  /** Records the time from proposing a command to applying it on this node. Only a sample of commands is timed. */
+  /**
+   * Records the time from proposing a command to applying it on this node. Only a sample of
+   * commands is timed.
+   */
   void commandApplied(long nanos);
 
   /** Records a sync of the log to disk. */
@@ -52,7 +58,10 @@ public interface LatencyRecorder {
   /** Reports that this node has a task or a worker with this task name. */
   default void taskSeen(String name) {}
 
-  /** Forwards each measurement to all of a node's recorders. Their exceptions are logged and not propagated. */
+  /**
+   * Forwards each measurement to all of a node's recorders. Their exceptions are logged and not
+   * propagated.
+   */
   final class Composite implements LatencyRecorder {
     private static final Logger LOG = QueuedLog.of(LatencyRecorder.class);
 

@@ -14,11 +14,12 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Proposes the engine's commands to its Raft group. It also tracks whether this node is the active leader and whether
- * the log is overloaded. Thread-safe unless a method says otherwise.
+ * Proposes the engine's commands to its Raft group. It also tracks whether this node is the active
+ * leader and whether the log is overloaded. Thread-safe unless a method says otherwise.
  *
- * <p>It samples the latency from proposing a command to applying it locally. Only one command is timed at once: every
- * command on a quiet node, and one per round trip on a busy one. The others cost one volatile read.
+ * <p>It samples the latency from proposing a command to applying it locally. Only one command is
+ * timed at once: every command on a quiet node, and one per round trip on a busy one. The others
+ * cost one volatile read.
  */
 public final class Proposer {
   /** The term value while this node is not the active leader. */
@@ -44,7 +45,8 @@ public final class Proposer {
   private final AtomicLong overloadedUntilNanos;
 
   /** Creates the proposer for {@code group}. */
-  public Proposer(Group group, Ownership ownership, EngineRuntime runtime, LatencyRecorder latencies) {
+  public Proposer(
+      Group group, Ownership ownership, EngineRuntime runtime, LatencyRecorder latencies) {
     this.group = group;
     this.ownership = ownership;
     this.runtime = runtime;
@@ -80,7 +82,8 @@ public final class Proposer {
     }
   }
 
-  // ------------------------------------------------------------------------------------------- commands
+  // -------------------------------------------------------------------------------------------
+  // commands
 
   /** Proposes a command without a listener. The caller must propose it again if it is lost. */
   public void propose(Command command) {
@@ -101,7 +104,10 @@ public final class Proposer {
     send(command, listener, false);
   }
 
-  /** Proposes a command for a workflow that this process owns, relaying it to the leader if necessary. */
+  /**
+   * Proposes a command for a workflow that this process owns, relaying it to the leader if
+   * necessary.
+   */
   public void proposeAsOwner(Command command, ProposalListener listener) {
     proposeAsOwner(CommandCodec.encode(command), listener);
   }
@@ -135,7 +141,10 @@ public final class Proposer {
     }
   }
 
-  /** Completes the latency sample if its command is at or before the applied {@code index}. Apply thread only. */
+  /**
+   * Completes the latency sample if its command is at or before the applied {@code index}. Apply
+   * thread only.
+   */
   public void applied(long index) {
     Sample sample = currentSample.get();
     if (sample != null && sample.index <= index) {
@@ -156,16 +165,20 @@ public final class Proposer {
     return latencyMicros.read();
   }
 
-  // ---------------------------------------------------------------------------------------------- leadership
+  // ----------------------------------------------------------------------------------------------
+  // leadership
 
-  /** Sets the term in which this node is the active leader, or {@link #PASSIVE}. Apply thread only. */
+  /**
+   * Sets the term in which this node is the active leader, or {@link #PASSIVE}. Apply thread only.
+   */
   public void setLeaderTerm(long term) {
     leaderTerm = term;
   }
 
   /**
-   * Returns the term in which this node is the active leader, or {@link #PASSIVE}. A leader is active once it has
-   * applied an entry of its term, so that its workflows can continue from the end of their journals.
+   * Returns the term in which this node is the active leader, or {@link #PASSIVE}. A leader is
+   * active once it has applied an entry of its term, so that its workflows can continue from the
+   * end of their journals.
    */
   public long leaderTerm() {
     return leaderTerm;
@@ -181,16 +194,21 @@ public final class Proposer {
     return leaderTerm == term;
   }
 
-  // -------------------------------------------------------------------------------------------- backpressure
+  // --------------------------------------------------------------------------------------------
+  // backpressure
 
-  /** Records that an overloaded leader refused a running workflow's command, to be retried in {@code backoffMs}. */
+  /**
+   * Records that an overloaded leader refused a running workflow's command, to be retried in {@code
+   * backoffMs}.
+   */
   public void markOverloaded(long backoffMs) {
     long until = runtime.nanoTime() + (backoffMs + OVERLOAD_GRACE_MS) * NANOS_PER_MS;
     overloadedUntilNanos.updateAndGet(before -> until - before > 0 ? until : before);
   }
 
   /**
-   * Returns whether refused commands are waiting for a retry. No new run starts meanwhile: running work goes first.
+   * Returns whether refused commands are waiting for a retry. No new run starts meanwhile: running
+   * work goes first.
    */
   public boolean isOverloaded() {
     return overloadedUntilNanos.get() - runtime.nanoTime() > 0;

@@ -6,14 +6,18 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * How long finished runs are kept. The most specific rule applies: type and status, then type, then status, then the default.
+ * How long finished runs are kept. The most specific rule applies: type and status, then type, then
+ * status, then the default.
  *
- * @param defaultMs for runs that no rule matches; {@link EngineConfig#KEEP_FOREVER} keeps them forever
- * @param rules exceptions by workflow type and status; of two equally specific ones the later applies
+ * @param defaultMs for runs that no rule matches; {@link EngineConfig#KEEP_FOREVER} keeps them
+ *     forever
+ * @param rules exceptions by workflow type and status; of two equally specific ones the later
+ *     applies
  */
 public record RetentionPolicy(long defaultMs, List<RetentionRule> rules) {
   /** Keeps every run forever. */
-  public static final RetentionPolicy KEEP_ALL = new RetentionPolicy(EngineConfig.KEEP_FOREVER, List.of());
+  public static final RetentionPolicy KEEP_ALL =
+      new RetentionPolicy(EngineConfig.KEEP_FOREVER, List.of());
 
   /** Copies the rules. */
   public RetentionPolicy {
@@ -26,7 +30,9 @@ public record RetentionPolicy(long defaultMs, List<RetentionRule> rules) {
     int best = 0;
     for (RetentionRule rule : rules) {
       int specificity = (rule.type() == null ? 0 : 2) + (rule.status() == null ? 0 : 1);
-      if (specificity >= best && (rule.type() == null || rule.type().equals(type)) && (rule.status() == null || rule.status() == status)) {
+      if (specificity >= best
+          && (rule.type() == null || rule.type().equals(type))
+          && (rule.status() == null || rule.status() == status)) {
         best = specificity;
         periodMs = rule.period().toMillis();
       }

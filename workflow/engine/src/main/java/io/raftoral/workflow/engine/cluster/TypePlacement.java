@@ -10,9 +10,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Encodes and evaluates the placement constraints of limited types, which only some nodes need to have. Each node
- * announces its labels and these constraints as pseudo-types, as it does its format. No real workflow type can have
- * such a name.
+ * Encodes and evaluates the placement constraints of limited types, which only some nodes need to
+ * have. Each node announces its labels and these constraints as pseudo-types, as it does its
+ * format. No real workflow type can have such a name.
  */
 final class TypePlacement {
   private static final String LABEL = "#label ";
@@ -28,7 +28,9 @@ final class TypePlacement {
         labels.stream().sorted().map(label -> new TypeVersion(LABEL + label, 1)),
         types.stream()
             .filter(type -> !type.runsOn().equals(WorkflowType.EVERY_NODE))
-            .map(type -> new TypeVersion(RUNS_ON + type.runsOn() + " " + type.name(), type.version())));
+            .map(
+                type ->
+                    new TypeVersion(RUNS_ON + type.runsOn() + " " + type.name(), type.version())));
   }
 
   /** Returns the types that any of these nodes announces as limited. */
@@ -36,7 +38,11 @@ final class TypePlacement {
     return nodes.stream()
         .flatMap(node -> node.types().stream())
         .filter(announced -> announced.type().startsWith(RUNS_ON))
-        .map(announced -> new TypeVersion(announced.type().substring(announced.type().indexOf(' ', RUNS_ON.length()) + 1), announced.version()))
+        .map(
+            announced ->
+                new TypeVersion(
+                    announced.type().substring(announced.type().indexOf(' ', RUNS_ON.length()) + 1),
+                    announced.version()))
         .distinct()
         .toList();
   }
@@ -45,8 +51,16 @@ final class TypePlacement {
   static Set<String> requiredLabels(Collection<NodeTypes> nodes, TypeVersion type) {
     return nodes.stream()
         .flatMap(node -> node.types().stream())
-        .filter(announced -> announced.version() == type.version() && announced.type().startsWith(RUNS_ON) && announced.type().endsWith(" " + type.type()))
-        .map(announced -> announced.type().substring(RUNS_ON.length(), announced.type().indexOf(' ', RUNS_ON.length())))
+        .filter(
+            announced ->
+                announced.version() == type.version()
+                    && announced.type().startsWith(RUNS_ON)
+                    && announced.type().endsWith(" " + type.type()))
+        .map(
+            announced ->
+                announced
+                    .type()
+                    .substring(RUNS_ON.length(), announced.type().indexOf(' ', RUNS_ON.length())))
         .filter(label -> !label.equals(WorkflowType.SOME_NODES))
         .collect(Collectors.toSet());
   }
@@ -54,6 +68,7 @@ final class TypePlacement {
   /** Returns whether a node has a type and the label that it requires for that type. */
   static boolean canRun(NodeTypes node, TypeVersion type) {
     return node.types().contains(type)
-        && requiredLabels(List.of(node), type).stream().allMatch(label -> node.types().contains(new TypeVersion(LABEL + label, 1)));
+        && requiredLabels(List.of(node), type).stream()
+            .allMatch(label -> node.types().contains(new TypeVersion(LABEL + label, 1)));
   }
 }

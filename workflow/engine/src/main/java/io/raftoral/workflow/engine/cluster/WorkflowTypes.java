@@ -22,10 +22,13 @@ import org.jspecify.annotations.Nullable;
 
 /** The registry of the workflow types that a node can run. */
 public final class WorkflowTypes {
-  /** The maximum number of variables remembered. A bound is needed because names may be computed. */
+  /**
+   * The maximum number of variables remembered. A bound is needed because names may be computed.
+   */
   private static final int MAX_VARIABLES = 10_000;
 
-  private final NavigableMap<String, NavigableMap<Integer, WorkflowType<?, ?>>> types = new TreeMap<>();
+  private final NavigableMap<String, NavigableMap<Integer, WorkflowType<?, ?>>> types =
+      new TreeMap<>();
 
   /** The types of those variables whose JSON must be converted for clients of release 0.1.0. */
   private final Map<VariableName, Type> variables = new ConcurrentHashMap<>();
@@ -43,7 +46,8 @@ public final class WorkflowTypes {
    */
   public WorkflowTypes(List<WorkflowType<?, ?>> registered) {
     for (WorkflowType<?, ?> type : registered) {
-      if (types.computeIfAbsent(type.name(), name -> new TreeMap<>()).put(type.version(), type) != null) {
+      if (types.computeIfAbsent(type.name(), name -> new TreeMap<>()).put(type.version(), type)
+          != null) {
         throw new ConfigurationException(
             "workflow type " + type.name() + " version " + type.version() + " is registered twice");
       }
@@ -92,7 +96,10 @@ public final class WorkflowTypes {
         .toList();
   }
 
-  /** Returns the names of a type's searchable values. The newest version defines them for all versions. */
+  /**
+   * Returns the names of a type's searchable values. The newest version defines them for all
+   * versions.
+   */
   public List<String> searchable(String type) {
     WorkflowType<?, ?> newest = find(type, 0);
     return newest == null ? List.of() : newest.searchable();
@@ -100,7 +107,9 @@ public final class WorkflowTypes {
 
   /** Returns the names of the searchable values of all types. */
   public Set<String> searchable() {
-    return types.keySet().stream().flatMap(type -> searchable(type).stream()).collect(Collectors.toUnmodifiableSet());
+    return types.keySet().stream()
+        .flatMap(type -> searchable(type).stream())
+        .collect(Collectors.toUnmodifiableSet());
   }
 
   private SeenMessages seenMessages(String type, int version) {
@@ -113,8 +122,8 @@ public final class WorkflowTypes {
   }
 
   /**
-   * Returns the type as which runs on this node have decoded a signal or update; null if none has, or if a signal was
-   * decoded as different types.
+   * Returns the type as which runs on this node have decoded a signal or update; null if none has,
+   * or if a signal was decoded as different types.
    */
   public @Nullable Type seenMessageType(String type, int version, String name, boolean update) {
     SeenMessages seen = messages.get(new TypeVersion(type, version));
@@ -148,25 +157,33 @@ public final class WorkflowTypes {
   }
 
   /**
-   * Converts a variable's JSON to the form that clients of every release can read. This also works for sleeping and
-   * finished runs, provided that some run of the type has declared the variable since this node started.
+   * Converts a variable's JSON to the form that clients of every release can read. This also works
+   * for sleeping and finished runs, provided that some run of the type has declared the variable
+   * since this node started.
    */
   public byte[] convertForClients(RunInfo run, String variable, byte[] json) {
     Type type =
-        run.format() == Format.FIRST ? null : variables.get(new VariableName(run.type(), run.version(), variable));
+        run.format() == Format.FIRST
+            ? null
+            : variables.get(new VariableName(run.type(), run.version(), variable));
     return type == null ? json : Payloads.forClients("variable " + variable, type, json);
   }
 
   /** Returns all type versions, sorted by name and version. */
   public List<TypeVersion> all() {
     return types.entrySet().stream()
-        .flatMap(type -> type.getValue().keySet().stream().map(version -> new TypeVersion(type.getKey(), version)))
+        .flatMap(
+            type ->
+                type.getValue().keySet().stream()
+                    .map(version -> new TypeVersion(type.getKey(), version)))
         .toList();
   }
 
   /** Returns the registered definitions, sorted by name and version. */
   List<WorkflowType<?, ?>> registered() {
-    return types.values().stream().<WorkflowType<?, ?>>flatMap(versions -> versions.values().stream()).toList();
+    return types.values().stream()
+        .<WorkflowType<?, ?>>flatMap(versions -> versions.values().stream())
+        .toList();
   }
 
   /** Returns the type names, sorted. */
@@ -175,8 +192,9 @@ public final class WorkflowTypes {
   }
 
   /**
-   * The signals and updates that runs of one type have awaited or handled on this node, with their value types. Code
-   * without annotations reveals them only at run time. They are offered to users who compose a message. Thread-safe.
+   * The signals and updates that runs of one type have awaited or handled on this node, with their
+   * value types. Code without annotations reveals them only at run time. They are offered to users
+   * who compose a message. Thread-safe.
    */
   public static final class SeenMessages {
     /** A bound is needed because names may be computed. */

@@ -11,8 +11,9 @@ import java.util.SequencedMap;
 import java.util.function.LongPredicate;
 
 /**
- * The runs that this build cannot replay. They are reviewed in rotation, because a run may finish on another node, and
- * a replay may have failed only because a key service was down. Not thread-safe.
+ * The runs that this build cannot replay. They are reviewed in rotation, because a run may finish
+ * on another node, and a replay may have failed only because a key service was down. Not
+ * thread-safe.
  */
 final class BlockedRuns {
   /** With IDs and messages bounded as well, the table takes at most about 10 MB. */
@@ -36,7 +37,8 @@ final class BlockedRuns {
       run = info.run();
       workflowId = info.workflowId();
       String full = problem.message();
-      message = full.length() > MAX_MESSAGE_CHARS ? full.substring(0, MAX_MESSAGE_CHARS) + "…" : full;
+      message =
+          full.length() > MAX_MESSAGE_CHARS ? full.substring(0, MAX_MESSAGE_CHARS) + "…" : full;
       foundMs = nowMs;
       lastOpenMs = nowMs;
       this.retryMs = retryMs;
@@ -54,8 +56,8 @@ final class BlockedRuns {
   /**
    * Creates an empty table.
    *
-   * @param finishedHoldMs how long a regression still counts after its run has finished. Without it, short runs would
-   *     finish on the old build too soon to keep the gate closed
+   * @param finishedHoldMs how long a regression still counts after its run has finished. Without
+   *     it, short runs would finish on the old build too soon to keep the gate closed
    */
   BlockedRuns(StateReader reader, long firstRetryMs, long finishedHoldMs) {
     this.reader = reader;
@@ -83,7 +85,10 @@ final class BlockedRuns {
     return entries.size() + evicted;
   }
 
-  /** Whether more runs may be checked. A full table first evicts the runs that cannot be regressions. */
+  /**
+   * Whether more runs may be checked. A full table first evicts the runs that cannot be
+   * regressions.
+   */
   boolean makeSpace(LongPredicate mayBeRegression) {
     if (entries.size() >= MAX_RUNS) {
       evicted += entries.size();
@@ -93,7 +98,10 @@ final class BlockedRuns {
     return entries.size() < MAX_RUNS;
   }
 
-  /** Reviews the next few runs. Drops finished ones, and returns those that are due for another replay. */
+  /**
+   * Reviews the next few runs. Drops finished ones, and returns those that are due for another
+   * replay.
+   */
   List<Entry> review(long nowMs, LongPredicate mayBeRegression) {
     List<Entry> due = new ArrayList<>();
     for (int left = Math.min(REVIEWS_PER_CALL, entries.size()); left > 0; left--) {

@@ -11,9 +11,10 @@ import java.util.Map;
 /**
  * Enumerates the runs that were open when it was created, starting with a sample.
  *
- * <p>The first pass takes an equal quota of each type and version, so that a million runs of one type cannot hide ten
- * of another. Runs are visited by slot, which is a hash of the workflow ID, so the sample covers all ages. The second
- * pass takes the runs that exceeded their quota. Not thread-safe.
+ * <p>The first pass takes an equal quota of each type and version, so that a million runs of one
+ * type cannot hide ten of another. Runs are visited by slot, which is a hash of the workflow ID, so
+ * the sample covers all ages. The second pass takes the runs that exceeded their quota. Not
+ * thread-safe.
  */
 final class OpenRunScan {
   /** Bounds the reads of one call, since most of the visited runs may belong to the other pass. */
@@ -48,7 +49,10 @@ final class OpenRunScan {
     sampleCapacity = quota * Math.max(1, typeCount);
   }
 
-  /** Returns up to {@code max} further runs. The list may be empty although the scan is not done. Reads the store. */
+  /**
+   * Returns up to {@code max} further runs. The list may be empty although the scan is not done.
+   * Reads the store.
+   */
   List<RunInfo> next(int max) {
     List<RunInfo> found = new ArrayList<>();
     if (done || max <= 0) {

@@ -10,7 +10,10 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** What the replay check knows about another member, while that member has one build. Not thread-safe. */
+/**
+ * What the replay check knows about another member, while that member has one build. Not
+ * thread-safe.
+ */
 final class Peer {
   private static final int RUNS_PER_REQUEST = 128;
 
@@ -38,7 +41,10 @@ final class Peer {
     DECLINED
   }
 
-  /** Creates the record of a member that stops counting when it has been unresponsive for {@code timeoutMs}. */
+  /**
+   * Creates the record of a member that stops counting when it has been unresponsive for {@code
+   * timeoutMs}.
+   */
   Peer(Holder self, long node, String build, long timeoutMs) {
     this.self = self;
     this.node = node;
@@ -73,10 +79,12 @@ final class Peer {
       replayed.replayed().forEach(run -> results.put(run, true));
       replayed.failed().forEach(run -> results.put(run, false));
     } else if (response instanceof Answer.Replayed) {
-      // Two builds can gate each other at the same moment. If both then opened at once, they would gate each other
+      // Two builds can gate each other at the same moment. If both then opened at once, they would
+      // gate each other
       // again, so the node with the lower ID opens first.
       state = node < self.node() && isWitness() ? State.LAPSING : State.DECLINED;
-    } else if (response instanceof Answer.Refused refused && refused.refusal() == Answer.Refusal.BAD_REQUEST) {
+    } else if (response instanceof Answer.Refused refused
+        && refused.refusal() == Answer.Refusal.BAD_REQUEST) {
       state = State.DECLINED;
     }
   }
@@ -85,14 +93,18 @@ final class Peer {
     return (state == State.UNGATED || state == State.LAPSING) && unconfirmedMs < timeoutMs;
   }
 
-  /** Whether the peer can replay the run, and is reachable and ungated, so that it could execute it. */
+  /**
+   * Whether the peer can replay the run, and is reachable and ungated, so that it could execute it.
+   */
   boolean vouchesFor(long run) {
     return isWitness() && results.getOrDefault(run, false);
   }
 
   /** Whether the peer may still report that it can replay the run. */
   boolean isUndecided(long run) {
-    return (state == State.UNKNOWN || state == State.UNGATED) && unconfirmedMs < timeoutMs && !results.containsKey(run);
+    return (state == State.UNKNOWN || state == State.UNGATED)
+        && unconfirmedMs < timeoutMs
+        && !results.containsKey(run);
   }
 
   /** Whether the peer has confirmed within {@code maxAgeMs} that it is ungated. */

@@ -30,11 +30,13 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * The replay check: a node with a new build replays the open runs, and decides whether it may take work.
+ * The replay check: a node with a new build replays the open runs, and decides whether it may take
+ * work.
  *
- * <p>A run that blocks here is a <em>regression</em> only if a <em>witness</em> replays it: a reachable, ungated member
- * with another build that could own it. Under {@link ReplayCheck#ENFORCE} the node is <em>gated</em> while it checks
- * its sample and while it has a regression. Gating keeps work on a node that can do it, and never stops work:
+ * <p>A run that blocks here is a <em>regression</em> only if a <em>witness</em> replays it: a
+ * reachable, ungated member with another build that could own it. Under {@link ReplayCheck#ENFORCE}
+ * the node is <em>gated</em> while it checks its sample and while it has a regression. Gating keeps
+ * work on a node that can do it, and never stops work:
  *
  * <ul>
  *   <li>A regression implies an ungated node. Without one, as after a cold start, the gate opens.
@@ -43,11 +45,12 @@ import org.slf4j.Logger;
  *   <li>A timeout is inconclusive, and the initial check has a time limit.
  * </ul>
  *
- * <p>A witness is given up only after it has been unresponsive for a while <em>with a leader known</em>. A node that is
- * cut off from the cluster could not work anyway, and must not conclude that it has passed.
+ * <p>A witness is given up only after it has been unresponsive for a while <em>with a leader
+ * known</em>. A node that is cut off from the cluster could not work anyway, and must not conclude
+ * that it has passed.
  *
- * <p>The check runs in steps, one at a time, each on a new thread. Its fields are confined to those steps unless they
- * are volatile.
+ * <p>The check runs in steps, one at a time, each on a new thread. Its fields are confined to those
+ * steps unless they are volatile.
  */
 public final class ReplayGate {
   static final long REPLAY_TIMEOUT_MS = 10_000;
@@ -63,7 +66,10 @@ public final class ReplayGate {
   private static final long BACKGROUND_STEP_MS = 200;
   private static final int MAX_SAMPLE_REPLAYS = 256;
 
-  /** With one step per {@link #BACKGROUND_STEP_MS}, this throttles the remainder to 200 runs per second. */
+  /**
+   * With one step per {@link #BACKGROUND_STEP_MS}, this throttles the remainder to 200 runs per
+   * second.
+   */
   private static final int MAX_BACKGROUND_REPLAYS = 40;
 
   /** How many blocked shadows are examined per step. One is enough to close the gate. */
@@ -90,12 +96,16 @@ public final class ReplayGate {
     /** Starts or stops keeping work away from this node. */
     void setGated(boolean gated);
 
-    /** Transfers leadership to {@code successor}, if this node is the leader and only the leader owns workflows. */
+    /**
+     * Transfers leadership to {@code successor}, if this node is the leader and only the leader
+     * owns workflows.
+     */
     void handOverIfSoleOwner(long successor);
   }
 
   /** A replay in flight; {@code info} is null if the run is already known to block. */
-  private record Pending(@Nullable RunInfo info, boolean fromScan, CompletableFuture<ReplayResult> result) {}
+  private record Pending(
+      @Nullable RunInfo info, boolean fromScan, CompletableFuture<ReplayResult> result) {}
 
   private final ReplayCheck mode;
   private final EngineConfig config;
@@ -130,7 +140,10 @@ public final class ReplayGate {
   private volatile boolean accepted;
   private volatile boolean stopped;
 
-  /** Creates the check from the state that the node had before it started. Nothing runs before {@link #start}. */
+  /**
+   * Creates the check from the state that the node had before it started. Nothing runs before
+   * {@link #start}.
+   */
   public ReplayGate(
       ReplayCheck mode,
       EngineConfig config,
@@ -151,9 +164,13 @@ public final class ReplayGate {
     deployments = capabilities.deployments();
     witness = new ReplayWitness(runtime, replays);
     long self = config.sharing().self().node();
-    buildChanged = capabilities.hasAnnounced(self) && !deployments.buildOf(self).equals(deployments.localBuild());
+    buildChanged =
+        capabilities.hasAnnounced(self)
+            && !deployments.buildOf(self).equals(deployments.localBuild());
     blocked = new BlockedRuns(reader, electionMs(), FINISHED_HOLD_ELECTIONS * electionMs());
-    status = new BuildStatus(deployments.localBuild(), BuildStatus.SKIPPED, false, 0, 0, 0, 0, 0, List.of());
+    status =
+        new BuildStatus(
+            deployments.localBuild(), BuildStatus.SKIPPED, false, 0, 0, 0, 0, 0, List.of());
   }
 
   /** Starts the check. Call this before the node can be given work. */
@@ -170,7 +187,8 @@ public final class ReplayGate {
     stopped = true;
   }
 
-  // ------------------------------------------------------------------------------------------- any thread
+  // ------------------------------------------------------------------------------------------- any
+  // thread
 
   /** The result as of the last step, without pending markers. This is cheap. */
   public BuildStatus status() {
@@ -190,11 +208,17 @@ public final class ReplayGate {
         now.blockedRuns(),
         now.regressions(),
         deployments.pendingMarkers().stream()
-            .map(each -> new BuildStatus.PendingMarker(each.type(), each.version(), each.changeId(), each.waitingFor()))
+            .map(
+                each ->
+                    new BuildStatus.PendingMarker(
+                        each.type(), each.version(), each.changeId(), each.waitingFor()))
             .toList());
   }
 
-  /** Whether the node is gated and has been since it started. A later regression does not revoke readiness. */
+  /**
+   * Whether the node is gated and has been since it started. A later regression does not revoke
+   * readiness.
+   */
   public boolean withholdsReadiness() {
     return !everOpen;
   }
@@ -204,20 +228,30 @@ public final class ReplayGate {
     return problem;
   }
 
-  /** Opens the gate at the next step, for the lifetime of this process. Peers with the same build follow. */
+  /**
+   * Opens the gate at the next step, for the lifetime of this process. Peers with the same build
+   * follow.
+   */
   public void accept() {
     if (!accepted) {
       accepted = true;
-      LOG.warn("Node {} accepts build {} regardless of its replay check", config.node(), status.id());
+      LOG.warn(
+          "Node {} accepts build {} regardless of its replay check", config.node(), status.id());
     }
   }
 
-  /** Reports that the log holds another announcement of this node, which the stored state lacked after a crash. */
+  /**
+   * Reports that the log holds another announcement of this node, which the stored state lacked
+   * after a crash.
+   */
   public void onEarlierAnnouncementApplied() {
     buildChanged = true;
   }
 
-  /** Reports a blocked replica. It may be of a run that started, or got further, after the scan. Does not block. */
+  /**
+   * Reports a blocked replica. It may be of a run that started, or got further, after the scan.
+   * Does not block.
+   */
   public void onReplicaBlocked(RunInfo run) {
     if (blockedShadows.size() < SHADOWS_PER_STEP) {
       blockedShadows.add(run);
@@ -227,7 +261,8 @@ public final class ReplayGate {
   /** Serves the replay check of a peer. Does not block. */
   public Answer serve(Request.ReplayRuns request) {
     if (!node.isCaughtUp()) {
-      return new Answer.Refused(Answer.Refusal.UNAVAILABLE, "node " + config.node() + " is still catching up");
+      return new Answer.Refused(
+          Answer.Refusal.UNAVAILABLE, "node " + config.node() + " is still catching up");
     }
     return status.gated() || node.isSafeMode()
         ? new Answer.Replayed(true, false, List.of(), List.of())
@@ -279,7 +314,8 @@ public final class ReplayGate {
       lastStepMs = nowMs;
     }
     // A long gap between steps is this node's own pause, and says nothing about its peers.
-    long elapsedMs = node.leader() == Message.NOBODY ? 0 : Math.min(nowMs - lastStepMs, 2 * BACKGROUND_STEP_MS);
+    long elapsedMs =
+        node.leader() == Message.NOBODY ? 0 : Math.min(nowMs - lastStepMs, 2 * BACKGROUND_STEP_MS);
     lastStepMs = nowMs;
     collectResults(nowMs);
     pollPeers(elapsedMs);
@@ -315,8 +351,13 @@ public final class ReplayGate {
       sampling = (inFlight || !openRuns.hasReturnedSample()) && nowMs - startedMs < SAMPLE_MS;
     }
     if (blocked.makeSpace(this::mayBeRegression)) {
-      int limit = !sampling ? MAX_BACKGROUND_REPLAYS : openRuns.hasReturnedSample() ? 0 : MAX_SAMPLE_REPLAYS;
-      openRuns.next(limit - pending.size()).forEach(run -> replay(run.slot(), run.run(), run, true));
+      int limit =
+          !sampling
+              ? MAX_BACKGROUND_REPLAYS
+              : openRuns.hasReturnedSample() ? 0 : MAX_SAMPLE_REPLAYS;
+      openRuns
+          .next(limit - pending.size())
+          .forEach(run -> replay(run.slot(), run.run(), run, true));
       for (int i = 0; i < SHADOWS_PER_STEP && pending.size() < 2 * MAX_SAMPLE_REPLAYS; i++) {
         RunInfo run = blockedShadows.poll();
         if (run != null && !blocked.contains(run.run()) && !pending.containsKey(run.run())) {
@@ -338,7 +379,9 @@ public final class ReplayGate {
   }
 
   private void pollPeers(long elapsedMs) {
-    peers.values().removeIf(peer -> !isPeer(peer.node) || !peer.build.equals(deployments.buildOf(peer.node)));
+    peers
+        .values()
+        .removeIf(peer -> !isPeer(peer.node) || !peer.build.equals(deployments.buildOf(peer.node)));
     if (!status.gated() && blocked.entries().isEmpty()) {
       peers.clear();
       return;
@@ -346,7 +389,9 @@ public final class ReplayGate {
     long timeoutMs = WITNESS_TIMEOUT_ELECTIONS * electionMs();
     for (NodeTypes member : capabilities.nodes()) {
       if (isPeer(member.node())) {
-        peers.computeIfAbsent(member.node(), id -> new Peer(config.sharing().self(), id, deployments.buildOf(id), timeoutMs));
+        peers.computeIfAbsent(
+            member.node(),
+            id -> new Peer(config.sharing().self(), id, deployments.buildOf(id), timeoutMs));
       }
     }
     for (Peer peer : peers.values()) {
@@ -363,20 +408,30 @@ public final class ReplayGate {
     boolean wasInitialCheck = initialCheck;
     if (initialCheck && !sampling) {
       initialCheck =
-          nowMs - startedMs < INITIAL_CHECK_MS && blocked.entries().stream().anyMatch(entry -> isUndecided(entry.run));
+          nowMs - startedMs < INITIAL_CHECK_MS
+              && blocked.entries().stream().anyMatch(entry -> isUndecided(entry.run));
     }
     totalRuns = scanned ? checkedRuns : Math.max(totalRuns, checkedRuns);
-    List<BlockedRuns.Entry> regressions = blocked.entries().stream().filter(entry -> isRegression(entry.run)).toList();
+    List<BlockedRuns.Entry> regressions =
+        blocked.entries().stream().filter(entry -> isRegression(entry.run)).toList();
     boolean hadRegressions = status.regressions() > 0;
-    String result = !regressions.isEmpty() ? BuildStatus.FAILED : initialCheck ? BuildStatus.CHECKING : BuildStatus.PASSED;
+    String result =
+        !regressions.isEmpty()
+            ? BuildStatus.FAILED
+            : initialCheck ? BuildStatus.CHECKING : BuildStatus.PASSED;
     publish(result, regressions.size());
     problem = describe(regressions);
-    if (problem != null && (wasInitialCheck ? !initialCheck : !hadRegressions && !regressions.isEmpty())) {
+    if (problem != null
+        && (wasInitialCheck ? !initialCheck : !hadRegressions && !regressions.isEmpty())) {
       LOG.warn("Node {}: {}", config.node(), problem);
     } else if (regressions.isEmpty() && !initialCheck && (wasInitialCheck || hadRegressions)) {
       LOG.info(
           "Node {}: build {} passed the replay check; {} of {} open runs checked so far, {} inconclusive",
-          config.node(), status.id(), checkedRuns, totalRuns, inconclusiveRuns);
+          config.node(),
+          status.id(),
+          checkedRuns,
+          totalRuns,
+          inconclusiveRuns);
     }
     if (status.gated()) {
       peers.values().stream()
@@ -422,10 +477,19 @@ public final class ReplayGate {
             : regressions.size() + " runs that another build can replay";
     String advice =
         status.gated()
-            ? "The node takes no work: deploy compatible code, or run raftoral cluster accept-build " + config.node()
+            ? "The node takes no work: deploy compatible code, or run raftoral cluster accept-build "
+                + config.node()
             : "These runs block when this node owns them: deploy compatible code";
-    return "build " + status.id() + " cannot replay " + found + ". " + advice + ". For example, \""
-        + example.workflowId + "\": " + example.message;
+    return "build "
+        + status.id()
+        + " cannot replay "
+        + found
+        + ". "
+        + advice
+        + ". For example, \""
+        + example.workflowId
+        + "\": "
+        + example.message;
   }
 
   // ------------------------------------------------------------------------------------------------ rules
@@ -447,7 +511,9 @@ public final class ReplayGate {
   }
 
   private boolean isPeer(long member) {
-    return member != config.sharing().self().node() && capabilities.isMember(member) && node.canOwn(member);
+    return member != config.sharing().self().node()
+        && capabilities.isMember(member)
+        && node.canOwn(member);
   }
 
   private boolean hasOtherBuild(Peer peer) {
@@ -456,7 +522,10 @@ public final class ReplayGate {
 
   private boolean hasMixedBuilds() {
     return capabilities.nodes().stream()
-        .anyMatch(member -> capabilities.isMember(member.node()) && !deployments.buildOf(member.node()).equals(status.id()));
+        .anyMatch(
+            member ->
+                capabilities.isMember(member.node())
+                    && !deployments.buildOf(member.node()).equals(status.id()));
   }
 
   private long electionMs() {

@@ -13,11 +13,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Replays runs for a peer that cannot replay them. Responds at once with the results that are ready, and the peer asks
- * again for the rest, so a long replay never looks like an unresponsive node. Thread-safe.
+ * Replays runs for a peer that cannot replay them. Responds at once with the results that are
+ * ready, and the peer asks again for the rest, so a long replay never looks like an unresponsive
+ * node. Thread-safe.
  */
 final class ReplayWitness {
-  /** The limit on replays that are queued, running or waiting to be collected, for all peers together. */
+  /**
+   * The limit on replays that are queued, running or waiting to be collected, for all peers
+   * together.
+   */
   private static final int MAX_REPLAYS = 512;
 
   private static final long RESULT_RETENTION_MS = 10_000;
@@ -50,8 +54,10 @@ final class ReplayWitness {
   }
 
   private void start(Key key, int slot) {
-    CompletableFuture<ReplayResult> result = replays.replay(slot, key.run(), ReplayGate.REPLAY_TIMEOUT_MS);
+    CompletableFuture<ReplayResult> result =
+        replays.replay(slot, key.run(), ReplayGate.REPLAY_TIMEOUT_MS);
     results.put(key, result);
-    Futures.whenEnded(result, () -> runtime.schedulePoll(RESULT_RETENTION_MS, () -> results.remove(key, result)));
+    Futures.whenEnded(
+        result, () -> runtime.schedulePoll(RESULT_RETENTION_MS, () -> results.remove(key, result)));
   }
 }

@@ -13,16 +13,16 @@ import java.util.Map;
 import java.util.regex.Pattern;
 
 /**
- * A dictionary that assigns a number to each failure message. Messages that differ only in numbers and IDs share an
- * entry, so that runs with the same fault form one group. Not thread-safe.
+ * A dictionary that assigns a number to each failure message. Messages that differ only in numbers
+ * and IDs share an entry, so that runs with the same fault form one group. Not thread-safe.
  */
 final class FailureDictionary {
   /** The number for runs without a failure. */
   static final int NONE = 0;
 
   /**
-   * Follows the class name if the message is encrypted. No other entry ends with it, because {@link #normalize} replaces
-   * digits.
+   * Follows the class name if the message is encrypted. No other entry ends with it, because {@link
+   * #normalize} replaces digits.
    */
   private static final String ENCRYPTED_SUFFIX = "0";
 
@@ -31,7 +31,8 @@ final class FailureDictionary {
   private static final int MAX_COUNTS = 50;
 
   /** Matches UUIDs, long hexadecimal IDs and decimal numbers. */
-  private static final Pattern NUMBERS = Pattern.compile("[0-9a-fA-F]{8}-[0-9a-fA-F-]{27}|\\b[0-9a-fA-F]{16,}\\b|[0-9]+");
+  private static final Pattern NUMBERS =
+      Pattern.compile("[0-9a-fA-F]{8}-[0-9a-fA-F-]{27}|\\b[0-9a-fA-F]{16,}\\b|[0-9]+");
 
   private final Map<String, Integer> numbers = new HashMap<>();
   private final List<String> texts = new ArrayList<>();
@@ -50,7 +51,9 @@ final class FailureDictionary {
     if (Envelopes.isSealed(failure.message())) {
       return normalize(Texts.start(type, MAX_CHARS)) + ENCRYPTED_SUFFIX;
     }
-    return normalize(Texts.start(failure.message().isEmpty() ? type : type + ": " + failure.message(), MAX_CHARS));
+    return normalize(
+        Texts.start(
+            failure.message().isEmpty() ? type : type + ": " + failure.message(), MAX_CHARS));
   }
 
   /** Replaces the IDs and numbers in a message with {@code #}. */
@@ -59,8 +62,8 @@ final class FailureDictionary {
   }
 
   /**
-   * Returns the number of a message, adding it if it is new. Once the dictionary is full, new messages map to an
-   * ellipsis.
+   * Returns the number of a message, adding it if it is new. Once the dictionary is full, new
+   * messages map to an ellipsis.
    */
   int intern(String text) {
     Integer known = numbers.get(text);
@@ -97,11 +100,15 @@ final class FailureDictionary {
     return texts.get(number).endsWith(ENCRYPTED_SUFFIX);
   }
 
-  /** Whether a search needs no encrypted message: it names the class of an encrypted failure, or one whole group of failures. */
+  /**
+   * Whether a search needs no encrypted message: it names the class of an encrypted failure, or one
+   * whole group of failures.
+   */
   boolean isClassOrGroup(String wanted) {
     boolean[] matching = entriesContaining(wanted);
     for (int i = 1; i < matching.length; i++) {
-      if (matching[i] && (hasEncryptedMessage(i) || texts.get(i).equalsIgnoreCase(normalize(wanted)))) {
+      if (matching[i]
+          && (hasEncryptedMessage(i) || texts.get(i).equalsIgnoreCase(normalize(wanted)))) {
         return true;
       }
     }
@@ -110,7 +117,9 @@ final class FailureDictionary {
 
   private String displayText(int number) {
     String text = texts.get(number);
-    return hasEncryptedMessage(number) ? text.substring(0, text.length() - ENCRYPTED_SUFFIX.length()) : text;
+    return hasEncryptedMessage(number)
+        ? text.substring(0, text.length() - ENCRYPTED_SUFFIX.length())
+        : text;
   }
 
   /** Returns the most frequent failures, given the number of runs for each entry. */
@@ -121,7 +130,10 @@ final class FailureDictionary {
         found.add(new FailureCount(displayText(i), runs[i]));
       }
     }
-    found.sort(Comparator.comparingLong(FailureCount::runs).reversed().thenComparing(FailureCount::failure));
+    found.sort(
+        Comparator.comparingLong(FailureCount::runs)
+            .reversed()
+            .thenComparing(FailureCount::failure));
     return List.copyOf(found.subList(0, Math.min(MAX_COUNTS, found.size())));
   }
 }

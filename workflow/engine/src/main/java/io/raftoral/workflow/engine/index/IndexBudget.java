@@ -8,17 +8,23 @@ import java.util.Arrays;
 import java.util.Set;
 
 /**
- * Keeps a {@link RunTable} within a heap budget, and remembers what it has omitted. Finished runs go first, in the order in which they
- * ended; open runs go last, oldest first.
+ * Keeps a {@link RunTable} within a heap budget, and remembers what it has omitted. Finished runs
+ * go first, in the order in which they ended; open runs go last, oldest first.
  *
- * <p>A table is copied when it is sorted or trimmed, so it may take only a part of the budget. The index thread calls {@link #admits} and
- * {@link #trim}; any thread may ask what was omitted.
+ * <p>A table is copied when it is sorted or trimmed, so it may take only a part of the budget. The
+ * index thread calls {@link #admits} and {@link #trim}; any thread may ask what was omitted.
  */
 final class IndexBudget {
-  /** The share of the budget at which a table is trimmed. Its last growth by half, and its copy, must fit in the rest. */
+  /**
+   * The share of the budget at which a table is trimmed. Its last growth by half, and its copy,
+   * must fit in the rest.
+   */
   private static final double TABLE_SHARE = 0.4;
 
-  /** The share of a table's limit that remains after trimming, so that the cost of trimming is spread over many runs. */
+  /**
+   * The share of a table's limit that remains after trimming, so that the cost of trimming is
+   * spread over many runs.
+   */
   private static final double TRIMMED_SHARE = 0.6;
 
   /** Ranks every open run above every finished one. */
@@ -32,7 +38,10 @@ final class IndexBudget {
   /** The latest start time of an omitted run. */
   private volatile long omittedStartMs;
 
-  /** The average size of a row before runs were last omitted. Omitted rows may be much larger than those that remain. */
+  /**
+   * The average size of a row before runs were last omitted. Omitted rows may be much larger than
+   * those that remain.
+   */
   private double omittedRowBytes;
 
   IndexBudget(long budgetBytes) {
@@ -44,7 +53,8 @@ final class IndexBudget {
   }
 
   /**
-   * Whether a run that is read from the state belongs in the table. One that does not counts as omitted.
+   * Whether a run that is read from the state belongs in the table. One that does not counts as
+   * omitted.
    *
    * @param endedMs 0 for an open run
    */
@@ -60,11 +70,15 @@ final class IndexBudget {
     return table.heapBytes() > maxTableBytes;
   }
 
-  /** Returns a sorted copy that is within the budget. Does not change {@code table}, which searches may be reading. */
+  /**
+   * Returns a sorted copy that is within the budget. Does not change {@code table}, which searches
+   * may be reading.
+   */
   RunTable trim(RunTable table) {
     // Deleted rows and replaced values take space too: omit nothing if dropping those is enough.
     RunTable copy = table.sorted();
-    int keep = (int) Math.min(copy.size(), copy.size() * TRIMMED_SHARE * maxTableBytes / copy.heapBytes());
+    int keep =
+        (int) Math.min(copy.size(), copy.size() * TRIMMED_SHARE * maxTableBytes / copy.heapBytes());
     if (copy.heapBytes() <= maxTableBytes * (1 + TRIMMED_SHARE) / 2 || keep == copy.size()) {
       return copy;
     }
@@ -87,10 +101,16 @@ final class IndexBudget {
     return copy.sorted();
   }
 
-  /** Whether runs were omitted, but all {@code storedRuns} would now fit easily, judging by the size of rows so far. */
+  /**
+   * Whether runs were omitted, but all {@code storedRuns} would now fit easily, judging by the size
+   * of rows so far.
+   */
   boolean hasRecovered(RunTable table, long storedRuns) {
-    double rowBytes = Math.max(omittedRowBytes, (double) table.heapBytes() / Math.max(1, table.size()));
-    return hasOmitted() && (storedRuns <= table.liveRows() || storedRuns * rowBytes < maxTableBytes * TRIMMED_SHARE / 2);
+    double rowBytes =
+        Math.max(omittedRowBytes, (double) table.heapBytes() / Math.max(1, table.size()));
+    return hasOmitted()
+        && (storedRuns <= table.liveRows()
+            || storedRuns * rowBytes < maxTableBytes * TRIMMED_SHARE / 2);
   }
 
   boolean hasOmitted() {
@@ -108,7 +128,9 @@ final class IndexBudget {
     boolean onlyFinishedOmitted = omittedRank < OPEN;
     return hasOmitted()
         && !(onlyOpen && onlyFinishedOmitted)
-        && !(endedFrom != null && onlyFinishedOmitted && endedFrom.isAfter(Instant.ofEpochMilli(omittedRank)))
+        && !(endedFrom != null
+            && onlyFinishedOmitted
+            && endedFrom.isAfter(Instant.ofEpochMilli(omittedRank)))
         && !(startedFrom != null && !startedFrom.isBefore(completeSince()));
   }
 

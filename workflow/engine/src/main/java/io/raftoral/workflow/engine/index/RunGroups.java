@@ -16,7 +16,9 @@ final class RunGroups {
   private static final int MAX_VALUES = 100_000;
 
   private static final int OPEN = 1 << RunTable.statusNumber(RunStatus.RUNNING);
-  private static final int FAILED = 1 << RunTable.statusNumber(RunStatus.FAILED) | 1 << RunTable.statusNumber(RunStatus.TIMED_OUT);
+  private static final int FAILED =
+      1 << RunTable.statusNumber(RunStatus.FAILED)
+          | 1 << RunTable.statusNumber(RunStatus.TIMED_OUT);
   private static final int COMPLETED = 1 << RunTable.statusNumber(RunStatus.COMPLETED);
 
   private static final class Totals {
@@ -49,7 +51,10 @@ final class RunGroups {
     if (!enabled) {
       return;
     }
-    long key = byVersion ? (long) table.type(row) << Integer.SIZE | table.version(row) : row < values.length ? values[row] : ValueDictionary.NONE;
+    long key =
+        byVersion
+            ? (long) table.type(row) << Integer.SIZE | table.version(row)
+            : row < values.length ? values[row] : ValueDictionary.NONE;
     Totals sum = sums.get(key);
     if (sum == null) {
       if (sums.size() == MAX_VALUES) {
@@ -70,7 +75,10 @@ final class RunGroups {
   /** Returns the largest groups, in descending order of size. */
   List<Group> largestGroups() {
     return sums.entrySet().stream()
-        .sorted(Comparator.comparingLong((Map.Entry<Long, Totals> each) -> each.getValue().runs).reversed().thenComparing(Map.Entry::getKey))
+        .sorted(
+            Comparator.comparingLong((Map.Entry<Long, Totals> each) -> each.getValue().runs)
+                .reversed()
+                .thenComparing(Map.Entry::getKey))
         .limit(MAX_GROUPS)
         .map(
             each -> {
@@ -84,6 +92,8 @@ final class RunGroups {
   private String name(long key) {
     return byVersion
         ? table.typeName((int) (key >> Integer.SIZE)) + " v" + (int) key
-        : table.valueDictionary().isEncrypted((int) key) ? "\"(encrypted)\"" : table.valueDictionary().text((int) key);
+        : table.valueDictionary().isEncrypted((int) key)
+            ? "\"(encrypted)\""
+            : table.valueDictionary().text((int) key);
   }
 }

@@ -32,22 +32,31 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * An in-memory search index of runs, with activity counts for the last hour. The index is inactive until the first
- * search. A dedicated thread then scans the state once and follows applied events. The apply thread only enqueues
- * events, so searches never block it.
+ * An in-memory search index of runs, with activity counts for the last hour. The index is inactive
+ * until the first search. A dedicated thread then scans the state once and follows applied events.
+ * The apply thread only enqueues events, so searches never block it.
  *
  * <p>Until the first search, the index costs one field read per event.
  */
 public final class RunIndex {
   private static final Logger LOG = QueuedLog.of(RunIndex.class);
 
-  /** If more events than this are waiting, it is quicker to read the state again. A small heap budget allows fewer. */
+  /**
+   * If more events than this are waiting, it is quicker to read the state again. A small heap
+   * budget allows fewer.
+   */
   private static final int MAX_QUEUED_EVENTS = 1_000_000;
 
-  /** The budget that one waiting event requires. Events take a few hundred bytes, and may have only a small share of it. */
+  /**
+   * The budget that one waiting event requires. Events take a few hundred bytes, and may have only
+   * a small share of it.
+   */
   private static final int BUDGET_PER_EVENT_BYTES = 2_048;
 
-  /** The maximum number of events processed per acquisition of the write lock, which blocks searches. */
+  /**
+   * The maximum number of events processed per acquisition of the write lock, which blocks
+   * searches.
+   */
   private static final int MAX_BATCH = 5_000;
 
   /** How many runs a build reads before it yields the CPU. */
@@ -67,7 +76,10 @@ public final class RunIndex {
   /** Loads a candidate run from the state for a search result. */
   @FunctionalInterface
   public interface MatchLoader {
-    /** Returns the run; null if it has been deleted, or fails a condition that the index cannot evaluate. */
+    /**
+     * Returns the run; null if it has been deleted, or fails a condition that the index cannot
+     * evaluate.
+     */
     @Nullable Match load(int slot, long run);
   }
 
@@ -78,7 +90,8 @@ public final class RunIndex {
     /** A searchable value has changed. */
     record Assigned(long run, String name, byte[] json) implements IndexEvent {}
 
-    record Ended(long run, RunStatus status, long atMs, String failure, String release) implements IndexEvent {}
+    record Ended(long run, RunStatus status, long atMs, String failure, String release)
+        implements IndexEvent {}
 
     record Removed(List<Long> runs) implements IndexEvent {}
 
@@ -114,7 +127,10 @@ public final class RunIndex {
   /** Replaced together with {@link #table} when the state is read again. */
   private volatile IndexBudget budget;
 
-  /** Whether the current pass of a build has discarded events. Confined to the index thread, like the next field. */
+  /**
+   * Whether the current pass of a build has discarded events. Confined to the index thread, like
+   * the next field.
+   */
   private boolean eventsShed;
 
   /** How many events may wait before a build tries to discard some. */
@@ -129,7 +145,8 @@ public final class RunIndex {
    * @param budgetBytes the maximum heap size of the index
    * @param nowMs when the activity counts start
    */
-  public RunIndex(String node, StateReader reader, SearchableFields searchable, long budgetBytes, long nowMs) {
+  public RunIndex(
+      String node, StateReader reader, SearchableFields searchable, long budgetBytes, long nowMs) {
     this.node = node;
     this.reader = reader;
     this.searchable = searchable;
@@ -139,7 +156,8 @@ public final class RunIndex {
     recent = new RecentCounts(nowMs);
   }
 
-  // ------------------------------------------------------------------------------------ the apply thread
+  // ------------------------------------------------------------------------------------ the apply
+  // thread
 
   /** Counts an applied event and, if the index is active, queues it for the index thread. */
   public void onApplied(Applied event) {
@@ -154,7 +172,10 @@ public final class RunIndex {
       case Applied.Ended ended ->
           enqueue(
               new IndexEvent.Ended(
-                  ended.info().run(), ended.status(), ended.info().startedMs() + ended.durationMs(), FailureDictionary.of(ended.result()),
+                  ended.info().run(),
+                  ended.status(),
+                  ended.info().startedMs() + ended.durationMs(),
+                  FailureDictionary.of(ended.result()),
                   ended.release()));
       case Applied.Advanced advanced when !searchable.isEmpty() -> enqueueAssignments(advanced);
       case Applied.Removed removed -> enqueue(new IndexEvent.Removed(removed.runs()));
@@ -199,18 +220,31 @@ public final class RunIndex {
     }
   }
 
-  private RunTable.Row row(RunInfo info, RunStatus status, long endedMs, String failure, String release) {
+  private RunTable.Row row(
+      RunInfo info, RunStatus status, long endedMs, String failure, String release) {
     return new RunTable.Row(
-        info.run(), info.slot(), info.workflowId(), info.type(), info.startedMs(), info.origin().parent(), status, endedMs,
-        failure, searchable.indexed(info), info.version(), release);
+        info.run(),
+        info.slot(),
+        info.workflowId(),
+        info.type(),
+        info.startedMs(),
+        info.origin().parent(),
+        status,
+        endedMs,
+        failure,
+        searchable.indexed(info),
+        info.version(),
+        release);
   }
 
-  // ----------------------------------------------------------------------------------- the index thread
+  // ----------------------------------------------------------------------------------- the index
+  // thread
 
   private synchronized void startIfNeeded() {
     if (eventQueue == null && !stopped) {
       eventQueue = new LinkedBlockingQueue<>();
-      Thread started = Thread.ofPlatform().daemon().name(node + "-index").unstarted(this::runIndexLoop);
+      Thread started =
+          Thread.ofPlatform().daemon().name(node + "-index").unstarted(this::runIndexLoop);
       thread = started;
       started.start();
     }
@@ -224,7 +258,8 @@ public final class RunIndex {
       boolean built = true;
       while (queue != null && !stopped) {
         batch.add(queue.take());
-        // Process all events that arrived during a build in one batch, because they may be out of order with the
+        // Process all events that arrived during a build in one batch, because they may be out of
+        // order with the
         // table.
         int _ = queue.drainTo(batch, built ? Integer.MAX_VALUE : MAX_BATCH);
         queuedEvents.addAndGet(-batch.size());
@@ -262,14 +297,17 @@ public final class RunIndex {
     } catch (RuntimeException e) {
       if (!stopped) {
         complete = false;
-        LOG.error("{}: the run index has failed; run lists will be incomplete until the node is restarted", node, e);
+        LOG.error(
+            "{}: the run index has failed; run lists will be incomplete until the node is restarted",
+            node,
+            e);
       }
     }
   }
 
   /**
-   * Inserts started runs that belong before the last row. A build may see some runs that start during it but miss
-   * older ones.
+   * Inserts started runs that belong before the last row. A build may see some runs that start
+   * during it but miss older ones.
    */
   private void insertOlderRuns(List<IndexEvent> batch) {
     List<RunTable.Row> older = new ArrayList<>();
@@ -287,8 +325,8 @@ public final class RunIndex {
   }
 
   /**
-   * Swaps in another table. Only the index thread modifies tables, so searches continue on the current one while it
-   * builds the next.
+   * Swaps in another table. Only the index thread modifies tables, so searches continue on the
+   * current one while it builds the next.
    */
   private void replaceTable(RunTable other) {
     lock.writeLock().lock();
@@ -311,8 +349,11 @@ public final class RunIndex {
   /** Applies an event to the table. Returns whether the index must be rebuilt. */
   private boolean applyEvent(IndexEvent event) {
     switch (event) {
-      case IndexEvent.Ended over -> table.recordEnd(over.run(), over.status(), over.atMs(), over.failure(), over.release());
-      case IndexEvent.Assigned assigned -> table.updateValue(assigned.run(), assigned.name(), SearchableFields.indexed(assigned.json()));
+      case IndexEvent.Ended over ->
+          table.recordEnd(over.run(), over.status(), over.atMs(), over.failure(), over.release());
+      case IndexEvent.Assigned assigned ->
+          table.updateValue(
+              assigned.run(), assigned.name(), SearchableFields.indexed(assigned.json()));
       case IndexEvent.Removed gone -> gone.runs().forEach(table::remove);
       case IndexEvent.Replaced _ -> {
         return true;
@@ -323,8 +364,9 @@ public final class RunIndex {
   }
 
   /**
-   * Reads the whole state. Events that arrive meanwhile wait, and are processed afterwards. If too many runs start meanwhile, further passes
-   * read only those runs, so that a busy cluster does not restart the build forever.
+   * Reads the whole state. Events that arrive meanwhile wait, and are processed afterwards. If too
+   * many runs start meanwhile, further passes read only those runs, so that a busy cluster does not
+   * restart the build forever.
    */
   private void build() throws InterruptedException {
     long beganNs = System.nanoTime();
@@ -345,10 +387,17 @@ public final class RunIndex {
     RunTable sorted = found.sorted();
     replaceTable(sorted);
     complete = true;
-    LOG.info("{}: indexed {} runs in {} ms", node, sorted.size(), TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganNs));
+    LOG.info(
+        "{}: indexed {} runs in {} ms",
+        node,
+        sorted.size(),
+        TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganNs));
   }
 
-  /** Adds the runs from {@code minRun} up to {@code endRun} to a table. Returns that table, or a trimmed copy. */
+  /**
+   * Adds the runs from {@code minRun} up to {@code endRun} to a table. Returns that table, or a
+   * trimmed copy.
+   */
   private RunTable readRuns(RunTable start, long minRun, long endRun) throws InterruptedException {
     RunTable found = start;
     int[] slot = {0};
@@ -383,7 +432,10 @@ public final class RunIndex {
     return found;
   }
 
-  /** If the event queue is filling up, discards the events of runs from {@code firstRun} on. The next pass reads those runs instead. */
+  /**
+   * If the event queue is filling up, discards the events of runs from {@code firstRun} on. The
+   * next pass reads those runs instead.
+   */
   private void shedEventsFrom(long firstRun) {
     LinkedBlockingQueue<IndexEvent> queue = eventQueue;
     if (queue == null || queuedEvents.get() <= shedAbove) {
@@ -443,10 +495,12 @@ public final class RunIndex {
     }
   }
 
-  // --------------------------------------------------------------------------------------- any thread
+  // --------------------------------------------------------------------------------------- any
+  // thread
 
   /**
-   * Starts the index if necessary, and waits up to {@link #CATCH_UP_TIMEOUT_MS} until it contains everything applied so far.
+   * Starts the index if necessary, and waits up to {@link #CATCH_UP_TIMEOUT_MS} until it contains
+   * everything applied so far.
    */
   private void catchUp() {
     startIfNeeded();
@@ -460,7 +514,9 @@ public final class RunIndex {
     return state(RunSearch.ALL);
   }
 
-  /** Returns the state of the index for a search. Omitted runs count only if they could match it. */
+  /**
+   * Returns the state of the index for a search. Omitted runs count only if they could match it.
+   */
   private IndexState state(RunSearch search) {
     IndexBudget limit = budget;
     if (!complete) {
@@ -468,7 +524,8 @@ public final class RunIndex {
     }
     int runs = table.liveRows();
     return limit.affects(search)
-        ? new IndexState(false, runs, Math.max(1, reader.storedRunCount() - runs), limit.completeSince())
+        ? new IndexState(
+            false, runs, Math.max(1, reader.storedRunCount() - runs), limit.completeSince())
         : new IndexState(true, runs);
   }
 
@@ -476,10 +533,12 @@ public final class RunIndex {
    * Finds a page of runs.
    *
    * @param loader loads each candidate, and evaluates the conditions that the index cannot
-   * @param loaderFilters whether {@code look} may filter out candidates; if so, the total is not counted
+   * @param loaderFilters whether {@code look} may filter out candidates; if so, the total is not
+   *     counted
    * @param isFull whether the page must end after the runs read so far, however few of them matched
    */
-  public RunMatches search(RunSearch search, MatchLoader loader, boolean loaderFilters, BooleanSupplier isFull) {
+  public RunMatches search(
+      RunSearch search, MatchLoader loader, boolean loaderFilters, BooleanSupplier isFull) {
     catchUp();
     RunInfo parent = search.parent().isEmpty() ? null : reader.info(search.parent());
     if (!search.parent().isEmpty() && parent == null) {
@@ -499,8 +558,18 @@ public final class RunIndex {
     long examined = 0;
     long endNs = System.nanoTime() + PAGE_TIME_LIMIT_NANOS;
     boolean more = true;
-    while (more && found.size() < pageSize && !isFull.getAsBoolean() && System.nanoTime() - endNs < 0) {
-      RunScan.Page next = lookUp(search, parent, conditions, cursor, loaderFilters ? CANDIDATE_BATCH : pageSize - found.size(), !loaderFilters && total < 0);
+    while (more
+        && found.size() < pageSize
+        && !isFull.getAsBoolean()
+        && System.nanoTime() - endNs < 0) {
+      RunScan.Page next =
+          lookUp(
+              search,
+              parent,
+              conditions,
+              cursor,
+              loaderFilters ? CANDIDATE_BATCH : pageSize - found.size(),
+              !loaderFilters && total < 0);
       if (!loaderFilters && total < 0) {
         total = next.total();
         failures = next.failures();
@@ -520,7 +589,14 @@ public final class RunIndex {
         }
       }
     }
-    return new RunMatches(found, more && cursor != null ? cursor.token() : "", total, examined, state(search), failures, groups);
+    return new RunMatches(
+        found,
+        more && cursor != null ? cursor.token() : "",
+        total,
+        examined,
+        state(search),
+        failures,
+        groups);
   }
 
   private RunScan.Page lookUp(
@@ -532,7 +608,8 @@ public final class RunIndex {
       boolean countAll) {
     lock.readLock().lock();
     try {
-      return new RunScan(table, search, parent == null ? 0 : parent.family(), conditions).nextPage(cursor, limit, countAll);
+      return new RunScan(table, search, parent == null ? 0 : parent.family(), conditions)
+          .nextPage(cursor, limit, countAll);
     } finally {
       lock.readLock().unlock();
     }
@@ -555,11 +632,12 @@ public final class RunIndex {
     }
   }
 
-  // ---------------------------------------------------------------------------------------- the last hour
+  // ---------------------------------------------------------------------------------------- the
+  // last hour
 
   /**
-   * Per-second counts of applied events for the last hour, by the group's clock. The apply thread writes them at the
-   * cost of one addition; other threads read them without locking.
+   * Per-second counts of applied events for the last hour, by the group's clock. The apply thread
+   * writes them at the cost of one addition; other threads read them without locking.
    */
   private static final class RecentCounts {
     /** One extra bucket holds the current second, which is reported only once it is over. */
@@ -592,7 +670,8 @@ public final class RunIndex {
     /** On the apply thread. */
     void applied(Applied event) {
       switch (event) {
-        case Applied.Started started when started.created() -> count(STARTS, started.info().startedMs(), 1);
+        case Applied.Started started when started.created() ->
+            count(STARTS, started.info().startedMs(), 1);
         case Applied.Ended ended -> {
           long atMs = ended.info().startedMs() + ended.durationMs();
           count(ENDS, atMs, 1);

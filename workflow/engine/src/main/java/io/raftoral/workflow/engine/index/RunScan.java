@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
 /** Scans a {@link RunTable} for one page of search results. */
 final class RunScan {
   /**
-   * A pagination cursor: the sort key of a page's last run. It stays valid if that run is deleted before the next page
-   * is requested.
+   * A pagination cursor: the sort key of a page's last run. It stays valid if that run is deleted
+   * before the next page is requested.
    *
    * @param endedMs the end time, when sorting by end time
    * @param text the workflow ID or type name, when sorting by one of them
@@ -31,14 +31,18 @@ final class RunScan {
   record Cursor(Order order, long run, long endedMs, String text) {
     /** Encodes the cursor as a page token. */
     String token() {
-      String encoded = Base64.getUrlEncoder().withoutPadding().encodeToString(text.getBytes(StandardCharsets.UTF_8));
+      String encoded =
+          Base64.getUrlEncoder()
+              .withoutPadding()
+              .encodeToString(text.getBytes(StandardCharsets.UTF_8));
       return order + "." + run + "." + endedMs + "." + encoded;
     }
 
     /**
      * Decodes a page token. Returns null for an empty one.
      *
-     * @throws RefusedException if the token is malformed, or belongs to a search with another sort order
+     * @throws RefusedException if the token is malformed, or belongs to a search with another sort
+     *     order
      */
     static @Nullable Cursor parse(String token, Order order) {
       if (token.isEmpty()) {
@@ -54,7 +58,8 @@ final class RunScan {
         // Refused below, like any other invalid token.
       }
       throw new RefusedException(
-          RefusedException.Code.BAD_REQUEST, "\"" + token + "\" is not a page token for this sort order");
+          RefusedException.Code.BAD_REQUEST,
+          "\"" + token + "\" is not a page token for this sort order");
     }
   }
 
@@ -69,7 +74,12 @@ final class RunScan {
    * @param failures the number of matches for each failure
    * @param groups the number of matches for each requested group
    */
-  record Page(List<Candidate> candidates, boolean more, long total, List<FailureCount> failures, List<Group> groups) {}
+  record Page(
+      List<Candidate> candidates,
+      boolean more,
+      long total,
+      List<FailureCount> failures,
+      List<Group> groups) {}
 
   private final RunTable table;
   private final RunSearch search;
@@ -90,7 +100,10 @@ final class RunScan {
   /** Whether the wanted failure could be part of an encrypted message. */
   private final boolean needsMessages;
 
-  /** Whether the free text was looked for in a run with encrypted values, and whether any run has matched. */
+  /**
+   * Whether the free text was looked for in a run with encrypted values, and whether any run has
+   * matched.
+   */
   private boolean skippedEncryptedValues;
 
   private boolean anyMatch;
@@ -116,7 +129,11 @@ final class RunScan {
    * @param parent the number of the run whose children are wanted; 0 for no such condition
    * @param conditions the conditions on searchable values, by name
    */
-  RunScan(RunTable table, RunSearch search, long parent, List<Map.Entry<String, JsonMatch>> conditions) {
+  RunScan(
+      RunTable table,
+      RunSearch search,
+      long parent,
+      List<Map.Entry<String, JsonMatch>> conditions) {
     this.table = table;
     this.search = search;
     this.parent = parent;
@@ -131,10 +148,19 @@ final class RunScan {
     freeTextMatcher = table.valueDictionary().containing(freeText);
     valueConditions =
         conditions.stream()
-            .map(each -> new ValueCondition(each.getKey(), table.valueColumn(each.getKey()), table.valueDictionary().matching(each.getValue())))
+            .map(
+                each ->
+                    new ValueCondition(
+                        each.getKey(),
+                        table.valueColumn(each.getKey()),
+                        table.valueDictionary().matching(each.getValue())))
             .toList();
-    matchingFailures = search.failure().isEmpty() ? null : table.failureDictionary().entriesContaining(search.failure());
-    needsMessages = matchingFailures != null && !table.failureDictionary().isClassOrGroup(search.failure());
+    matchingFailures =
+        search.failure().isEmpty()
+            ? null
+            : table.failureDictionary().entriesContaining(search.failure());
+    needsMessages =
+        matchingFailures != null && !table.failureDictionary().isClassOrGroup(search.failure());
     startedFrom = epochMsOr(filter.startedFrom(), Long.MIN_VALUE);
     startedBefore = epochMsOr(filter.startedBefore(), Long.MAX_VALUE);
     endedFrom = epochMsOr(search.endedFrom(), Long.MIN_VALUE);
@@ -145,7 +171,8 @@ final class RunScan {
           case NEWEST, ENDED_LAST, ID_DESCENDING, TYPE_DESCENDING -> true;
           case OLDEST, ENDED_FIRST, ID, TYPE -> false;
         };
-    typeRanks = order == Order.TYPE || order == Order.TYPE_DESCENDING ? table.typeRanks() : new int[0];
+    typeRanks =
+        order == Order.TYPE || order == Order.TYPE_DESCENDING ? table.typeRanks() : new int[0];
   }
 
   private static long epochMsOr(@Nullable Instant time, long otherwise) {
@@ -171,8 +198,10 @@ final class RunScan {
         && (search.filter().type() == null || table.type(row) == type)
         && table.startedMs(row) >= startedFrom
         && table.startedMs(row) < startedBefore
-        && (search.endedFrom() == null || table.endedMs(row) != 0 && table.endedMs(row) >= endedFrom)
-        && (search.endedBefore() == null || table.endedMs(row) != 0 && table.endedMs(row) < endedBefore)
+        && (search.endedFrom() == null
+            || table.endedMs(row) != 0 && table.endedMs(row) >= endedFrom)
+        && (search.endedBefore() == null
+            || table.endedMs(row) != 0 && table.endedMs(row) < endedBefore)
         && (parent == 0 || table.parent(row) == parent)
         && (prefix.length == 0 || table.idStartsWith(row, prefix))
         && contentMatches(row);
@@ -180,7 +209,8 @@ final class RunScan {
 
   /** Throws if only encrypted data could decide whether the row matches. */
   private boolean contentMatches(int row) {
-    boolean needsMessage = needsMessages && table.failureDictionary().hasEncryptedMessage(table.failure(row));
+    boolean needsMessage =
+        needsMessages && table.failureDictionary().hasEncryptedMessage(table.failure(row));
     if (matchingFailures != null && !matchingFailures[table.failure(row)] && !needsMessage) {
       return false;
     }
@@ -209,7 +239,10 @@ final class RunScan {
     return row < column.length && table.valueDictionary().isEncrypted(column[row]);
   }
 
-  /** Whether the table's counters give the total for this search, so that a page does not need a full scan. */
+  /**
+   * Whether the table's counters give the total for this search, so that a page does not need a
+   * full scan.
+   */
   private boolean hasPrecomputedTotal() {
     return parent == 0
         && matchingFailures == null
@@ -238,11 +271,13 @@ final class RunScan {
    * Returns the next candidates.
    *
    * @param after the end of the previous page; null for the first page
-   * @param countAll whether to compute the total, which takes a full scan unless the table's counters provide it
+   * @param countAll whether to compute the total, which takes a full scan unless the table's
+   *     counters provide it
    */
   Page nextPage(@Nullable Cursor after, int limit, boolean countAll) {
     Page found = find(after, limit, countAll);
-    // Free text is also how runs are found by ID, so matches are returned even if encrypted values were skipped.
+    // Free text is also how runs are found by ID, so matches are returned even if encrypted values
+    // were skipped.
     if (after == null && !anyMatch && skippedEncryptedValues) {
       throw EncryptedFields.freeText();
     }
@@ -253,16 +288,24 @@ final class RunScan {
     if ((order == Order.NEWEST || order == Order.OLDEST) && (!countAll || hasPrecomputedTotal())) {
       return scanUntilFull(after, limit, countAll);
     }
-    return order == Order.NEWEST || order == Order.OLDEST ? scanAllInRowOrder(after, limit) : scanAllSorted(after, limit);
+    return order == Order.NEWEST || order == Order.OLDEST
+        ? scanAllInRowOrder(after, limit)
+        : scanAllSorted(after, limit);
   }
 
   /** Scans in row order and stops when the page is full. */
   private Page scanUntilFull(@Nullable Cursor after, int limit, boolean countAll) {
     boolean newest = search.filter().newest();
-    long total = countAll || after == null && hasPrecomputedTotal() ? table.count(type, statusBits, newest) : Long.MAX_VALUE;
+    long total =
+        countAll || after == null && hasPrecomputedTotal()
+            ? table.count(type, statusBits, newest)
+            : Long.MAX_VALUE;
     List<Candidate> found = new ArrayList<>(limit);
     int step = descending ? -1 : 1;
-    int row = descending ? (after == null ? table.size() : table.firstRowAfter(after.run() - 1)) - 1 : after == null ? 0 : table.firstRowAfter(after.run());
+    int row =
+        descending
+            ? (after == null ? table.size() : table.firstRowAfter(after.run() - 1)) - 1
+            : after == null ? 0 : table.firstRowAfter(after.run());
     boolean more = false;
     for (; row >= 0 && row < table.size() && !more && found.size() < total; row += step) {
       if (matches(row)) {
@@ -273,7 +316,10 @@ final class RunScan {
         }
       }
     }
-    List<FailureCount> failed = countAll ? table.failureDictionary().mostFrequent(table.countFailures(type, statusBits, newest)) : List.of();
+    List<FailureCount> failed =
+        countAll
+            ? table.failureDictionary().mostFrequent(table.countFailures(type, statusBits, newest))
+            : List.of();
     return new Page(found, more, countAll ? total : 0, failed, List.of());
   }
 
@@ -291,7 +337,8 @@ final class RunScan {
         total++;
         failed[table.failure(row)]++;
         groups.add(row);
-        if (after == null || (descending ? table.run(row) < after.run() : table.run(row) > after.run())) {
+        if (after == null
+            || (descending ? table.run(row) < after.run() : table.run(row) > after.run())) {
           if (found.size() < limit) {
             found.add(candidate(row));
           } else {
@@ -300,7 +347,8 @@ final class RunScan {
         }
       }
     }
-    return new Page(found, more, total, table.failureDictionary().mostFrequent(failed), groups.largestGroups());
+    return new Page(
+        found, more, total, table.failureDictionary().mostFrequent(failed), groups.largestGroups());
   }
 
   /** Scans all rows, keeping the first {@code limit} in sort order in a heap. */
@@ -315,7 +363,8 @@ final class RunScan {
     long left = 0;
     int size = table.size();
     for (int i = 0; i < size; i++) {
-      // End order roughly follows start order, so scanning in this direction causes few heap replacements.
+      // End order roughly follows start order, so scanning in this direction causes few heap
+      // replacements.
       int row = descending ? size - 1 - i : i;
       if (!matches(row)) {
         continue;
@@ -338,7 +387,12 @@ final class RunScan {
       }
     }
     List<Candidate> found = best.stream().sorted(wanted).map(this::candidate).toList();
-    return new Page(found, left > found.size(), total, table.failureDictionary().mostFrequent(failed), groups.largestGroups());
+    return new Page(
+        found,
+        left > found.size(),
+        total,
+        table.failureDictionary().mostFrequent(failed),
+        groups.largestGroups());
   }
 
   private int typeRank(String typeName) {
@@ -355,9 +409,11 @@ final class RunScan {
     int compared =
         switch (order) {
           case NEWEST, OLDEST -> 0;
-          case ENDED_LAST, ENDED_FIRST -> Long.compare(endSortKey(table.endedMs(row)), endSortKey(table.endedMs(other)));
+          case ENDED_LAST, ENDED_FIRST ->
+              Long.compare(endSortKey(table.endedMs(row)), endSortKey(table.endedMs(other)));
           case ID, ID_DESCENDING -> table.compareIds(row, other);
-          case TYPE, TYPE_DESCENDING -> Integer.compare(typeRanks[table.type(row)], typeRanks[table.type(other)]);
+          case TYPE, TYPE_DESCENDING ->
+              Integer.compare(typeRanks[table.type(row)], typeRanks[table.type(other)]);
         };
     return compared != 0 ? compared : Long.compare(table.run(row), table.run(other));
   }
@@ -366,7 +422,8 @@ final class RunScan {
     int compared =
         switch (order) {
           case NEWEST, OLDEST -> 0;
-          case ENDED_LAST, ENDED_FIRST -> Long.compare(endSortKey(table.endedMs(row)), endSortKey(cursor.endedMs()));
+          case ENDED_LAST, ENDED_FIRST ->
+              Long.compare(endSortKey(table.endedMs(row)), endSortKey(cursor.endedMs()));
           case ID, ID_DESCENDING -> table.compareId(row, placeId);
           case TYPE, TYPE_DESCENDING -> Integer.compare(typeRanks[table.type(row)], placeRank);
         };
@@ -381,6 +438,7 @@ final class RunScan {
           case TYPE, TYPE_DESCENDING -> found.type();
           case NEWEST, OLDEST, ENDED_LAST, ENDED_FIRST -> "";
         };
-    return new Candidate(found.slot(), found.run(), new Cursor(order, found.run(), found.endedMs(), text));
+    return new Candidate(
+        found.slot(), found.run(), new Cursor(order, found.run(), found.endedMs(), text));
   }
 }

@@ -14,8 +14,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A columnar table of the searchable attributes of runs. A row takes about 85 bytes, and a million rows can be scanned
- * in a few milliseconds. Rows are ordered by run number, which is also their start order.
+ * A columnar table of the searchable attributes of runs. A row takes about 85 bytes, and a million
+ * rows can be scanned in a few milliseconds. Rows are ordered by run number, which is also their
+ * start order.
  *
  * <p>Not thread-safe.
  */
@@ -47,7 +48,15 @@ final class RunTable {
       int version,
       String release) {
     /** Creates a row without a failure or searchable values. */
-    Row(long run, int slot, String id, String type, long startedMs, long parent, RunStatus status, long endedMs) {
+    Row(
+        long run,
+        int slot,
+        String id,
+        String type,
+        long startedMs,
+        long parent,
+        RunStatus status,
+        long endedMs) {
       this(run, slot, id, type, startedMs, parent, status, endedMs, "", Map.of(), 1, "");
     }
   }
@@ -74,8 +83,8 @@ final class RunTable {
   private final FailureDictionary failureDictionary = new FailureDictionary();
 
   /**
-   * One column of value numbers per searchable name. A column may be shorter than the table if the last rows have no
-   * value.
+   * One column of value numbers per searchable name. A column may be shorter than the table if the
+   * last rows have no value.
    */
   private final Map<String, int[]> values = new LinkedHashMap<>();
 
@@ -84,7 +93,10 @@ final class RunTable {
   /** How many values have been overwritten. Their dictionary entries may now be unused. */
   private int replacedValues;
 
-  /** The end offset of each row's workflow ID in {@link #ids}; an ID starts where the previous one ends. */
+  /**
+   * The end offset of each row's workflow ID in {@link #ids}; an ID starts where the previous one
+   * ends.
+   */
   private int[] idEnds = new int[64];
 
   private byte[] ids = new byte[1024];
@@ -123,17 +135,25 @@ final class RunTable {
 
   /** The heap that the table takes, approximately. */
   long heapBytes() {
-    long columns = values.values().stream().mapToLong(column -> (long) Integer.BYTES * column.length).sum();
-    return (long) ROW_BYTES * runs.length + (long) Integer.BYTES * newest.rows.length + ids.length + columns + valueDictionary.heapBytes()
+    long columns =
+        values.values().stream().mapToLong(column -> (long) Integer.BYTES * column.length).sum();
+    return (long) ROW_BYTES * runs.length
+        + (long) Integer.BYTES * newest.rows.length
+        + ids.length
+        + columns
+        + valueDictionary.heapBytes()
         + (long) FAILURE_BYTES * failureDictionary.size();
   }
 
   /** Whether enough rows are deleted, or values overwritten, to make compaction worthwhile. */
   boolean needsCompaction() {
-    return deletedRows > 10_000 && deletedRows > size / 2 || replacedValues > 1_000_000 && replacedValues > size;
+    return deletedRows > 10_000 && deletedRows > size / 2
+        || replacedValues > 1_000_000 && replacedValues > size;
   }
 
-  /** Whether a run's number is greater than all others, so that appending it keeps the table sorted. */
+  /**
+   * Whether a run's number is greater than all others, so that appending it keeps the table sorted.
+   */
   boolean canAppendInOrder(long run) {
     return size == 0 || run > runs[size - 1];
   }
@@ -143,7 +163,10 @@ final class RunTable {
     return Arrays.binarySearch(runs, 0, size, run) >= 0;
   }
 
-  /** Appends a run. Unless {@link #canAppendInOrder} holds for it, the table must be {@link #sorted} before it is used. */
+  /**
+   * Appends a run. Unless {@link #canAppendInOrder} holds for it, the table must be {@link #sorted}
+   * before it is used.
+   */
   void append(Row row) {
     byte[] id = row.id().getBytes(StandardCharsets.UTF_8);
     ensureCapacity(id.length);
@@ -171,7 +194,9 @@ final class RunTable {
   }
 
   private int internRelease(String release) {
-    return release.isEmpty() ? ValueDictionary.NONE : valueDictionary.intern(SearchValues.ofText(release));
+    return release.isEmpty()
+        ? ValueDictionary.NONE
+        : valueDictionary.intern(SearchValues.ofText(release));
   }
 
   private void put(int row, String name, String json) {
@@ -193,8 +218,8 @@ final class RunTable {
   }
 
   /**
-   * Returns the column of value numbers for a name, or for {@link RunSearch#RELEASE}. It may be shorter than the
-   * table.
+   * Returns the column of value numbers for a name, or for {@link RunSearch#RELEASE}. It may be
+   * shorter than the table.
    */
   int[] valueColumn(String name) {
     return name.equals(RunSearch.RELEASE) ? releases : values.getOrDefault(name, NO_VALUES);
@@ -217,7 +242,9 @@ final class RunTable {
         newestCounts[types[row]][statuses[row]] += delta;
       }
       if (failures[row] != FailureDictionary.NONE) {
-        FailureTally ends = failureCounts.computeIfAbsent(new FailureKey(types[row], statuses[row], failures[row]), _ -> new FailureTally());
+        FailureTally ends =
+            failureCounts.computeIfAbsent(
+                new FailureKey(types[row], statuses[row], failures[row]), _ -> new FailureTally());
         ends.runs += delta;
         ends.newest += superseded[row] ? 0 : delta;
       }
@@ -249,14 +276,17 @@ final class RunTable {
     }
     int needed = Math.addExact(idStart(size), idBytes);
     if (needed > ids.length) {
-      ids = Arrays.copyOf(ids, (int) Math.min(Integer.MAX_VALUE - 8L, Math.max(needed, ids.length * 3L / 2)));
+      ids =
+          Arrays.copyOf(
+              ids, (int) Math.min(Integer.MAX_VALUE - 8L, Math.max(needed, ids.length * 3L / 2)));
     }
   }
 
   private short type(String name) {
     Short known = typeNumbers.get(name);
     if (known == null) {
-      // If the numbers run out, further types share the last one and must be distinguished by reading the state.
+      // If the numbers run out, further types share the last one and must be distinguished by
+      // reading the state.
       known = (short) Math.min(typeNames.size(), Short.MAX_VALUE);
       typeNumbers.put(name, known);
       if (typeNames.size() < Short.MAX_VALUE) {
@@ -270,7 +300,10 @@ final class RunTable {
     return known;
   }
 
-  /** Records the end of a run. {@code failure} is empty if it has none, and {@code release} if it is unknown. */
+  /**
+   * Records the end of a run. {@code failure} is empty if it has none, and {@code release} if it is
+   * unknown.
+   */
   void recordEnd(long run, RunStatus status, long atMs, String failure, String release) {
     int row = Arrays.binarySearch(runs, 0, size, run);
     if (row >= 0 && !isDeleted(row)) {
@@ -288,7 +321,9 @@ final class RunTable {
     removeRow(Arrays.binarySearch(runs, 0, size, run));
   }
 
-  /** Removes a row, also from a table that is not sorted yet. Does nothing for a negative number. */
+  /**
+   * Removes a row, also from a table that is not sorted yet. Does nothing for a negative number.
+   */
   void removeRow(int row) {
     if (row >= 0 && !isDeleted(row)) {
       adjustCounts(row, -1);
@@ -357,7 +392,9 @@ final class RunTable {
         failureDictionary.text(failures[row]),
         held,
         versions[row],
-        releases[row] == ValueDictionary.NONE ? "" : SearchValues.text(valueDictionary.text(releases[row])));
+        releases[row] == ValueDictionary.NONE
+            ? ""
+            : SearchValues.text(valueDictionary.text(releases[row])));
   }
 
   /** Whether the row is the newest run of its workflow ID. */
@@ -432,7 +469,8 @@ final class RunTable {
 
   boolean idStartsWith(int row, byte[] prefix) {
     int from = idStart(row);
-    return idEnds[row] - from >= prefix.length && Arrays.equals(ids, from, from + prefix.length, prefix, 0, prefix.length);
+    return idEnds[row] - from >= prefix.length
+        && Arrays.equals(ids, from, from + prefix.length, prefix, 0, prefix.length);
   }
 
   /** Whether the workflow ID contains the lower-case {@code part}, ignoring ASCII case. */
@@ -470,7 +508,8 @@ final class RunTable {
 
   /** Compares the workflow IDs of two rows as unsigned bytes. */
   int compareIds(int row, int other) {
-    return Arrays.compareUnsigned(ids, idStart(row), idEnds[row], ids, idStart(other), idEnds[other]);
+    return Arrays.compareUnsigned(
+        ids, idStart(row), idEnds[row], ids, idStart(other), idEnds[other]);
   }
 
   /** Compares a row's workflow ID with {@code id} as unsigned bytes. */
@@ -506,8 +545,8 @@ final class RunTable {
   }
 
   /**
-   * Returns the number of runs for each entry of {@link #failureDictionary}, filtered as in
-   * {@link #count(int, int, boolean)}.
+   * Returns the number of runs for each entry of {@link #failureDictionary}, filtered as in {@link
+   * #count(int, int, boolean)}.
    */
   long[] countFailures(int type, int statusBits, boolean onlyNewest) {
     long[] sums = new long[failureDictionary.size()];
@@ -547,7 +586,10 @@ final class RunTable {
 
     private int filled;
 
-    /** Makes a row the newest for its workflow ID. Returns the previous row; negative if there was none. */
+    /**
+     * Makes a row the newest for its workflow ID. Returns the previous row; negative if there was
+     * none.
+     */
     int put(int row) {
       if (filled * 3L > rows.length * 2L) {
         int[] before = rows;

@@ -16,8 +16,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the searchable values that a run's type declares. They come from variables, headers and inputs, so they need
- * no extra replicated state. Thread-safe.
+ * Reads the searchable values that a run's type declares. They come from variables, headers and
+ * inputs, so they need no extra replicated state. Thread-safe.
  */
 public final class SearchableFields {
   private final StateReader reader;
@@ -32,7 +32,11 @@ public final class SearchableFields {
    * @param allNames the searchable names of all types
    * @param envelopes used only to find out which fields an encrypted input has
    */
-  public SearchableFields(StateReader reader, Function<String, List<String>> names, Collection<String> allNames, Envelopes envelopes) {
+  public SearchableFields(
+      StateReader reader,
+      Function<String, List<String>> names,
+      Collection<String> allNames,
+      Envelopes envelopes) {
     this.envelopes = envelopes;
     this.reader = reader;
     this.names = names;
@@ -45,8 +49,8 @@ public final class SearchableFields {
   }
 
   /**
-   * Whether any type declares the name as searchable, or it is {@link RunSearch#RELEASE}. A condition on such a name
-   * matches only runs of the declaring types.
+   * Whether any type declares the name as searchable, or it is {@link RunSearch#RELEASE}. A
+   * condition on such a name matches only runs of the declaring types.
    */
   public boolean isSearchable(String name) {
     return name.equals(RunSearch.RELEASE) || allNames.contains(name);
@@ -89,7 +93,10 @@ public final class SearchableFields {
     return complete == null ? Map.of() : SearchValues.fields(complete.input(), wanted);
   }
 
-  /** The values of a run as the index keeps them: an encrypted value is {@link EncryptedFields#MARKER}. */
+  /**
+   * The values of a run as the index keeps them: an encrypted value is {@link
+   * EncryptedFields#MARKER}.
+   */
   Map<String, String> indexed(RunInfo info) {
     Map<String, String> values = new LinkedHashMap<>(values(info));
     for (String name : names.apply(info.type())) {
@@ -102,7 +109,9 @@ public final class SearchableFields {
 
   /** A newly assigned value as the index keeps it; empty if it is not searchable. */
   static String indexed(byte[] assigned) {
-    return Envelopes.isSealed(assigned) ? EncryptedFields.MARKER : Objects.requireNonNullElse(SearchValues.of(assigned), "");
+    return Envelopes.isSealed(assigned)
+        ? EncryptedFields.MARKER
+        : Objects.requireNonNullElse(SearchValues.of(assigned), "");
   }
 
   /** Whether a run has a searchable value of this name that is encrypted. */
@@ -115,11 +124,14 @@ public final class SearchableFields {
       return Envelopes.isSealed(variable);
     }
     RunInfo complete = info.hasInput() ? info : reader.info(info.slot(), info.run());
-    if (info.origin().headers().containsKey(name) || complete == null || !Envelopes.isSealed(complete.input())) {
+    if (info.origin().headers().containsKey(name)
+        || complete == null
+        || !Envelopes.isSealed(complete.input())) {
       return false;
     }
     try {
-      return SearchValues.fields(envelopes.open("the input", complete.input()), List.of(name)).containsKey(name);
+      return SearchValues.fields(envelopes.open("the input", complete.input()), List.of(name))
+          .containsKey(name);
     } catch (PayloadException withoutKey) {
       // The input may have the field.
       return true;

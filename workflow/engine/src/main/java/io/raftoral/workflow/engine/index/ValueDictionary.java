@@ -6,8 +6,8 @@ import java.util.Arrays;
 import java.util.function.IntPredicate;
 
 /**
- * A dictionary that assigns a number to each distinct searchable value. A value is stored once, however many runs
- * share it, with about 20 bytes of overhead. Not thread-safe.
+ * A dictionary that assigns a number to each distinct searchable value. A value is stored once,
+ * however many runs share it, with about 20 bytes of overhead. Not thread-safe.
  */
 final class ValueDictionary {
   /** The number for runs without a value. */
@@ -16,8 +16,8 @@ final class ValueDictionary {
   private byte[] bytes = new byte[1024];
 
   /**
-   * The end offset of each value in {@link #bytes}; a value starts where the previous one ends. Index 0 is
-   * {@link #NONE}.
+   * The end offset of each value in {@link #bytes}; a value starts where the previous one ends.
+   * Index 0 is {@link #NONE}.
    */
   private int[] ends = new int[64];
 
@@ -39,8 +39,8 @@ final class ValueDictionary {
   }
 
   /**
-   * Returns the number of a value, adding it if it is new. Returns {@link #NONE} if the value is empty or the
-   * dictionary is full.
+   * Returns the number of a value, adding it if it is new. Returns {@link #NONE} if the value is
+   * empty or the dictionary is full.
    */
   int intern(String json) {
     byte[] text = json.getBytes(StandardCharsets.UTF_8);
@@ -56,7 +56,13 @@ final class ValueDictionary {
       return NONE;
     }
     if (start + text.length > bytes.length) {
-      bytes = Arrays.copyOf(bytes, (int) Math.min(Integer.MAX_VALUE - 8L, Math.max(start + text.length, bytes.length * 3L / 2)));
+      bytes =
+          Arrays.copyOf(
+              bytes,
+              (int)
+                  Math.min(
+                      Integer.MAX_VALUE - 8L,
+                      Math.max(start + text.length, bytes.length * 3L / 2)));
     }
     if (size == ends.length) {
       ends = Arrays.copyOf(ends, size + (size >> 1));
@@ -98,16 +104,24 @@ final class ValueDictionary {
   }
 
   String text(int number) {
-    return number == NONE ? "" : new String(bytes, ends[number - 1], ends[number] - ends[number - 1], StandardCharsets.UTF_8);
+    return number == NONE
+        ? ""
+        : new String(
+            bytes, ends[number - 1], ends[number] - ends[number - 1], StandardCharsets.UTF_8);
   }
 
-  /** Whether a value contains the lower-case {@code part}, ignoring ASCII case and the enclosing quotes. */
+  /**
+   * Whether a value contains the lower-case {@code part}, ignoring ASCII case and the enclosing
+   * quotes.
+   */
   private boolean contains(int number, byte[] part) {
     int quote = bytes[ends[number - 1]] == '"' ? 1 : 0;
     return RunTable.containsIgnoreCase(bytes, ends[number - 1] + quote, ends[number] - quote, part);
   }
 
-  /** A predicate on value numbers that caches its results, so that each value is tested only once. */
+  /**
+   * A predicate on value numbers that caches its results, so that each value is tested only once.
+   */
   final class CachingMatcher {
     private static final byte YES = 1;
     private static final byte NO = 2;
@@ -137,6 +151,7 @@ final class ValueDictionary {
 
   /** Returns a matcher for the values that meet a condition. */
   CachingMatcher matching(JsonMatch match) {
-    return new CachingMatcher(number -> match.matches(Arrays.copyOfRange(bytes, ends[number - 1], ends[number])));
+    return new CachingMatcher(
+        number -> match.matches(Arrays.copyOfRange(bytes, ends[number - 1], ends[number])));
   }
 }

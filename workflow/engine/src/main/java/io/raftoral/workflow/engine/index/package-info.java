@@ -1,6 +1,7 @@
 /**
- * An in-memory index for searching runs, and activity counts for the last hour. Neither is replicated or stored: both
- * are derived from the applied state. The index is built in the background, starting with the first search.
+ * An in-memory index for searching runs, and activity counts for the last hour. Neither is
+ * replicated or stored: both are derived from the applied state. The index is built in the
+ * background, starting with the first search.
  */
 @ApiStatus.Internal
 @NullMarked

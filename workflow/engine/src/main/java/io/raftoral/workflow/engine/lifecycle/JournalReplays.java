@@ -24,15 +24,21 @@ import org.jspecify.annotations.Nullable;
 /**
  * Replays stored runs without side effects, whether they are awake, sleeping, queued or finished.
  *
- * <p>Each replay uses a private replica that is never told of ownership. Like a shadow, it reads outcomes from the
- * journal and parks at the end, so it cannot execute an effect or propose a command. It does not wake the run, and its
- * problems are returned to the caller instead of being logged or counted. Thread-safe.
+ * <p>Each replay uses a private replica that is never told of ownership. Like a shadow, it reads
+ * outcomes from the journal and parks at the end, so it cannot execute an effect or propose a
+ * command. It does not wake the run, and its problems are returned to the caller instead of being
+ * logged or counted. Thread-safe.
  */
 public final class JournalReplays {
-  /** Further replays wait in a queue, which each caller bounds by limiting its outstanding requests. */
+  /**
+   * Further replays wait in a queue, which each caller bounds by limiting its outstanding requests.
+   */
   private static final int MAX_CONCURRENT = 8;
 
-  /** Code that loops leaks a thread with every replay, so a type is left out after this many recent timeouts. */
+  /**
+   * Code that loops leaks a thread with every replay, so a type is left out after this many recent
+   * timeouts.
+   */
   private static final int MAX_TIMEOUTS_PER_TYPE = 4;
 
   private static final long TIMEOUT_MEMORY_MS = TimeUnit.MINUTES.toMillis(10);
@@ -122,10 +128,12 @@ public final class JournalReplays {
       if (missingCode != null) {
         return code.mayBeMissing()
             ? new ReplayResult.Skipped()
-            : new ReplayResult.Blocked(RunProblem.of(RunProblem.Kind.BLOCKED_ON_VERSION, missingCode));
+            : new ReplayResult.Blocked(
+                RunProblem.of(RunProblem.Kind.BLOCKED_ON_VERSION, missingCode));
       }
       if (recentTimeouts.getOrDefault(typeOf(info), 0) >= MAX_TIMEOUTS_PER_TYPE) {
-        return new ReplayResult.Inconclusive("not replayed, because other runs of its type have timed out");
+        return new ReplayResult.Inconclusive(
+            "not replayed, because other runs of its type have timed out");
       }
       RunHost host = new RunHost(services, info, head, code, Ownership.PASSIVE, sleeping, watchdog);
       running.put(id, host);
@@ -147,11 +155,15 @@ public final class JournalReplays {
         return;
       }
       ReplayResult found = resultOf(host);
-      if (found == null && TimeUnit.NANOSECONDS.toMillis(services.runtime().nanoTime() - startedNanos) > timeoutMs) {
+      if (found == null
+          && TimeUnit.NANOSECONDS.toMillis(services.runtime().nanoTime() - startedNanos)
+              > timeoutMs) {
         countTimeout(typeOf(host.info()));
         found =
             new ReplayResult.Inconclusive(
-                "the replay did not finish within " + timeoutMs + " ms; the workflow code may loop or block");
+                "the replay did not finish within "
+                    + timeoutMs
+                    + " ms; the workflow code may loop or block");
       }
       if (found == null) {
         schedulePoll(host, startedNanos, Math.min(MAX_POLL_MS, 2 * lastDelayMs));
@@ -185,13 +197,16 @@ public final class JournalReplays {
       }
       return host.isClosed()
           ? new ReplayResult.Skipped()
-          : new ReplayResult.Inconclusive("the node is in safe mode, or suspects the run of crashing it");
+          : new ReplayResult.Inconclusive(
+              "the node is in safe mode, or suspects the run of crashing it");
     }
   }
 
   private void countTimeout(TypeVersion type) {
     recentTimeouts.merge(type, 1, Integer::sum);
-    services.runtime().schedulePoll(TIMEOUT_MEMORY_MS, () -> recentTimeouts.merge(type, -1, Integer::sum));
+    services
+        .runtime()
+        .schedulePoll(TIMEOUT_MEMORY_MS, () -> recentTimeouts.merge(type, -1, Integer::sum));
   }
 
   private static TypeVersion typeOf(RunInfo info) {

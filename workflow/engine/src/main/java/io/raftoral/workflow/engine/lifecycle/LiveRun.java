@@ -27,9 +27,9 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A read-only view of the state of an open run that only its threads know and its journal does not record. Any node
- * with a shadow can report what the branches are doing, because the shadow's threads wait at the operations that the
- * owner is executing. Thread-safe.
+ * A read-only view of the state of an open run that only its threads know and its journal does not
+ * record. Any node with a shadow can report what the branches are doing, because the shadow's
+ * threads wait at the operations that the owner is executing. Thread-safe.
  *
  * @param node the name of the run's owner; empty if it is unknown
  */
@@ -39,7 +39,8 @@ public record LiveRun(RunHost host, RunServices services, String node) {
 
   private static final long NANOS_PER_MS = 1_000_000;
 
-  // ------------------------------------------------------------------------------------------- replica state
+  // -------------------------------------------------------------------------------------------
+  // replica state
 
   /** Returns the problem that prevents this replica from continuing, or null. */
   @Nullable RunProblem problem() {
@@ -60,13 +61,15 @@ public record LiveRun(RunHost host, RunServices services, String node) {
     }
   }
 
-  // --------------------------------------------------------------------------------------- branch activities
+  // --------------------------------------------------------------------------------------- branch
+  // activities
 
   /** A busy thread and its activity. */
   private record BusyThread(RunActivity activity, EngineRuntime.EngineThread thread) {}
 
   /**
-   * Returns the activities of up to {@code limit} unfinished branches, in order; none if the run has no threads here.
+   * Returns the activities of up to {@code limit} unfinished branches, in order; none if the run
+   * has no threads here.
    */
   public List<RunActivity> activities(int limit) {
     try (ShortLock _ = host.hold()) {
@@ -90,13 +93,20 @@ public record LiveRun(RunHost host, RunServices services, String node) {
       }
     }
     return found.stream()
-        .map(each -> new RunThread(each.activity, Watchdog.frames(each.thread.stackTrace(), MAX_FRAMES)))
+        .map(
+            each ->
+                new RunThread(each.activity, Watchdog.frames(each.thread.stackTrace(), MAX_FRAMES)))
         .toList();
   }
 
   private List<Branch> unfinishedBranches(int limit) {
     Incarnation incarnation = host.incarnation();
-    return incarnation == null ? List.of() : incarnation.branches().stream().filter(branch -> !branch.isFinished()).limit(limit).toList();
+    return incarnation == null
+        ? List.of()
+        : incarnation.branches().stream()
+            .filter(branch -> !branch.isFinished())
+            .limit(limit)
+            .toList();
   }
 
   private RunActivity blockedActivity(RunProblem problem) {
@@ -118,10 +128,22 @@ public record LiveRun(RunHost host, RunServices services, String node) {
       case Operation.Effect effect -> {
         EffectPermits.PermitRequest awaited = branch.effects().awaitedPermit();
         if (awaited != null) {
-          yield activityOf(branch, "queue", awaited.queue(), 0, new Operation.Span(effect.span().sinceMs(), RunHead.NEVER), effect.failing());
+          yield activityOf(
+              branch,
+              "queue",
+              awaited.queue(),
+              0,
+              new Operation.Span(effect.span().sinceMs(), RunHead.NEVER),
+              effect.failing());
         }
         if (branch.effects().awaitedWorker() != null) {
-          yield activityOf(branch, "worker", effect.name(), effect.attempt(), new Operation.Span(effect.span().sinceMs(), RunHead.NEVER), effect.failing());
+          yield activityOf(
+              branch,
+              "worker",
+              effect.name(),
+              effect.attempt(),
+              new Operation.Span(effect.span().sinceMs(), RunHead.NEVER),
+              effect.failing());
         }
         Operation.Span running = branch.effects().span();
         Operation.Span span = running == null ? effect.span() : running;
@@ -130,10 +152,24 @@ public record LiveRun(RunHost host, RunServices services, String node) {
       case Operation.Wait wait -> {
         Operation.FailedAttempts failing = wait.failing();
         String kind = wait.purpose().name().toLowerCase(Locale.ROOT);
-        yield activityOf(branch, kind, wait.name(), failing == null ? 0 : failing.attempts() + 1, wait.span(), failing);
+        yield activityOf(
+            branch,
+            kind,
+            wait.name(),
+            failing == null ? 0 : failing.attempts() + 1,
+            wait.span(),
+            failing);
       }
-      case Operation.AwaitJoin joining -> activityOf(branch, "branches", "", 0, new Operation.Span(joining.sinceMs(), RunHead.NEVER), null);
-      case Operation.Compute compute -> activityOf(branch, "compute", compute.name(), 0, spanSinceLastProgress(branch), null);
+      case Operation.AwaitJoin joining ->
+          activityOf(
+              branch,
+              "branches",
+              "",
+              0,
+              new Operation.Span(joining.sinceMs(), RunHead.NEVER),
+              null);
+      case Operation.Compute compute ->
+          activityOf(branch, "compute", compute.name(), 0, spanSinceLastProgress(branch), null);
       case null, default -> activityOf(branch, "code", "", 0, spanSinceLastProgress(branch), null);
     };
   }
@@ -144,7 +180,12 @@ public record LiveRun(RunHost host, RunServices services, String node) {
   }
 
   private RunActivity activityOf(
-      Branch branch, String kind, String name, int attempt, Operation.Span span, Operation.@Nullable FailedAttempts failing) {
+      Branch branch,
+      String kind,
+      String name,
+      int attempt,
+      Operation.Span span,
+      Operation.@Nullable FailedAttempts failing) {
     long reportedMs = branch.progressReportedMs();
     return new RunActivity(
         branch.path().label(),
@@ -156,15 +197,19 @@ public record LiveRun(RunHost host, RunServices services, String node) {
         node,
         failing == null ? null : Instant.ofEpochMilli(failing.sinceMs()),
         failing == null ? "" : failing.error(),
-        kind.equals("effect") && reportedMs >= span.sinceMs() ? Instant.ofEpochMilli(reportedMs) : null);
+        kind.equals("effect") && reportedMs >= span.sinceMs()
+            ? Instant.ofEpochMilli(reportedMs)
+            : null);
   }
 
-  // ----------------------------------------------------------------------------------- variables and signals
+  // ----------------------------------------------------------------------------------- variables
+  // and signals
 
   /**
    * Returns the initial value of a variable as JSON, or null if it is unknown on this node.
    *
-   * @throws RefusedException with code {@code UNAVAILABLE} if the run has not declared its variables yet
+   * @throws RefusedException with code {@code UNAVAILABLE} if the run has not declared its
+   *     variables yet
    */
   byte @Nullable [] initialValue(String variable) {
     Branch main;
@@ -174,7 +219,11 @@ public record LiveRun(RunHost host, RunServices services, String node) {
       main = incarnation == null ? null : incarnation.branch(BranchPath.MAIN);
       // The code is running but has not reached its first operation.
       begins =
-          main != null && main.incarnation().positionCount() == 0 && !main.isFinished() && main.isRunning() && !main.effects().occupiesBranchThread();
+          main != null
+              && main.incarnation().positionCount() == 0
+              && !main.isFinished()
+              && main.isRunning()
+              && !main.effects().occupiesBranchThread();
     }
     Variable<?> known = main == null ? null : (Variable<?>) main.scope().variable(variable);
     if (known == null && begins) {
@@ -187,12 +236,15 @@ public record LiveRun(RunHost host, RunServices services, String node) {
    * Returns whether the code has neither waited nor called a side effect yet.
    *
    * @param recorded the number of positions in the run's journal
-   * @throws RefusedException with code {@code UNAVAILABLE} if this node is still replaying the journal
+   * @throws RefusedException with code {@code UNAVAILABLE} if this node is still replaying the
+   *     journal
    */
   boolean hasJustStarted(long recorded) {
     try (ShortLock _ = host.hold()) {
       Incarnation incarnation = host.incarnation();
-      if (incarnation == null || incarnation.branches().stream().anyMatch(branch -> branch.isFinished() || branch.hasWaited())) {
+      if (incarnation == null
+          || incarnation.branches().stream()
+              .anyMatch(branch -> branch.isFinished() || branch.hasWaited())) {
         return false;
       }
       if (incarnation.positionCount() < recorded) {
@@ -203,7 +255,8 @@ public record LiveRun(RunHost host, RunServices services, String node) {
   }
 
   /**
-   * Returns the type as which a signal sent now would be decoded, or null if it is unknown on this node.
+   * Returns the type as which a signal sent now would be decoded, or null if it is unknown on this
+   * node.
    *
    * @param first whether the inbox holds no other signal that might be received first
    */
@@ -223,6 +276,7 @@ public record LiveRun(RunHost host, RunServices services, String node) {
 
   private RefusedException unavailable(String why) {
     return new RefusedException(
-        RefusedException.Code.UNAVAILABLE, "workflow \"" + host.info().workflowId() + "\" " + why + "; try again");
+        RefusedException.Code.UNAVAILABLE,
+        "workflow \"" + host.info().workflowId() + "\" " + why + "; try again");
   }
 }

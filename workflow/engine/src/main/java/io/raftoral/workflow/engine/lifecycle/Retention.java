@@ -9,15 +9,17 @@ import java.util.List;
 import org.slf4j.Logger;
 
 /**
- * Deletes finished runs whose retention period has passed. The leader scans for them and proposes their deletion in
- * batches, so every node deletes the same runs at the same position of the log.
+ * Deletes finished runs whose retention period has passed. The leader scans for them and proposes
+ * their deletion in batches, so every node deletes the same runs at the same position of the log.
  *
- * <p><b>Pacing.</b> A fixed rate either delays workflows or falls behind them. So the scan has a low base rate, and
- * earns credit on top of it: for every run that finishes, it may examine two more. Deletion thus outpaces any rate at
- * which the cluster finishes runs, and slows down with the applier when that is the bottleneck.
+ * <p><b>Pacing.</b> A fixed rate either delays workflows or falls behind them. So the scan has a
+ * low base rate, and earns credit on top of it: for every run that finishes, it may examine two
+ * more. Deletion thus outpaces any rate at which the cluster finishes runs, and slows down with the
+ * applier when that is the bottleneck.
  *
- * <p><b>Prefetching.</b> Expired runs have long left every cache. Each command also names the next batch, which
- * followers read in the background, so that the apply thread does not wait for the disk.
+ * <p><b>Prefetching.</b> Expired runs have long left every cache. Each command also names the next
+ * batch, which followers read in the background, so that the apply thread does not wait for the
+ * disk.
  */
 final class Retention {
   /** The size of a batch without credit. */
@@ -28,10 +30,16 @@ final class Retention {
 
   private static final int CREDIT_PER_RUN = 2;
 
-  /** With this much credit the next pass starts early, so that a busy cluster deletes in small bursts. */
+  /**
+   * With this much credit the next pass starts early, so that a busy cluster deletes in small
+   * bursts.
+   */
   private static final int CREDIT_FOR_PASS = 16_384;
 
-  /** The pause between batches without credit. It is longer if the scan took longer, since followers must read as much. */
+  /**
+   * The pause between batches without credit. It is longer if the scan took longer, since followers
+   * must read as much.
+   */
   private static final long BATCH_PAUSE_MS = 5;
 
   private static final long MIN_PASS_PAUSE_MS = 100;
@@ -71,7 +79,10 @@ final class Retention {
     }
   }
 
-  /** Deletes the runs with one retention period during one term. Its steps run serially on the background thread. */
+  /**
+   * Deletes the runs with one retention period during one term. Its steps run serially on the
+   * background thread.
+   */
   private final class Sweeper {
     private final long term;
     private final long periodMs;
@@ -92,7 +103,9 @@ final class Retention {
     Sweeper(long term, long periodMs) {
       this.term = term;
       this.periodMs = periodMs;
-      scan = new ExpiryScan(services.reader(), (type, status) -> policy.periodMs(type, status) == periodMs);
+      scan =
+          new ExpiryScan(
+              services.reader(), (type, status) -> policy.periodMs(type, status) == periodMs);
     }
 
     void schedule(long delayMs) {
@@ -118,15 +131,21 @@ final class Retention {
         }
         proposeBatch();
         if (scanning || !announced.isEmpty()) {
-          schedule(credit > 0 ? 1 : Math.max(BATCH_PAUSE_MS, services.runtime().nowMs() - startedMs));
+          schedule(
+              credit > 0 ? 1 : Math.max(BATCH_PAUSE_MS, services.runtime().nowMs() - startedMs));
         } else {
           credit = 0;
-          nextPassMs = services.clock().nowMs() + Math.clamp(periodMs / 10, MIN_PASS_PAUSE_MS, MAX_PASS_PAUSE_MS);
+          nextPassMs =
+              services.clock().nowMs()
+                  + Math.clamp(periodMs / 10, MIN_PASS_PAUSE_MS, MAX_PASS_PAUSE_MS);
           scheduleIdle();
         }
       } catch (RuntimeException failed) {
         if (services.proposer().isLeader(term)) {
-          LOG.warn("node {} could not scan for expired runs; it tries again in a minute", services.config().node(), failed);
+          LOG.warn(
+              "node {} could not scan for expired runs; it tries again in a minute",
+              services.config().node(),
+              failed);
           schedule(MAX_PASS_PAUSE_MS);
         }
       }
@@ -142,9 +161,15 @@ final class Retention {
       return !passFoundRuns || credit >= CREDIT_FOR_PASS || services.clock().nowMs() >= nextPassMs;
     }
 
-    /** While runs are expiring, checks often whether enough credit has built up. Otherwise waits for the next regular pass. */
+    /**
+     * While runs are expiring, checks often whether enough credit has built up. Otherwise waits for
+     * the next regular pass.
+     */
     private void scheduleIdle() {
-      schedule(passFoundRuns ? MIN_PASS_PAUSE_MS : Math.clamp(periodMs / 10, MIN_PASS_PAUSE_MS, MAX_PASS_PAUSE_MS));
+      schedule(
+          passFoundRuns
+              ? MIN_PASS_PAUSE_MS
+              : Math.clamp(periodMs / 10, MIN_PASS_PAUSE_MS, MAX_PASS_PAUSE_MS));
     }
 
     private void proposeBatch() {
@@ -152,7 +177,8 @@ final class Retention {
       long nowMs = services.clock().nowMs();
       List<Command.RunRef> next = List.of();
       if (scanning) {
-        ExpiryScan.Batch batch = scan.next(nowMs - periodMs, Math.clamp(credit, BASE_BATCH, MAX_BATCH));
+        ExpiryScan.Batch batch =
+            scan.next(nowMs - periodMs, Math.clamp(credit, BASE_BATCH, MAX_BATCH));
         credit = Math.max(0, credit - batch.examined());
         passFoundRuns |= !batch.runs().isEmpty();
         scanning = !batch.endsPass();
@@ -160,7 +186,9 @@ final class Retention {
       }
       if (!announced.isEmpty() || !next.isEmpty()) {
         // If the command is lost, the next pass finds the runs again.
-        services.proposer().propose(new Command.RemoveFinished(nowMs, nowMs - periodMs, true, announced, next));
+        services
+            .proposer()
+            .propose(new Command.RemoveFinished(nowMs, nowMs - periodMs, true, announced, next));
       }
       announced = next;
     }

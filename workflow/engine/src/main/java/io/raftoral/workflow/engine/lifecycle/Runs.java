@@ -53,11 +53,14 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Manages this node's replicas of all awake runs. The apply thread reports applied events and role changes; any thread
- * may query the replicas.
+ * Manages this node's replicas of all awake runs. The apply thread reports applied events and role
+ * changes; any thread may query the replicas.
  */
 public final class Runs {
-  /** How many idle runs one task notifies of an ownership change. A role change has to wait for the batch. */
+  /**
+   * How many idle runs one task notifies of an ownership change. A role change has to wait for the
+   * batch.
+   */
   private static final int ACTIVATION_BATCH_SIZE = 500;
 
   /** The size of the apply thread's host cache. Must be a power of two. */
@@ -72,8 +75,8 @@ public final class Runs {
   private final ConcurrentSkipListMap<Long, RunHost> hosts = new ConcurrentSkipListMap<>();
 
   /**
-   * Caches hosts by the low bits of the run number, because each step of a run looks up its replica twice. Confined to
-   * the apply thread.
+   * Caches hosts by the low bits of the run number, because each step of a run looks up its replica
+   * twice. Confined to the apply thread.
    */
   private final @Nullable RunHost[] hostCache = new RunHost[HOST_CACHE_SIZE];
 
@@ -114,10 +117,30 @@ public final class Runs {
     LingerBuffer lingering = new LingerBuffer(runtime);
     services =
         new RunServices(
-            config, runtime, proposer, ownership, new EffectGuard(runtime, ExecutionLease.of(group, ownership), config.leaseMarginMs()),
-            new EffectPermits(runtime, ownership, clock, capabilities, reader, lingering, config.permitCacheThreshold()),
+            config,
+            runtime,
+            proposer,
+            ownership,
+            new EffectGuard(runtime, ExecutionLease.of(group, ownership), config.leaseMarginMs()),
+            new EffectPermits(
+                runtime,
+                ownership,
+                clock,
+                capabilities,
+                reader,
+                lingering,
+                config.permitCacheThreshold()),
             new TaskBoard(runtime, config.node(), clock::nowMs, latencies::taskSeen),
-            new ShadowWakeups(runtime, config.shadowLagMs()), lingering, latencies, reader, listener, clock, capabilities, new AtomicLong(), new AtomicReference<>(clusterId), changes,
+            new ShadowWakeups(runtime, config.shadowLagMs()),
+            lingering,
+            latencies,
+            reader,
+            listener,
+            clock,
+            capabilities,
+            new AtomicLong(),
+            new AtomicReference<>(clusterId),
+            changes,
             crashGuard);
     memory = new RunMemory(runtime, config.limits().maxRunMemoryBytes());
     sleeping = new SleepingRuns(services, hosts.values(), memory);
@@ -128,22 +151,37 @@ public final class Runs {
     replays = new JournalReplays(services, sleeping);
   }
 
-  // ------------------------------------------------------------------------------------- the apply thread
+  // ------------------------------------------------------------------------------------- the apply
+  // thread
 
-  /** Creates replicas for the runs that were awake at node startup. They start passive and replay their journals. */
+  /**
+   * Creates replicas for the runs that were awake at node startup. They start passive and replay
+   * their journals.
+   */
   public void startReplicas(Map<RunInfo, RunHead> awake) {
     services.permits().reconcileWithState();
     awake.forEach(this::startReplica);
   }
 
   private void startReplica(RunInfo info, RunHead head) {
-    RunHost host = new RunHost(services, info, head, new RunCode(services, info), services.ownership().epoch(info.ownerSlot()), sleeping, watchdog);
+    RunHost host =
+        new RunHost(
+            services,
+            info,
+            head,
+            new RunCode(services, info),
+            services.ownership().epoch(info.ownerSlot()),
+            sleeping,
+            watchdog);
     hosts.put(info.run(), host);
     hostCache[(int) info.run() & HOST_CACHE_SIZE - 1] = host;
     host.start(memory);
   }
 
-  /** Loads the shadows of the runs that are still open, once this node has caught up with the log. Any thread. */
+  /**
+   * Loads the shadows of the runs that are still open, once this node has caught up with the log.
+   * Any thread.
+   */
   public void recovered() {
     services.crashGuard().recovered();
     var _ = services.runtime().spawn("recovery", () -> hosts.values().forEach(RunHost::loadShadow));
@@ -165,18 +203,28 @@ public final class Runs {
     return hosts.remove(run);
   }
 
-  /** Returns the initial value of an open run's variable as JSON, or null if it is unknown here. Any thread. */
+  /**
+   * Returns the initial value of an open run's variable as JSON, or null if it is unknown here. Any
+   * thread.
+   */
   public byte @Nullable [] initialValue(long run, String variable) {
     RunHost host = hosts.get(run);
     if (host != null && isQueued(host)) {
       throw new RefusedException(
           RefusedException.Code.UNAVAILABLE,
-          "workflow \"" + host.info().workflowId() + "\" is waiting for memory on node " + services.config().node() + "; try again");
+          "workflow \""
+              + host.info().workflowId()
+              + "\" is waiting for memory on node "
+              + services.config().node()
+              + "; try again");
     }
     if (host != null && isWithheld(host)) {
       throw new RefusedException(
           RefusedException.Code.UNAVAILABLE,
-          "node " + services.config().node() + " does not execute workflow \"" + host.info().workflowId()
+          "node "
+              + services.config().node()
+              + " does not execute workflow \""
+              + host.info().workflowId()
               + "\" now, because it is recovering or in safe mode; try again");
     }
     return host == null ? null : liveView(host).initialValue(variable);
@@ -196,15 +244,18 @@ public final class Runs {
    * Returns whether an open run has neither waited nor called a side effect yet. Any thread.
    *
    * @param recorded the number of positions in the run's journal
-   * @throws RefusedException with code {@code UNAVAILABLE} if this node is still replaying the journal
+   * @throws RefusedException with code {@code UNAVAILABLE} if this node is still replaying the
+   *     journal
    */
   public boolean hasJustStarted(long run, long recorded) {
     RunHost host = hosts.get(run);
-    return host != null && (recorded == 0 && isQueued(host) || liveView(host).hasJustStarted(recorded));
+    return host != null
+        && (recorded == 0 && isQueued(host) || liveView(host).hasJustStarted(recorded));
   }
 
   /**
-   * Returns the type as which an open run would decode a signal sent now, or null if it is unknown here. Any thread.
+   * Returns the type as which an open run would decode a signal sent now, or null if it is unknown
+   * here. Any thread.
    *
    * @param first whether the run's inbox holds no other signal
    */
@@ -215,7 +266,9 @@ public final class Runs {
     return host == null ? declared : liveView(host).signalType(signal, first);
   }
 
-  /** Returns the value type that a workflow type declares for a signal, or null if it declares none. */
+  /**
+   * Returns the value type that a workflow type declares for a signal, or null if it declares none.
+   */
   public static @Nullable Type declaredSignalType(WorkflowType<?, ?> type, String signal) {
     return type.code() instanceof SignalTypes known ? known.signalType(signal) : null;
   }
@@ -231,7 +284,8 @@ public final class Runs {
       case Applied.Advanced advanced -> {
         RunHost host = cachedHost(advanced.info().run());
         if (host != null) {
-          host.onOutcomesApplied(advanced.branch(), advanced.author(), advanced.entries(), advanced.head());
+          host.onOutcomesApplied(
+              advanced.branch(), advanced.author(), advanced.entries(), advanced.head());
         }
       }
       case Applied.IntentHeld held -> {
@@ -243,7 +297,8 @@ public final class Runs {
       case Applied.Rejected rejected -> {
         RunHost host = cachedHost(rejected.run());
         if (host != null) {
-          host.onProposalRejected(rejected.branch(), rejected.author(), rejected.position(), rejected.reason().name());
+          host.onProposalRejected(
+              rejected.branch(), rejected.author(), rejected.position(), rejected.reason().name());
         }
       }
       case Applied.FellAsleep rested -> {
@@ -295,7 +350,8 @@ public final class Runs {
       case Applied.HolderHeartbeat seen -> services.permits().enqueueEvent(seen.holder(), seen);
       case Applied.PermitDecision given -> services.permits().enqueueEvent(given.holder(), given);
       case Applied.PermitsRevoked lost -> services.permits().enqueueEvent(lost.holder(), lost);
-      case Applied.WaitersParked kept -> services.permits().onPositionsKept(kept, hosts.containsKey(kept.run()));
+      case Applied.WaitersParked kept ->
+          services.permits().onPositionsKept(kept, hosts.containsKey(kept.run()));
       case Applied.PermitReuseChanged changed -> services.permits().enqueueEvent(changed);
       case Applied.Ended ended -> {
         services.permits().onRunEnded(ended.info().run());
@@ -336,7 +392,8 @@ public final class Runs {
   }
 
   /**
-   * Notifies all runs of an ownership change. Those that this process owns continue from the end of their journals.
+   * Notifies all runs of an ownership change. Those that this process owns continue from the end of
+   * their journals.
    */
   public void ownershipChanged() {
     pendingActivations.clear();
@@ -352,15 +409,17 @@ public final class Runs {
     // Effects that were held back resume only in slots that this process still owns.
     slotHandoff.ownershipChanged();
     if (services.ownership().owners().isInEffect() && services.ownership().ownsAnyWorkflows()) {
-      // Renew at once: there may be more slots to hand off, and a new cluster should spread its work quickly.
+      // Renew at once: there may be more slots to hand off, and a new cluster should spread its
+      // work quickly.
       services.ownership().lease().renewNow(answered -> {});
     }
     sleeping.scheduleSweep();
   }
 
   /**
-   * Notifies the next batch of runs that wait for a timer, a signal or a child. The task queues behind the threads
-   * that were already woken, so the number of idle runs does not delay busy ones during a failover.
+   * Notifies the next batch of runs that wait for a timer, a signal or a child. The task queues
+   * behind the threads that were already woken, so the number of idle runs does not delay busy ones
+   * during a failover.
    */
   private void scheduleActivationBatch() {
     if (!pendingActivations.isEmpty()) {
@@ -390,8 +449,8 @@ public final class Runs {
   }
 
   /**
-   * Reconciles the replicas with a restored snapshot. Existing runs continue from their restored heads and new runs
-   * get replicas. Replicas of finished, sleeping and deleted runs are dropped.
+   * Reconciles the replicas with a restored snapshot. Existing runs continue from their restored
+   * heads and new runs get replicas. Replicas of finished, sleeping and deleted runs are dropped.
    */
   public void restored(Map<RunInfo, RunHead> awake) {
     versionProbe.clear();
@@ -434,20 +493,25 @@ public final class Runs {
     hosts.values().forEach(host -> host.stop(abandon));
   }
 
-  // ------------------------------------------------------------------------------------------- any thread
+  // ------------------------------------------------------------------------------------------- any
+  // thread
 
   /** Returns the tasks that this node offers to workers. */
   public TaskBoard tasks() {
     return services.tasks();
   }
 
-  /** Reports a failed read of the state. The fault is this node's, so workflow code must not see the exception. */
+  /**
+   * Reports a failed read of the state. The fault is this node's, so workflow code must not see the
+   * exception.
+   */
   public static void readFailed(StorageException failure) {
     Branch.abortCurrentOnReadFailure(failure);
   }
 
   /**
-   * Permanently stops the side effects of this term before a leadership transfer (rule <b>Transfer</b>).
+   * Permanently stops the side effects of this term before a leadership transfer (rule
+   * <b>Transfer</b>).
    *
    * @return the term, or 0 if this node is not the active leader
    */
@@ -471,14 +535,15 @@ public final class Runs {
   }
 
   /**
-   * Starts or continues draining this node for shutdown. The caller polls until this method returns true.
+   * Starts or continues draining this node for shutdown. The caller polls until this method returns
+   * true.
    *
-   * <p>If only the leader executes workflows, no further at-most-once effect starts. Other effects still start,
-   * because the next leader can repeat them.
+   * <p>If only the leader executes workflows, no further at-most-once effect starts. Other effects
+   * still start, because the next leader can repeat them.
    *
-   * <p>If all nodes execute workflows, no effect starts, and this process hands off each slot as soon as it has
-   * nothing in flight. If no node takes the slots, this process waits for their effects and for those of other closing
-   * nodes.
+   * <p>If all nodes execute workflows, no effect starts, and this process hands off each slot as
+   * soon as it has nothing in flight. If no node takes the slots, this process waits for their
+   * effects and for those of other closing nodes.
    *
    * @return whether the outcomes of the effects in flight are committed, so that the node can stop
    */
@@ -487,7 +552,10 @@ public final class Runs {
     boolean shared = ownership.isShared();
     services.effectGuard().drain(shared);
     services.permits().beginShutdown();
-    boolean busy = ownership.ownsAnyWorkflows() && hosts.values().stream().anyMatch(shared ? RunHost::hasEffectInFlight : RunHost::hasAtMostOnceInFlight);
+    boolean busy =
+        ownership.ownsAnyWorkflows()
+            && hosts.values().stream()
+                .anyMatch(shared ? RunHost::hasEffectInFlight : RunHost::hasAtMostOnceInFlight);
     if (!ownership.owners().isInEffect()) {
       return !busy;
     }
@@ -505,7 +573,10 @@ public final class Runs {
     services.clusterId().set(known);
   }
 
-  /** Sets the callback that sends divergence reports to the leader. It must be fast: a run's lock is held. */
+  /**
+   * Sets the callback that sends divergence reports to the leader. It must be fast: a run's lock is
+   * held.
+   */
   public void setDivergenceReporter(Consumer<Request.Diverged> reporter) {
     watchdog.setDivergenceReporter(reporter);
   }
@@ -515,12 +586,18 @@ public final class Runs {
     return watchdog.divergenceCount();
   }
 
-  /** Returns how many harmless differences from other builds' entries were replayed since the node started. */
+  /**
+   * Returns how many harmless differences from other builds' entries were replayed since the node
+   * started.
+   */
   public long toleratedDifferenceCount() {
     return watchdog.toleratedDifferenceCount();
   }
 
-  /** Whether a thread of the local replica is still working through the journal, so that it may yet block. */
+  /**
+   * Whether a thread of the local replica is still working through the journal, so that it may yet
+   * block.
+   */
   public boolean isReplaying(long run) {
     RunHost host = hosts.get(run);
     return host != null && host.isReplaying();
@@ -530,10 +607,15 @@ public final class Runs {
   public @Nullable RunProblem problem(long run) {
     RunHost host = hosts.get(run);
     RunProblem problem = host == null ? null : liveView(host).problem();
-    if (host != null && problem == null && services.crashGuard().isSafeMode() && liveView(host).state() == RunReplica.State.ACTIVE) {
+    if (host != null
+        && problem == null
+        && services.crashGuard().isSafeMode()
+        && liveView(host).state() == RunReplica.State.ACTIVE) {
       return RunProblem.of(
           RunProblem.Kind.ENGINE_FAILURE,
-          "its owner, node " + services.config().node() + ", is in safe mode; restart the node without safe mode to resume the run");
+          "its owner, node "
+              + services.config().node()
+              + ", is in safe mode; restart the node without safe mode to resume the run");
     }
     return problem;
   }
@@ -544,8 +626,8 @@ public final class Runs {
   }
 
   /**
-   * Returns the activities of up to {@code limit} branches of an open run, in order. The list is empty if the run is
-   * sleeping or this node does not execute its code.
+   * Returns the activities of up to {@code limit} branches of an open run, in order. The list is
+   * empty if the run is sleeping or this node does not execute its code.
    */
   public List<RunActivity> activities(long run, int limit) {
     RunHost host = hosts.get(run);
@@ -554,29 +636,42 @@ public final class Runs {
     }
     try (ShortLock _ = host.hold()) {
       List<RunActivity> unloaded = host.residency().activities();
-      return unloaded.isEmpty() || host.blockage().isBlocked() ? liveView(host).activities(limit) : unloaded.stream().limit(limit).toList();
+      return unloaded.isEmpty() || host.blockage().isBlocked()
+          ? liveView(host).activities(limit)
+          : unloaded.stream().limit(limit).toList();
     }
   }
 
-  /** Returns whether this node lacks a run's code, and another node that has the code owns the run. */
+  /**
+   * Returns whether this node lacks a run's code, and another node that has the code owns the run.
+   */
   public boolean isCodeOnlyElsewhere(RunInfo run) {
     Holder owner = services.ownership().owners().owner(run.ownerSlot());
-    return run.ownerSlot() != run.slot() && types.find(run.type(), run.version()) == null && owner != null && !owner.equals(Holder.NOBODY);
+    return run.ownerSlot() != run.slot()
+        && types.find(run.type(), run.version()) == null
+        && owner != null
+        && !owner.equals(Holder.NOBODY);
   }
 
-  /** Returns which path an open run takes at a version marker, or null if the caller must retry shortly. */
+  /**
+   * Returns which path an open run takes at a version marker, or null if the caller must retry
+   * shortly.
+   */
   public @Nullable ChangePath probeChangePath(RunInfo run, String changeId) {
     return versionProbe.probe(run, changeId);
   }
 
-  /** Discards the cached result of {@link #probeChangePath}, so that the next request probes the run again. */
+  /**
+   * Discards the cached result of {@link #probeChangePath}, so that the next request probes the run
+   * again.
+   */
   public void invalidateChangePath(long run, String changeId) {
     versionProbe.invalidate(run, changeId);
   }
 
   /**
-   * Checks that workflow code has reached this change ID since the node started. Otherwise the node must not claim
-   * that no run takes the old path.
+   * Checks that workflow code has reached this change ID since the node started. Otherwise the node
+   * must not claim that no run takes the old path.
    *
    * @throws RefusedException with code {@code BAD_REQUEST} if the change ID is unknown
    */
@@ -584,7 +679,10 @@ public final class Runs {
     if (!changes.has(changeId)) {
       throw new RefusedException(
           RefusedException.Code.BAD_REQUEST,
-          "no workflow code has come to changed(\"" + changeId + "\") on node " + services.config().node()
+          "no workflow code has come to changed(\""
+              + changeId
+              + "\") on node "
+              + services.config().node()
               + " since the node started, so it cannot tell which runs take the old path. Check the change ID and that"
               + " the node has the new code, or retry after a run has reached the call");
     }
@@ -593,13 +691,18 @@ public final class Runs {
   /** Returns up to {@code limit} busy threads of a run; none unless this process owns the run. */
   public List<RunThread> threads(long run, int limit) {
     RunHost host = hosts.get(run);
-    return host == null || services.ownership().epoch(host.info().ownerSlot()) == Ownership.PASSIVE ? List.of() : liveView(host).threads(limit);
+    return host == null || services.ownership().epoch(host.info().ownerSlot()) == Ownership.PASSIVE
+        ? List.of()
+        : liveView(host).threads(limit);
   }
 
   private LiveRun liveView(RunHost host) {
     Holder owner = services.ownership().owners().owner(host.info().ownerSlot());
     boolean here = services.ownership().epoch(host.info().ownerSlot()) != Ownership.PASSIVE;
-    String node = here ? services.config().node() : services.capabilities().nodeName(owner == null ? leader : owner.node());
+    String node =
+        here
+            ? services.config().node()
+            : services.capabilities().nodeName(owner == null ? leader : owner.node());
     return new LiveRun(host, services, node);
   }
 
@@ -612,7 +715,8 @@ public final class Runs {
   /**
    * Applies an operator's decision to a blocked replica.
    *
-   * @param rebuild true to rebuild the replica from the journal; false to stop shadowing the run until this node owns it
+   * @param rebuild true to rebuild the replica from the journal; false to stop shadowing the run
+   *     until this node owns it
    * @return whether the replica had a problem that the decision applies to
    */
   public boolean resolveBlocked(long run, boolean rebuild) {
@@ -659,7 +763,10 @@ public final class Runs {
     return hosts.size();
   }
 
-  /** Returns how many side effects are still running here although their workflows no longer wait for them. */
+  /**
+   * Returns how many side effects are still running here although their workflows no longer wait
+   * for them.
+   */
   public int abandonedEffects() {
     return services.effectGuard().abandonedCount();
   }
@@ -679,7 +786,9 @@ public final class Runs {
     return replays;
   }
 
-  /** Sets the callback for replicas that become blocked. It must be fast: the run's lock is held. */
+  /**
+   * Sets the callback for replicas that become blocked. It must be fast: the run's lock is held.
+   */
   public void setBlockedObserver(Consumer<RunInfo> observer) {
     watchdog.setBlockedObserver(observer);
   }

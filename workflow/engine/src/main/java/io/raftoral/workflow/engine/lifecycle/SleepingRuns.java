@@ -26,19 +26,22 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Puts long-waiting runs to sleep and wakes them in time. A sleeping run has no threads or memory on any node; it is
- * only an entry of an index in the store.
+ * Puts long-waiting runs to sleep and wakes them in time. A sleeping run has no threads or memory
+ * on any node; it is only an entry of an index in the store.
  *
- * <p>Both steps are commands. The run's owner proposes sleep, because its threads know what they wait for, and the
- * leader proposes the wakeup. Every replica therefore drops and recreates its threads at the same log position, and a
- * starting node learns from the store which runs need threads. Any command that is applied to a sleeping run also
- * wakes it.
+ * <p>Both steps are commands. The run's owner proposes sleep, because its threads know what they
+ * wait for, and the leader proposes the wakeup. Every replica therefore drops and recreates its
+ * threads at the same log position, and a starting node learns from the store which runs need
+ * threads. Any command that is applied to a sleeping run also wakes it.
  *
- * <p>An idle node does not poll. The owner examines threads some time after they start waiting, and the leader reads
- * the index when its earliest entry is due.
+ * <p>An idle node does not poll. The owner examines threads some time after they start waiting, and
+ * the leader reads the index when its earliest entry is due.
  */
 public final class SleepingRuns implements SleepScheduler {
-  /** The maximum time by which a run is woken early, so that every replica has replayed it when its timer is due. */
+  /**
+   * The maximum time by which a run is woken early, so that every replica has replayed it when its
+   * timer is due.
+   */
   static final long MAX_WAKE_AHEAD_MS = 1_000;
 
   /** The maximum number of runs woken per batch. */
@@ -47,19 +50,24 @@ public final class SleepingRuns implements SleepScheduler {
   /** The delay between scans of the index while it has due entries. */
   static final long RECHECK_MS = 200;
 
-  /** The maximum number of runs put to sleep per batch, because busy runs compete with them for the log and CPU. */
+  /**
+   * The maximum number of runs put to sleep per batch, because busy runs compete with them for the
+   * log and CPU.
+   */
   static final int SLEEP_BATCH_SIZE = 200;
 
   /** The maximum number of branches whose activities are stored while their run sleeps. */
   static final int MAX_STORED_ACTIVITIES = 10;
 
   /**
-   * The maximum number of effects of a sleeping run that may wait for permits. Each grant wakes all branches and
-   * rewrites the list of queue positions.
+   * The maximum number of effects of a sleeping run that may wait for permits. Each grant wakes all
+   * branches and rewrites the list of queue positions.
    */
   private static final int MAX_AWAITED_PERMITS = 100;
 
-  /** The minimum delay between sweeps for idle runs, and the delay between the batches of one sweep. */
+  /**
+   * The minimum delay between sweeps for idle runs, and the delay between the batches of one sweep.
+   */
   private static final long MIN_SWEEP_MS = 20;
 
   private static final Logger LOG = QueuedLog.of(SleepingRuns.class);
@@ -87,7 +95,10 @@ public final class SleepingRuns implements SleepScheduler {
     this.memory = memory;
   }
 
-  /** Called when this node becomes the active leader, which is responsible for waking all sleeping runs. */
+  /**
+   * Called when this node becomes the active leader, which is responsible for waking all sleeping
+   * runs.
+   */
   void activate() {
     earliestWakeMs = Long.MIN_VALUE;
     scheduleCheck(0);
@@ -150,12 +161,22 @@ public final class SleepingRuns implements SleepScheduler {
     return idle != null;
   }
 
-  /** Proposes that a run goes to sleep. If the proposal is refused, the next sweep finds the run again. */
+  /**
+   * Proposes that a run goes to sleep. If the proposal is refused, the next sweep finds the run
+   * again.
+   */
   private void proposeSleep(RunHost host, IdleState idle, long nowMs) {
     services.propose(
         new Command.Sleep(
-            nowMs, host.info().run(), host.info().slot(), idle.epoch(), idle.revision(), idle.untilMs(), activities(host),
-            services.ownership().self(), idle.awaitedPermits()));
+            nowMs,
+            host.info().run(),
+            host.info().slot(),
+            idle.epoch(),
+            idle.revision(),
+            idle.untilMs(),
+            activities(host),
+            services.ownership().self(),
+            idle.awaitedPermits()));
   }
 
   /**
@@ -167,7 +188,8 @@ public final class SleepingRuns implements SleepScheduler {
    * @param epoch the epoch under which this process owns the run
    * @param awaitedPermits the permits that its effects are waiting for
    */
-  private record IdleState(long nanos, long untilMs, long revision, long epoch, List<Long> awaitedPermits) {}
+  private record IdleState(
+      long nanos, long untilMs, long revision, long epoch, List<Long> awaitedPermits) {}
 
   /**
    * Sends the deferred permit requests of a waiting run, and returns its wait state.
@@ -182,16 +204,27 @@ public final class SleepingRuns implements SleepScheduler {
       Residency.Suspension suspension = host.residency().suspension();
       if (suspension != null) {
         long wakeMs = Math.min(suspension.untilMs(), host.info().origin().deadlineMs());
-        return idleState(host, minSleepMs, services.runtime().nanoTime() - suspension.sinceNanos(), wakeMs, List.of());
+        return idleState(
+            host,
+            minSleepMs,
+            services.runtime().nanoTime() - suspension.sinceNanos(),
+            wakeMs,
+            List.of());
       }
       Incarnation incarnation = host.incarnation();
-      if (!host.isActive() || incarnation == null || host.isClosed() || !incarnation.allConfirmed()) {
+      if (!host.isActive()
+          || incarnation == null
+          || host.isClosed()
+          || !incarnation.allConfirmed()) {
         return null;
       }
       long nowNanos = services.runtime().nanoTime();
       long untilMs = host.info().origin().deadlineMs();
       long idleNanos = Long.MAX_VALUE;
-      if (incarnation.branches().stream().filter(branch -> branch.effects().awaitedPermit() != null).count() > MAX_AWAITED_PERMITS) {
+      if (incarnation.branches().stream()
+              .filter(branch -> branch.effects().awaitedPermit() != null)
+              .count()
+          > MAX_AWAITED_PERMITS) {
         return null;
       }
       List<Long> awaitedPermits = new ArrayList<>();
@@ -218,19 +251,25 @@ public final class SleepingRuns implements SleepScheduler {
     }
   }
 
-  private @Nullable IdleState idleState(RunHost host, long minSleepMs, long idleNanos, long untilMs, List<Long> awaitedPermits) {
-    return untilMs - services.clock().nowMs() < minSleepMs ? null : new IdleState(idleNanos, untilMs, host.revision(), host.activeEpoch(), awaitedPermits);
+  private @Nullable IdleState idleState(
+      RunHost host, long minSleepMs, long idleNanos, long untilMs, List<Long> awaitedPermits) {
+    return untilMs - services.clock().nowMs() < minSleepMs
+        ? null
+        : new IdleState(idleNanos, untilMs, host.revision(), host.activeEpoch(), awaitedPermits);
   }
 
   /**
-   * Returns a run's activities, which cannot be derived once its threads are gone. Release 0.1.0 cannot store them.
+   * Returns a run's activities, which cannot be derived once its threads are gone. Release 0.1.0
+   * cannot store them.
    */
   private List<RunActivity> activities(RunHost host) {
     if (services.capabilities().format() == Format.FIRST) {
       return List.of();
     }
     try (ShortLock _ = host.hold()) {
-      return host.residency().suspension() != null ? host.residency().activities() : new LiveRun(host, services, "").activities(MAX_STORED_ACTIVITIES);
+      return host.residency().suspension() != null
+          ? host.residency().activities()
+          : new LiveRun(host, services, "").activities(MAX_STORED_ACTIVITIES);
     }
   }
 
@@ -249,7 +288,9 @@ public final class SleepingRuns implements SleepScheduler {
   private long delayMs() {
     long nowMs = services.clock().nowMs();
     long earliest = earliestWakeMs;
-    return earliest <= nowMs ? 0 : Math.clamp(earliest - nowMs - wakeAheadMs, 0, services.runtime().longestWaitMs());
+    return earliest <= nowMs
+        ? 0
+        : Math.clamp(earliest - nowMs - wakeAheadMs, 0, services.runtime().longestWaitMs());
   }
 
   private void scheduleCheck(long delayMs) {
@@ -284,7 +325,10 @@ public final class SleepingRuns implements SleepScheduler {
       checking.set(false);
       if (services.proposer().isLeader()) {
         // The next write to the store fails too, and stops the node.
-        LOG.warn("node {} could not scan for sleeping runs that are due", services.config().node(), failed);
+        LOG.warn(
+            "node {} could not scan for sleeping runs that are due",
+            services.config().node(),
+            failed);
       }
     }
   }
@@ -293,9 +337,12 @@ public final class SleepingRuns implements SleepScheduler {
     long untilMs = services.clock().nowMs() + wakeAheadMs + 1;
     // Reset before reading, so that a run that goes to sleep concurrently can lower it.
     earliestWakeMs = RunHead.NEVER;
-    List<DueIndex.SleepingRun> due = services.reader().dueIndex().runsToWake(untilMs, memory.limitWaking(WAKE_BATCH_SIZE));
+    List<DueIndex.SleepingRun> due =
+        services.reader().dueIndex().runsToWake(untilMs, memory.limitWaking(WAKE_BATCH_SIZE));
     for (DueIndex.SleepingRun run : due) {
-      services.proposer().propose(new Command.Wake(services.clock().nowMs(), run.run(), run.slot()));
+      services
+          .proposer()
+          .propose(new Command.Wake(services.clock().nowMs(), run.run(), run.slot()));
     }
     boolean more = !due.isEmpty();
     long next = more ? Long.MIN_VALUE : services.reader().dueIndex().nextWakeMs();

@@ -15,12 +15,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Hands off slots to other processes without interrupting or repeating a side effect. Rule <b>Give</b>: a slot is
- * handed off only while none of its runs has an effect or its outcome in flight, and no effect starts in the slot
- * until the fate of the command is known.
+ * Hands off slots to other processes without interrupting or repeating a side effect. Rule
+ * <b>Give</b>: a slot is handed off only while none of its runs has an effect or its outcome in
+ * flight, and no effect starts in the slot until the fate of the command is known.
  *
- * <p>Slots with open runs are chosen in proportion to their number; otherwise constantly busy slots would never move.
- * A slot with a running effect is handed off when the effect has ended; see {@code EffectGuard}.
+ * <p>Slots with open runs are chosen in proportion to their number; otherwise constantly busy slots
+ * would never move. A slot with a running effect is handed off when the effect has ended; see
+ * {@code EffectGuard}.
  */
 final class SlotHandoff {
   /** How long a pending handoff waits for effects to end. */
@@ -28,7 +29,10 @@ final class SlotHandoff {
 
   private static final long RETRY_MS = 10;
 
-  /** The pause after a handoff, per awake run: every node visits all its runs when the owner table changes. */
+  /**
+   * The pause after a handoff, per awake run: every node visits all its runs when the owner table
+   * changes.
+   */
   private static final long PAUSE_PER_RUN_NANOS = 10_000;
 
   private final RunServices services;
@@ -68,13 +72,18 @@ final class SlotHandoff {
     Ownership ownership = services.ownership();
     OwnerTable owners;
     BitSet slots;
-    // A closing process retries shortly. Until then, skip busy slots so that they do not displace idle ones.
-    BitSet waiting = services.effectGuard().isDrainingAll() ? busySlots(ownership.owners().slots(ownership.self())) : new BitSet();
+    // A closing process retries shortly. Until then, skip busy slots so that they do not displace
+    // idle ones.
+    BitSet waiting =
+        services.effectGuard().isDrainingAll()
+            ? busySlots(ownership.owners().slots(ownership.self()))
+            : new BitSet();
     synchronized (this) {
       if (!slotsInFlight.isEmpty()) {
         return;
       }
-      // Read the table only now. With an older one, a slot could be handed off twice; the second command would change
+      // Read the table only now. With an older one, a slot could be handed off twice; the second
+      // command would change
       // nothing, so no event would ever release the slot.
       owners = ownership.owners();
       BitSet own = owners.slots(ownership.self());
@@ -105,8 +114,8 @@ final class SlotHandoff {
   }
 
   /**
-   * Fills {@code chosen} to {@code most} slots, keeping earlier choices and including slots with open runs in
-   * proportion.
+   * Fills {@code chosen} to {@code most} slots, keeping earlier choices and including slots with
+   * open runs in proportion.
    */
   private void choose(BitSet chosen, BitSet own, int maxSlots) {
     for (int surplus = chosen.cardinality() - maxSlots; surplus > 0; surplus--) {
@@ -116,7 +125,8 @@ final class SlotHandoff {
     hosts.forEach(host -> open.set(host.info().ownerSlot()));
     open.and(own);
     int size = own.cardinality();
-    fillUpTo(chosen, open, size == 0 ? 0 : Math.ceilDiv((long) maxSlots * open.cardinality(), size));
+    fillUpTo(
+        chosen, open, size == 0 ? 0 : Math.ceilDiv((long) maxSlots * open.cardinality(), size));
     BitSet rest = (BitSet) own.clone();
     rest.andNot(open);
     fillUpTo(chosen, rest, maxSlots);
@@ -126,7 +136,9 @@ final class SlotHandoff {
   /** Adds from {@code slots} until {@code chosen} has {@code most} slots. */
   private static void fillUpTo(BitSet chosen, BitSet slots, long maxSlots) {
     int count = chosen.cardinality();
-    for (int slot = slots.nextSetBit(0); slot >= 0 && count < maxSlots; slot = slots.nextSetBit(slot + 1)) {
+    for (int slot = slots.nextSetBit(0);
+        slot >= 0 && count < maxSlots;
+        slot = slots.nextSetBit(slot + 1)) {
       if (!chosen.get(slot)) {
         chosen.set(slot);
         count++;
@@ -134,7 +146,9 @@ final class SlotHandoff {
     }
   }
 
-  /** Hands off the pending slots whose effects have ended. No new effect has started in them since. */
+  /**
+   * Hands off the pending slots whose effects have ended. No new effect has started in them since.
+   */
   void handOffReadySlots() {
     OwnerTable owners;
     BitSet slots;
@@ -154,7 +168,9 @@ final class SlotHandoff {
         free.and(eligibleSlots);
         lost.andNot(free);
       } else {
-        services.effectGuard().setPendingHandoff(new BitSet(), 0); // The target has died in the meantime.
+        services
+            .effectGuard()
+            .setPendingHandoff(new BitSet(), 0); // The target has died in the meantime.
       }
       slotsInFlight = slots;
       baseVersion = owners.version();
@@ -178,19 +194,24 @@ final class SlotHandoff {
 
   private void propose(BitSet slots, Holder to, OwnerTable owners) {
     BitSet busy = busySlots(slots);
-    services.effectGuard().addPendingHandoff(busy); // Their effects have ended, but the outcomes are not applied yet.
+    services
+        .effectGuard()
+        .addPendingHandoff(busy); // Their effects have ended, but the outcomes are not applied yet.
     release(busy);
     BitSet given = (BitSet) slots.clone();
     given.andNot(busy);
     if (given.isEmpty()) {
       return;
     }
-    services.effectGuard().delayHandoffUntil(services.runtime().nanoTime() + hosts.size() * PAUSE_PER_RUN_NANOS);
+    services
+        .effectGuard()
+        .delayHandoffUntil(services.runtime().nanoTime() + hosts.size() * PAUSE_PER_RUN_NANOS);
     long nowMs = services.clock().nowMs();
     services
         .proposer()
         .proposeAsOwner(
-            new Command.AssignSlots(nowMs, owners.version(), List.of(new Command.AssignSlots.Assignment(given, to))),
+            new Command.AssignSlots(
+                nowMs, owners.version(), List.of(new Command.AssignSlots.Assignment(given, to))),
             new ProposalListener() {
               @Override
               public void appended(long term, long index) {
@@ -205,15 +226,17 @@ final class SlotHandoff {
   }
 
   /**
-   * Releases the slots whose handoff is decided, after a possible change of the owner table. A handoff is decided if
-   * another process owns the slot, or if this process owns it under a newer epoch. In both cases the command can no
-   * longer affect the slot, even if it is still in flight.
+   * Releases the slots whose handoff is decided, after a possible change of the owner table. A
+   * handoff is decided if another process owns the slot, or if this process owns it under a newer
+   * epoch. In both cases the command can no longer affect the slot, even if it is still in flight.
    */
   void ownershipChanged() {
     BitSet decided = new BitSet();
     synchronized (this) {
       targetHadSlots |= target != null && services.ownership().owners().owners().contains(target);
-      for (int slot = slotsInFlight.nextSetBit(0); slot >= 0; slot = slotsInFlight.nextSetBit(slot + 1)) {
+      for (int slot = slotsInFlight.nextSetBit(0);
+          slot >= 0;
+          slot = slotsInFlight.nextSetBit(slot + 1)) {
         long epoch = services.ownership().epoch(slot);
         decided.set(slot, epoch == Ownership.PASSIVE || epoch > baseVersion);
       }

@@ -18,11 +18,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * Determines which path open runs take at a {@code changed} call by replaying their journals.
  *
- * <p>The journal records only the new path. A run on the old path has no entry for the call, just like a run that has
- * not reached it, and only the code knows where the call is. A probe therefore replays the run, sleeping or not, in a
- * separate replica that never becomes active.
+ * <p>The journal records only the new path. A run on the old path has no entry for the call, just
+ * like a run that has not reached it, and only the code knows where the call is. A probe therefore
+ * replays the run, sleeping or not, in a separate replica that never becomes active.
  *
- * <p>Results are cached briefly and only for requested runs; they are not part of the replicated state. Thread-safe.
+ * <p>Results are cached briefly and only for requested runs; they are not part of the replicated
+ * state. Thread-safe.
  */
 public final class VersionProbe {
   /** The maximum number of concurrent replays. */
@@ -37,7 +38,10 @@ public final class VersionProbe {
   /** A replay that takes longer than this is abandoned. */
   private static final long REPLAY_TIMEOUT_NANOS = 5_000_000_000L;
 
-  /** The maximum number of change IDs remembered. More than this means computed IDs, which are rarely searched for. */
+  /**
+   * The maximum number of change IDs remembered. More than this means computed IDs, which are
+   * rarely searched for.
+   */
   private static final int MAX_CHANGE_IDS = 10_000;
 
   private record Key(String changeId, long run) {}
@@ -89,7 +93,17 @@ public final class VersionProbe {
       this.changeId = changeId;
       RunServices probeServices = services.withOnlyListener(this);
       RunHead head = services.reader().headOrNull(info.slot(), info.run());
-      host = head == null ? null : new RunHost(probeServices, info, head, new RunCode(probeServices, info), Ownership.PASSIVE, sleeping, watchdog);
+      host =
+          head == null
+              ? null
+              : new RunHost(
+                  probeServices,
+                  info,
+                  head,
+                  new RunCode(probeServices, info),
+                  Ownership.PASSIVE,
+                  sleeping,
+                  watchdog);
     }
 
     @Override
@@ -103,7 +117,10 @@ public final class VersionProbe {
       }
     }
 
-    /** Returns the result, or null while the replay is in progress. Ends the replay once it completes or times out. */
+    /**
+     * Returns the result, or null while the replay is in progress. Ends the replay once it
+     * completes or times out.
+     */
     @Nullable ChangePath pollResult() {
       if (result == null) {
         Boolean replayed = host == null ? Boolean.FALSE : host.isReplayComplete();
@@ -134,7 +151,10 @@ public final class VersionProbe {
     }
   }
 
-  /** Returns which path a run takes, starting a replay if necessary. Returns null if the caller must retry. */
+  /**
+   * Returns which path a run takes, starting a replay if necessary. Returns null if the caller must
+   * retry.
+   */
   synchronized @Nullable ChangePath probe(RunInfo info, String changeId) {
     lastRequestNanos = services.runtime().nanoTime();
     Key key = new Key(changeId, info.run());
@@ -170,7 +190,9 @@ public final class VersionProbe {
   }
 
   private synchronized void sweep() {
-    sweeping = !replays.isEmpty() && services.runtime().nanoTime() - lastRequestNanos < CACHE_IDLE_MS * 1_000_000;
+    sweeping =
+        !replays.isEmpty()
+            && services.runtime().nanoTime() - lastRequestNanos < CACHE_IDLE_MS * 1_000_000;
     if (sweeping) {
       services.runtime().schedulePoll(CACHE_IDLE_MS, this::sweep);
     } else {
@@ -178,7 +200,10 @@ public final class VersionProbe {
     }
   }
 
-  /** Discards a result after its search has completed, so that the next search replays the run again. */
+  /**
+   * Discards a result after its search has completed, so that the next search replays the run
+   * again.
+   */
   synchronized void invalidate(long run, String changeId) {
     ProbeReplay over = replays.remove(new Key(changeId, run));
     if (over != null) {

@@ -1,6 +1,6 @@
 /**
- * Manages all runs of a node: creates and drops replicas, puts runs to sleep, reports blocked runs, hands off slots and
- * deletes expired runs. Start with {@code Runs}.
+ * Manages all runs of a node: creates and drops replicas, puts runs to sleep, reports blocked runs,
+ * hands off slots and deletes expired runs. Start with {@code Runs}.
  */
 @ApiStatus.Internal
 @NullMarked

@@ -35,13 +35,15 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Acquires and releases queue permits for the side effects of this process. An effect requests a permit before it
- * runs. The permit is released when the body has actually returned, regardless of who owns the workflow by then.
+ * Acquires and releases queue permits for the side effects of this process. An effect requests a
+ * permit before it runs. The permit is released when the body has actually returned, regardless of
+ * who owns the workflow by then.
  *
- * <p>Requests and releases are commands sent through the {@linkplain Ownership#relay relay}, which orders and batches
- * them and reports losses. Responses arrive as applied events. A permit that is no longer wanted when it is granted is
- * released at once, so none leaks if commands are lost, repeated or replaced by a snapshot. Under load most effects
- * need no command: see {@link PermitCache}.
+ * <p>Requests and releases are commands sent through the {@linkplain Ownership#relay relay}, which
+ * orders and batches them and reports losses. Responses arrive as applied events. A permit that is
+ * no longer wanted when it is granted is released at once, so none leaks if commands are lost,
+ * repeated or replaced by a snapshot. Under load most effects need no command: see {@link
+ * PermitCache}.
  *
  * <p>Thread-safe. Runs are woken without holding the lock.
  */
@@ -49,16 +51,24 @@ public final class EffectPermits implements LingerBuffer.Sender {
   /** Heartbeats sent per permit timeout. */
   private static final int HEARTBEATS_PER_TIMEOUT = 6;
 
-  /** An effect starts only if the last heartbeat is no older than the permit timeout divided by this number. */
+  /**
+   * An effect starts only if the last heartbeat is no older than the permit timeout divided by this
+   * number.
+   */
   private static final int HEARTBEAT_AGE_DIVISOR = 3;
 
   /** The delay before repeating a request to a queue that is missing, full or draining. */
   static final long REJECTED_RETRY_MS = 1_000;
 
-  /** How long a permit is kept for a run that is being rebuilt and has to replay up to the effect. */
+  /**
+   * How long a permit is kept for a run that is being rebuilt and has to replay up to the effect.
+   */
   private static final long DETACHED_RETENTION_MS = 5_000;
 
-  /** The time after which a woken run is late in claiming its queue position: half the time a permit is reserved. */
+  /**
+   * The time after which a woken run is late in claiming its queue position: half the time a permit
+   * is reserved.
+   */
   public static final long LATE_CLAIM_MS = 5_000;
 
   /** The delay before a lost command is sent again. */
@@ -76,7 +86,10 @@ public final class EffectPermits implements LingerBuffer.Sender {
 
   private final LingerBuffer lingerBuffer;
 
-  /** Permits whose bodies have returned. They are released with the next request or outcome, or after lingering. */
+  /**
+   * Permits whose bodies have returned. They are released with the next request or outcome, or
+   * after lingering.
+   */
   private final Queue<Long> pendingReleases = new ConcurrentLinkedQueue<>();
 
   /** Events from the entries that are being applied. Apply thread only. */
@@ -94,7 +107,9 @@ public final class EffectPermits implements LingerBuffer.Sender {
   @GuardedBy("lock")
   private final Map<Long, List<PermitRequest>> detachedByRun = new HashMap<>();
 
-  /** The numbers of granted permits that may not be used until another heartbeat has been applied. */
+  /**
+   * The numbers of granted permits that may not be used until another heartbeat has been applied.
+   */
   @GuardedBy("lock")
   private final List<Long> unconfirmed = new ArrayList<>();
 
@@ -119,10 +134,17 @@ public final class EffectPermits implements LingerBuffer.Sender {
 
   @GuardedBy("lock")
   private boolean shuttingDown;
+
   private volatile boolean stopped;
 
-  public EffectPermits(EngineRuntime runtime, Ownership ownership, GroupClock clock, ClusterCapabilities capabilities, StateReader reader,
-      LingerBuffer lingerBuffer, int busyEffects) {
+  public EffectPermits(
+      EngineRuntime runtime,
+      Ownership ownership,
+      GroupClock clock,
+      ClusterCapabilities capabilities,
+      StateReader reader,
+      LingerBuffer lingerBuffer,
+      int busyEffects) {
     this.lingerBuffer = lingerBuffer;
     this.runtime = runtime;
     this.ownership = ownership;
@@ -136,19 +158,28 @@ public final class EffectPermits implements LingerBuffer.Sender {
   /** The location of an effect in its run. */
   private record EffectLocation(long run, BranchPath branch, long position) {}
 
-  /** How a request is tied to the thread of its run. This is independent of its {@link RequestState}. */
+  /**
+   * How a request is tied to the thread of its run. This is independent of its {@link
+   * RequestState}.
+   */
   private enum Attachment {
     /** A thread waits for the permit and can use a cached one immediately. */
     ATTACHED,
-    /** The run may be suspended until the group grants the permit, so the request gets no cached permit. */
+    /**
+     * The run may be suspended until the group grants the permit, so the request gets no cached
+     * permit.
+     */
     SUSPENDABLE,
-    /** The thread was discarded, and the request is in {@link #detachedByRun} until the rebuilt run resumes it. */
+    /**
+     * The thread was discarded, and the request is in {@link #detachedByRun} until the rebuilt run
+     * resumes it.
+     */
     DETACHED
   }
 
   /**
-   * An effect's request for a permit, and the permit once it is granted: see {@link RequestState}. It is modified only
-   * under the lock of {@link EffectPermits}.
+   * An effect's request for a permit, and the permit once it is granted: see {@link RequestState}.
+   * It is modified only under the lock of {@link EffectPermits}.
    */
   public final class PermitRequest {
     private final QueueEntry entry;
@@ -165,7 +196,8 @@ public final class EffectPermits implements LingerBuffer.Sender {
     /** The permit is usable after a heartbeat at or after this time. Written before the state. */
     private volatile long minHeartbeatMs;
 
-    private PermitRequest(QueueEntry entry, RunInfo run, String effect, EffectLocation location, Runnable wake) {
+    private PermitRequest(
+        QueueEntry entry, RunInfo run, String effect, EffectLocation location, Runnable wake) {
       this.entry = entry;
       ownerSlot = run.ownerSlot();
       this.run = new Command.RunRef(run.run(), run.slot());
@@ -177,7 +209,14 @@ public final class EffectPermits implements LingerBuffer.Sender {
     private void transitionTo(RequestState next) {
       if (!state.canBecome(next)) {
         throw new IllegalStateException(
-            "the permit request of effect " + effect + " in run " + run.run() + " cannot go from " + state + " to " + next);
+            "the permit request of effect "
+                + effect
+                + " in run "
+                + run.run()
+                + " cannot go from "
+                + state
+                + " to "
+                + next);
       }
       state = next;
     }
@@ -197,20 +236,24 @@ public final class EffectPermits implements LingerBuffer.Sender {
 
     /** Returns whether the permit is granted and usable. */
     public boolean isGranted() {
-      // Read the heartbeat first: a lost permit is marked as not granted before the next heartbeat is recorded.
+      // Read the heartbeat first: a lost permit is marked as not granted before the next heartbeat
+      // is recorded.
       long heartbeatMs = lastHeartbeatMs;
       return state.holdsPermit() && heartbeatMs >= minHeartbeatMs;
     }
 
     /**
-     * Returns whether the body may start now: the permit will last long enough even if this process crashes or is
-     * partitioned.
+     * Returns whether the body may start now: the permit will last long enough even if this process
+     * crashes or is partitioned.
      */
     public boolean isSafeToStart() {
       return hasRecentHeartbeat() && isGranted();
     }
 
-    /** Returns the number of the request if it awaits the group's response, which would wake a sleeping run. */
+    /**
+     * Returns the number of the request if it awaits the group's response, which would wake a
+     * sleeping run.
+     */
     public OptionalLong pendingNumber() {
       lock.lock();
       try {
@@ -220,7 +263,10 @@ public final class EffectPermits implements LingerBuffer.Sender {
       }
     }
 
-    /** Makes the request independent of the run's thread: sends it if it was deferred, and forgoes cached permits. */
+    /**
+     * Makes the request independent of the run's thread: sends it if it was deferred, and forgoes
+     * cached permits.
+     */
     public void prepareToSuspend() {
       lock.lock();
       try {
@@ -251,7 +297,10 @@ public final class EffectPermits implements LingerBuffer.Sender {
       }
     }
 
-    /** Detaches the request from a thread that is being discarded. The rebuilt run finds it again on this node. */
+    /**
+     * Detaches the request from a thread that is being discarded. The rebuilt run finds it again on
+     * this node.
+     */
     public void detach() {
       // The request must not keep the discarded thread in memory.
       wake = () -> {};
@@ -296,7 +345,9 @@ public final class EffectPermits implements LingerBuffer.Sender {
       }
     }
 
-    /** Delays the release after an interrupt: the remote service may still be processing the call. */
+    /**
+     * Delays the release after an interrupt: the remote service may still be processing the call.
+     */
     public void releaseAfterInterrupt(long beganMs) {
       long leftMs = beganMs + reader.permitRetentionMs(entry.queue()) - clock.nowMs();
       if (leftMs > 0) {
@@ -342,7 +393,10 @@ public final class EffectPermits implements LingerBuffer.Sender {
       next.wake.run();
     }
 
-    /** Releases the permit or withdraws the request. Idempotent; ignores a {@linkplain #detach detached} request. */
+    /**
+     * Releases the permit or withdraws the request. Idempotent; ignores a {@linkplain #detach
+     * detached} request.
+     */
     public void release() {
       lock.lock();
       try {
@@ -360,14 +414,24 @@ public final class EffectPermits implements LingerBuffer.Sender {
   }
 
   /**
-   * Requests a permit for the effect at a position of a run, or resumes the request of an earlier incarnation.
+   * Requests a permit for the effect at a position of a run, or resumes the request of an earlier
+   * incarnation.
    *
-   * @param claims whether the run may have kept a queue position while it slept; if so, the request goes to the group
-   *     and takes no cached permit
+   * @param claims whether the run may have kept a queue position while it slept; if so, the request
+   *     goes to the group and takes no cached permit
    * @param wake called when the permit is granted
    */
-  public PermitRequest request(QueueEntry entry, RunInfo run, String effect, BranchPath branch, long position, boolean claims, Runnable wake) {
-    PermitRequest request = new PermitRequest(entry, run, effect, new EffectLocation(run.run(), branch, position), wake);
+  public PermitRequest request(
+      QueueEntry entry,
+      RunInfo run,
+      String effect,
+      BranchPath branch,
+      long position,
+      boolean claims,
+      Runnable wake) {
+    PermitRequest request =
+        new PermitRequest(
+            entry, run, effect, new EffectLocation(run.run(), branch, position), wake);
     long toSend = PermitCache.NONE;
     lock.lock();
     try {
@@ -376,7 +440,9 @@ public final class EffectPermits implements LingerBuffer.Sender {
       if (earlier != null) {
         removeDetached(earlier);
       }
-      if (earlier != null && earlier.state != RequestState.REJECTED && earlier.entry.equals(entry)) {
+      if (earlier != null
+          && earlier.state != RequestState.REJECTED
+          && earlier.entry.equals(entry)) {
         request.resume(earlier);
         requests.put(request.number, request);
       } else {
@@ -398,13 +464,16 @@ public final class EffectPermits implements LingerBuffer.Sender {
     } finally {
       lock.unlock();
     }
-    // Sent without the lock, because waking the driver may preempt this thread. If the request is withdrawn in the
+    // Sent without the lock, because waking the driver may preempt this thread. If the request is
+    // withdrawn in the
     // meantime, the permit is released again when it is granted.
     send(request, toSend);
     return request;
   }
 
-  /** Returns whether an effect with this queue entry is likely to get a cached permit without delay. */
+  /**
+   * Returns whether an effect with this queue entry is likely to get a cached permit without delay.
+   */
   public boolean isLikelyCached(QueueEntry entry) {
     if (!entry.key().isEmpty()) {
       return false;
@@ -450,14 +519,18 @@ public final class EffectPermits implements LingerBuffer.Sender {
     lock.lock();
     try {
       if (!detachedByRun.isEmpty()) {
-        List.copyOf(detachedByRun.getOrDefault(run, List.of())).forEach(PermitRequest::releaseIfDetached);
+        List.copyOf(detachedByRun.getOrDefault(run, List.of()))
+            .forEach(PermitRequest::releaseIfDetached);
       }
     } finally {
       lock.unlock();
     }
   }
 
-  /** Releases the detached requests of runs that have moved to other processes, which request their own permits. */
+  /**
+   * Releases the detached requests of runs that have moved to other processes, which request their
+   * own permits.
+   */
   public void onOwnershipChanged() {
     List<PermitRequest> all;
     lock.lock();
@@ -473,7 +546,8 @@ public final class EffectPermits implements LingerBuffer.Sender {
     }
   }
 
-  // ------------------------------------------------------------------------------------------ with the lock
+  // ------------------------------------------------------------------------------------------ with
+  // the lock
 
   /** Closes and unregisters a request. Sends nothing. */
   @GuardedBy("lock")
@@ -531,8 +605,8 @@ public final class EffectPermits implements LingerBuffer.Sender {
   }
 
   /**
-   * Registers a request and returns the number to {@linkplain #send(PermitRequest, long) send}, or {@link PermitCache#NONE} if
-   * the cluster does not support queues yet.
+   * Registers a request and returns the number to {@linkplain #send(PermitRequest, long) send}, or
+   * {@link PermitCache#NONE} if the cluster does not support queues yet.
    */
   @GuardedBy("lock")
   private long registerRequest(PermitRequest request) {
@@ -553,7 +627,12 @@ public final class EffectPermits implements LingerBuffer.Sender {
     request.transitionTo(RequestState.REJECTED);
     if (!request.rejectionLogged) {
       request.rejectionLogged = true;
-      LOG.warn("effect {} of run {} waits for queue {}: {}", request.effect, request.run.run(), request.entry.queue(), why);
+      LOG.warn(
+          "effect {} of run {} waits for queue {}: {}",
+          request.effect,
+          request.run.run(),
+          request.entry.queue(),
+          why);
     }
     long number = request.number;
     runtime.schedule(REJECTED_RETRY_MS, () -> retryRejected(request, number));
@@ -571,7 +650,10 @@ public final class EffectPermits implements LingerBuffer.Sender {
     }
   }
 
-  /** Replaces a request that the group may not know with a new one. The old request may still be in flight. */
+  /**
+   * Replaces a request that the group may not know with a new one. The old request may still be in
+   * flight.
+   */
   @GuardedBy("lock")
   private void replaceRequest(PermitRequest request) {
     if (!stopped && request.state.isBeforeStart()) {
@@ -589,7 +671,8 @@ public final class EffectPermits implements LingerBuffer.Sender {
     sendRelease(List.of(number));
   }
 
-  // ------------------------------------------------------------------------------- with the lock or without
+  // ------------------------------------------------------------------------------- with the lock
+  // or without
 
   private void sendRelease(List<Long> all) {
     if (!all.isEmpty()) {
@@ -603,7 +686,8 @@ public final class EffectPermits implements LingerBuffer.Sender {
     }
     List<Long> with = takePendingReleases();
     send(
-        new Command.RequestPermit(clock.nowMs(), self, number, request.entry, request.run, request.effect, with),
+        new Command.RequestPermit(
+            clock.nowMs(), self, number, request.entry, request.run, request.effect, with),
         () -> {
           sendRelease(with);
           ifRegistered(number, () -> send(request, number));
@@ -611,7 +695,9 @@ public final class EffectPermits implements LingerBuffer.Sender {
   }
 
   private void reportHolder(long number, Command.RunRef run, String effect, long passes) {
-    send(new Command.TransferPermit(clock.nowMs(), self, number, run, effect, passes), () -> ifRegistered(number, () -> reportHolder(number, run, effect, passes)));
+    send(
+        new Command.TransferPermit(clock.nowMs(), self, number, run, effect, passes),
+        () -> ifRegistered(number, () -> reportHolder(number, run, effect, passes)));
   }
 
   private void ifRegistered(long number, Runnable action) {
@@ -645,12 +731,14 @@ public final class EffectPermits implements LingerBuffer.Sender {
             });
   }
 
-  // --------------------------------------------------------------------------------------- periodic tasks
+  // ---------------------------------------------------------------------------------------
+  // periodic tasks
 
   @GuardedBy("lock")
   private void scheduleHeartbeat() {
     if (heartbeatTimer == null) {
-      heartbeatTimer = runtime.schedule(permitTimeoutMs / HEARTBEATS_PER_TIMEOUT, this::sendHeartbeat);
+      heartbeatTimer =
+          runtime.schedule(permitTimeoutMs / HEARTBEATS_PER_TIMEOUT, this::sendHeartbeat);
     }
   }
 
@@ -688,7 +776,8 @@ public final class EffectPermits implements LingerBuffer.Sender {
     }
   }
 
-  @SuppressWarnings("GuardedBy") // The cache is guarded by the lock, so it calls back with the lock held.
+  @SuppressWarnings(
+      "GuardedBy") // The cache is guarded by the lock, so it calls back with the lock held.
   private final class CacheCallbacks implements PermitCache.Callbacks {
     @Override
     public boolean isWaiting(long number) {
@@ -730,7 +819,8 @@ public final class EffectPermits implements LingerBuffer.Sender {
     }
   }
 
-  // ---------------------------------------------------------------------------------------- the apply thread
+  // ---------------------------------------------------------------------------------------- the
+  // apply thread
 
   /** Buffers an event if it is addressed to this process. */
   public void enqueueEvent(Holder holder, Applied event) {
@@ -742,16 +832,19 @@ public final class EffectPermits implements LingerBuffer.Sender {
   /** Buffers an event for {@link #processEvents}. */
   public void enqueueEvent(Applied event) {
     pendingEvents.add(event);
-    if (event instanceof Applied.PermitReuseChanged changed && changed.reuse() == PermitReuse.NONE) {
+    if (event instanceof Applied.PermitReuseChanged changed
+        && changed.reuse() == PermitReuse.NONE) {
       // A run that the next entry wakes must not find a permit that is still cached.
       processEvents();
     }
   }
 
   /**
-   * Drops the requests whose queue positions a sleeping run has kept. Not buffered: the next entry may wake the run.
+   * Drops the requests whose queue positions a sleeping run has kept. Not buffered: the next entry
+   * may wake the run.
    *
-   * @param stillLoaded whether the run's replica is still loaded, so that its effects have to claim the positions
+   * @param stillLoaded whether the run's replica is still loaded, so that its effects have to claim
+   *     the positions
    */
   public void onPositionsKept(Applied.WaitersParked kept, boolean stillLoaded) {
     if (!kept.holder().equals(self)) {
@@ -773,8 +866,8 @@ public final class EffectPermits implements LingerBuffer.Sender {
   }
 
   /**
-   * Processes the buffered events in order. Runs are woken last, because a run that preempted this thread earlier
-   * would block on the lock.
+   * Processes the buffered events in order. Runs are woken last, because a run that preempted this
+   * thread earlier would block on the lock.
    */
   public void processEvents() {
     if (pendingEvents.isEmpty()) {
@@ -789,7 +882,8 @@ public final class EffectPermits implements LingerBuffer.Sender {
           case Applied.HolderHeartbeat seen -> onHeartbeatApplied(seen, woken);
           case Applied.PermitsRevoked lost -> onPermitsLost(lost, woken);
           // Contention for the queue's permits has changed.
-          case Applied.PermitReuseChanged changed -> cache.onLendingChanged(changed.queue(), changed.reuse());
+          case Applied.PermitReuseChanged changed ->
+              cache.onLendingChanged(changed.queue(), changed.reuse());
           default -> throw new IllegalStateException(event + " is not a permit event");
         }
       }
@@ -827,7 +921,8 @@ public final class EffectPermits implements LingerBuffer.Sender {
   }
 
   @GuardedBy("lock")
-  private void markGranted(PermitRequest request, Applied.PermitDecision decision, List<PermitRequest> woken) {
+  private void markGranted(
+      PermitRequest request, Applied.PermitDecision decision, List<PermitRequest> woken) {
     request.minHeartbeatMs = decision.requiredHeartbeatMs();
     // The response to a command that was sent twice finds the permit granted already.
     if (request.state.isWaiting()) {
@@ -867,7 +962,9 @@ public final class EffectPermits implements LingerBuffer.Sender {
     boolean sooner = seen.timeoutMs() < permitTimeoutMs;
     permitTimeoutMs = seen.timeoutMs();
     if (!before) {
-      requests.values().stream().filter(request -> request.state == RequestState.GRANTED).forEach(woken::add);
+      requests.values().stream()
+          .filter(request -> request.state == RequestState.GRANTED)
+          .forEach(woken::add);
     }
     if (sooner && heartbeatTimer != null) {
       heartbeatTimer.cancel();
@@ -890,7 +987,10 @@ public final class EffectPermits implements LingerBuffer.Sender {
     }
   }
 
-  /** Handles revoked permits and queue positions. Waiting effects request again; running effects continue. */
+  /**
+   * Handles revoked permits and queue positions. Waiting effects request again; running effects
+   * continue.
+   */
   @GuardedBy("lock")
   private void onPermitsLost(Applied.PermitsRevoked lost, List<PermitRequest> woken) {
     cache.evictAll();
@@ -905,9 +1005,9 @@ public final class EffectPermits implements LingerBuffer.Sender {
   }
 
   /**
-   * Reconciles the requests with the replicated state at startup, or after the state was replaced without events. In a
-   * cluster restored from a backup, an earlier process may have had the same ID; no other process releases its
-   * permits.
+   * Reconciles the requests with the replicated state at startup, or after the state was replaced
+   * without events. In a cluster restored from a backup, an earlier process may have had the same
+   * ID; no other process releases its permits.
    */
   public void reconcileWithState() {
     Map<Long, Applied.PermitDecision> known = reader.permitsRequestedBy(self);
@@ -920,7 +1020,8 @@ public final class EffectPermits implements LingerBuffer.Sender {
           releaseNumber(number);
         }
       }
-      // A granted permit may have been lost since. A request in flight may still be granted, and is then released.
+      // A granted permit may have been lost since. A request in flight may still be granted, and is
+      // then released.
       for (PermitRequest request : List.copyOf(requests.values())) {
         if (!matchesState(request, known.get(request.number))) {
           replaceRequest(request);
@@ -929,7 +1030,8 @@ public final class EffectPermits implements LingerBuffer.Sender {
     } finally {
       lock.unlock();
     }
-    // The order matters. Earlier, the heartbeat would let an effect start with a lost permit. Later, a new permit
+    // The order matters. Earlier, the heartbeat would let an effect start with a lost permit.
+    // Later, a new permit
     // could be used although it has a shorter timeout than the previous ones.
     reader.permitHolders().forEach(seen -> enqueueEvent(seen.holder(), seen));
     processEvents();
@@ -949,7 +1051,8 @@ public final class EffectPermits implements LingerBuffer.Sender {
   }
 
   /** Returns whether the replicated state matches the request, or has granted it since. */
-  private static boolean matchesState(PermitRequest request, Applied.@Nullable PermitDecision known) {
+  private static boolean matchesState(
+      PermitRequest request, Applied.@Nullable PermitDecision known) {
     return known != null && (request.state.isWaiting() || known.granted());
   }
 

@@ -6,10 +6,12 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Delays outcomes and permit releases briefly so that they can share a command with what follows them.
+ * Delays outcomes and permit releases briefly so that they can share a command with what follows
+ * them.
  *
- * <p>After a side effect, most workflow code immediately performs another operation or finishes. If it does not, the
- * outcome and the release of the effect's queue permit are sent after {@link #LINGER_MS}.
+ * <p>After a side effect, most workflow code immediately performs another operation or finishes. If
+ * it does not, the outcome and the release of the effect's queue permit are sent after {@link
+ * #LINGER_MS}.
  *
  * <p>Thread-safe. No lock is held for long, and none is shared by all senders.
  */

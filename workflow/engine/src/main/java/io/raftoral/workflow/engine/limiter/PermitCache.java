@@ -13,14 +13,16 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Caches queue permits so that a busy process can pass them from one side effect to the next without a command. The
- * group counts a cached permit as taken, and only one body uses it at a time, so the queue's limit still holds.
+ * Caches queue permits so that a busy process can pass them from one side effect to the next
+ * without a command. The group counts a cached permit as taken, and only one body uses it at a
+ * time, so the queue's limit still holds.
  *
  * <p>The queue decides how long a permit may be cached. The process periodically reports which
- * effect holds each permit, and releases the permits it does not need. While the queue is full, most effects wait for
- * a cached permit without sending a request: see {@link WaitingEffects}.
+ * effect holds each permit, and releases the permits it does not need. While the queue is full,
+ * most effects wait for a cached permit without sending a request: see {@link WaitingEffects}.
  *
- * <p>Permits are identified by the numbers that {@link EffectPermits} assigns. All state is guarded by its lock.
+ * <p>Permits are identified by the numbers that {@link EffectPermits} assigns. All state is guarded
+ * by its lock.
  */
 final class PermitCache {
   /** Stands for "no permit" or "no request". */
@@ -30,18 +32,22 @@ final class PermitCache {
   static final long SWEEP_MS = 20;
 
   /**
-   * How long a permit stays cached under contention. Under load the group needs about this long to learn that this
-   * process's effects are no longer waiting.
+   * How long a permit stays cached under contention. Under load the group needs about this long to
+   * learn that this process's effects are no longer waiting.
    */
   private static final long CONTENDED_TTL_NANOS = 25_000_000;
 
-  /** The longest that a permit stays cached in order to serve a {@linkplain WaitingEffects batch}. */
+  /**
+   * The longest that a permit stays cached in order to serve a {@linkplain WaitingEffects batch}.
+   */
   private static final long BATCH_TTL_NANOS = 250_000_000;
 
   /** The interval at which a permit's current holder is reported to the group. */
   private static final long REPORT_INTERVAL_NANOS = 250_000_000;
 
-  /** The number of idle permits to keep. An effect that finds none delays all the effects behind it. */
+  /**
+   * The number of idle permits to keep. An effect that finds none delays all the effects behind it.
+   */
   private static final int MIN_IDLE_PERMITS = 8;
 
   /** The window in which effects are counted to decide whether the process is busy. */
@@ -63,14 +69,20 @@ final class PermitCache {
   private final Map<Long, CachedPermit> permits = new LinkedHashMap<>();
   private boolean closed;
 
-  /** Creates a cache that is used once {@code busyThreshold} effects request a permit of one queue within 100 ms. */
+  /**
+   * Creates a cache that is used once {@code busyThreshold} effects request a permit of one queue
+   * within 100 ms.
+   */
   PermitCache(EngineRuntime runtime, int busyThreshold, Callbacks callbacks) {
     this.runtime = runtime;
     this.busyThreshold = busyThreshold;
     this.callbacks = callbacks;
   }
 
-  /** The cached permits and waiting effects of one queue and priority. Effects with a key are excluded. */
+  /**
+   * The cached permits and waiting effects of one queue and priority. Effects with a key are
+   * excluded.
+   */
   private final class Pool {
     final WaitingEffects waiting = new WaitingEffects(callbacks);
 
@@ -79,7 +91,10 @@ final class PermitCache {
 
     final Set<CachedPermit> permits = new LinkedHashSet<>();
 
-    /** Whether new effects defer their requests: the queue is or just was full, and its permits serve batches. */
+    /**
+     * Whether new effects defer their requests: the queue is or just was full, and its permits
+     * serve batches.
+     */
     boolean deferring;
 
     long windowStartNanos;
@@ -121,12 +136,19 @@ final class PermitCache {
     }
 
     boolean isExpired(long nowNanos) {
-      boolean serves = lending == PermitReuse.ONE_BATCH && !idle && passes - passesBeforeContention < WaitingEffects.BATCH_SIZE - 1;
-      return lending != PermitReuse.UNLIMITED && nowNanos - contendedSinceNanos >= (serves ? BATCH_TTL_NANOS : CONTENDED_TTL_NANOS);
+      boolean serves =
+          lending == PermitReuse.ONE_BATCH
+              && !idle
+              && passes - passesBeforeContention < WaitingEffects.BATCH_SIZE - 1;
+      return lending != PermitReuse.UNLIMITED
+          && nowNanos - contendedSinceNanos >= (serves ? BATCH_TTL_NANOS : CONTENDED_TTL_NANOS);
     }
   }
 
-  /** Returns whether an effect is likely to get a cached permit with less than a batch waiting ahead of it. */
+  /**
+   * Returns whether an effect is likely to get a cached permit with less than a batch waiting ahead
+   * of it.
+   */
   boolean isLikelyAvailable(QueueEntry entry) {
     Pool pool = pools.get(entry);
     return pool != null && !pool.permits.isEmpty() && !pool.waiting.hasFullBatch();
@@ -142,7 +164,10 @@ final class PermitCache {
     return !permits.isEmpty();
   }
 
-  /** Counts an effect that needs a permit, and assigns an idle permit to it. Returns its number, or {@link #NONE}. */
+  /**
+   * Counts an effect that needs a permit, and assigns an idle permit to it. Returns its number, or
+   * {@link #NONE}.
+   */
   long tryAcquire(QueueEntry entry, Command.RunRef run, String effect) {
     if (!entry.key().isEmpty()) {
       return NONE;
@@ -150,7 +175,9 @@ final class PermitCache {
     long nowNanos = runtime.nanoTime();
     Pool pool = poolFor(entry);
     countRequest(pool, nowNanos);
-    for (CachedPermit permit = pool.idle.pollLast(); permit != null; permit = pool.idle.pollLast()) {
+    for (CachedPermit permit = pool.idle.pollLast();
+        permit != null;
+        permit = pool.idle.pollLast()) {
       if (!permit.isExpired(nowNanos)) {
         passOn(permit, run, effect);
         return permit.number;
@@ -171,7 +198,8 @@ final class PermitCache {
   }
 
   private boolean isBusy(Pool pool, long nowNanos) {
-    return nowNanos - pool.windowStartNanos < 2 * BUSY_WINDOW_NANOS && Math.max(pool.windowCount, pool.previousWindowCount) >= busyThreshold;
+    return nowNanos - pool.windowStartNanos < 2 * BUSY_WINDOW_NANOS
+        && Math.max(pool.windowCount, pool.previousWindowCount) >= busyThreshold;
   }
 
   /** Records that an effect has sent the request with this number. */
@@ -181,7 +209,10 @@ final class PermitCache {
     }
   }
 
-  /** Returns whether an effect that found no idle permit should {@linkplain #defer defer} its request. */
+  /**
+   * Returns whether an effect that found no idle permit should {@linkplain #defer defer} its
+   * request.
+   */
   boolean shouldDefer(QueueEntry entry) {
     Pool pool = entry.key().isEmpty() ? pools.get(entry) : null;
     return pool != null && pool.deferring;
@@ -192,7 +223,10 @@ final class PermitCache {
     poolFor(entry).waiting.defer(number, runtime.nanoTime());
   }
 
-  /** Transfers the request of the {@linkplain #firstWaiting first} effect to another. Returns whether one took it. */
+  /**
+   * Transfers the request of the {@linkplain #firstWaiting first} effect to another. Returns
+   * whether one took it.
+   */
   boolean transferRequest(QueueEntry entry, long request) {
     return poolFor(entry).waiting.transferRequest(request);
   }
@@ -233,7 +267,10 @@ final class PermitCache {
     applyLendingMode(pool, lent ? lending : PermitReuse.NONE);
   }
 
-  /** Notes the actual holder of a permit that was granted to an inherited request, for reporting to the group. */
+  /**
+   * Notes the actual holder of a permit that was granted to an inherited request, for reporting to
+   * the group.
+   */
   void onGrantedToInheritor(long number, Command.RunRef run, String effect) {
     CachedPermit permit = permits.get(number);
     if (permit == null) {
@@ -244,10 +281,15 @@ final class PermitCache {
     }
   }
 
-  /** Applies a queue's new lending mode. Under contention, idle permits are released for other processes. */
+  /**
+   * Applies a queue's new lending mode. Under contention, idle permits are released for other
+   * processes.
+   */
   void onLendingChanged(String queue, PermitReuse lending) {
     long nowNanos = runtime.nanoTime();
-    for (int priority = QueueEntry.FIRST; priority <= QueueEntry.LAST && !pools.isEmpty(); priority++) {
+    for (int priority = QueueEntry.FIRST;
+        priority <= QueueEntry.LAST && !pools.isEmpty();
+        priority++) {
       Pool pool = pools.get(QueueEntry.in(queue).withPriority(priority));
       if (pool == null) {
         continue;
@@ -307,7 +349,9 @@ final class PermitCache {
   void sweep() {
     long nowNanos = runtime.nanoTime();
     for (CachedPermit permit : List.copyOf(permits.values())) {
-      if (permit.isExpired(nowNanos) || !isBusy(permit.pool, nowNanos) || (permit.idleAtLastSweep && permit.pool.idle.size() > MIN_IDLE_PERMITS)) {
+      if (permit.isExpired(nowNanos)
+          || !isBusy(permit.pool, nowNanos)
+          || (permit.idleAtLastSweep && permit.pool.idle.size() > MIN_IDLE_PERMITS)) {
         evict(permit);
       } else if (nowNanos - permit.reportedNanos >= REPORT_INTERVAL_NANOS) {
         permit.reportedNanos = nowNanos;
@@ -349,13 +393,19 @@ final class PermitCache {
     }
   }
 
-  /** Evicts all permits, because the group may no longer count them. The caller handles deferred requests. */
+  /**
+   * Evicts all permits, because the group may no longer count them. The caller handles deferred
+   * requests.
+   */
   void evictAll() {
     List.copyOf(permits.values()).forEach(this::evict);
     pools.values().forEach(pool -> pool.deferring = false);
   }
 
-  /** Disables the cache permanently: permits that a process holds when it exits stay unused for a long time. */
+  /**
+   * Disables the cache permanently: permits that a process holds when it exits stay unused for a
+   * long time.
+   */
   void close() {
     closed = true;
     evictAll();
@@ -370,6 +420,9 @@ final class PermitCache {
   /** Removes the effects that no longer wait and the queues that are unused. */
   void prune() {
     long nowNanos = runtime.nanoTime();
-    pools.values().removeIf(pool -> pool.waiting.prune() && pool.permits.isEmpty() && !isBusy(pool, nowNanos));
+    pools
+        .values()
+        .removeIf(
+            pool -> pool.waiting.prune() && pool.permits.isEmpty() && !isBusy(pool, nowNanos));
   }
 }

@@ -9,16 +9,18 @@ import java.util.Map;
  * The side effects of this process that wait for cached permits of one queue and priority, in
  * arrival order.
  *
- * <p>While the queue is full, most effects get their permit from the preceding effect, so a request to the group would
- * be wasted. Only the first effects send one, one request per {@value #BATCH_SIZE} waiting effects, and each granted permit
- * serves a batch of that size. The other effects <i>defer</i> their requests. When an effect with a pending request is
- * passed a permit, the first deferred effect <i>inherits</i> the request. Each process's share of the replicated queue
- * thus matches its share of the waiting effects.
+ * <p>While the queue is full, most effects get their permit from the preceding effect, so a request
+ * to the group would be wasted. Only the first effects send one, one request per {@value
+ * #BATCH_SIZE} waiting effects, and each granted permit serves a batch of that size. The other
+ * effects <i>defer</i> their requests. When an effect with a pending request is passed a permit,
+ * the first deferred effect <i>inherits</i> the request. Each process's share of the replicated
+ * queue thus matches its share of the waiting effects.
  *
- * <p>An effect that has waited for {@link #MAX_DEFERRAL_NANOS} sends its request, or reports that it has inherited one, so
- * that it becomes visible in the replicated queue.
+ * <p>An effect that has waited for {@link #MAX_DEFERRAL_NANOS} sends its request, or reports that
+ * it has inherited one, so that it becomes visible in the replicated queue.
  *
- * <p>Effects are identified by the numbers that {@link EffectPermits} assigns. All state is guarded by its lock.
+ * <p>Effects are identified by the numbers that {@link EffectPermits} assigns. All state is guarded
+ * by its lock.
  */
 final class WaitingEffects {
   /** The number of effects that share one request. */
@@ -62,7 +64,10 @@ final class WaitingEffects {
     requested.add(number);
   }
 
-  /** Defers the request of an effect whose queue is full. Sends the oldest deferred request if too few are pending. */
+  /**
+   * Defers the request of an effect whose queue is full. Sends the oldest deferred request if too
+   * few are pending.
+   */
   void defer(long number, long nowNanos) {
     deferred.add(new Deferred(number, nowNanos));
     requestIfTooFew();
@@ -77,8 +82,8 @@ final class WaitingEffects {
   }
 
   /**
-   * Sends two deferred requests, for a queue that has no waiters and an unknown free capacity. The number of requests
-   * thus doubles with each commit until the queue is full.
+   * Sends two deferred requests, for a queue that has no waiters and an unknown free capacity. The
+   * number of requests thus doubles with each commit until the queue is full.
    *
    * @return whether any request is still deferred
    */
@@ -92,14 +97,20 @@ final class WaitingEffects {
     return !deferred.isEmpty();
   }
 
-  /** Returns the number of the effect that is next to receive a cached permit, or {@link PermitCache#NONE}. */
+  /**
+   * Returns the number of the effect that is next to receive a cached permit, or {@link
+   * PermitCache#NONE}.
+   */
   long first() {
     dropStaleHeads();
-    return !requested.isEmpty() ? requested.getFirst() : !deferred.isEmpty() ? deferred.getFirst().number() : PermitCache.NONE;
+    return !requested.isEmpty()
+        ? requested.getFirst()
+        : !deferred.isEmpty() ? deferred.getFirst().number() : PermitCache.NONE;
   }
 
   /**
-   * Offers the request of the first effect, which has received a cached permit, to the oldest deferred effect.
+   * Offers the request of the first effect, which has received a cached permit, to the oldest
+   * deferred effect.
    *
    * @return false if no effect needs the request
    */
@@ -126,12 +137,16 @@ final class WaitingEffects {
         effects.reportInheritor(request);
       }
     }
-    while (!deferred.isEmpty() && nowNanos - deferred.getFirst().sinceNanos() >= MAX_DEFERRAL_NANOS) {
+    while (!deferred.isEmpty()
+        && nowNanos - deferred.getFirst().sinceNanos() >= MAX_DEFERRAL_NANOS) {
       requestIfWaiting(deferred.removeFirst().number());
     }
   }
 
-  /** Returns whether at least a full batch is deferred, counting effects that may have stopped waiting. */
+  /**
+   * Returns whether at least a full batch is deferred, counting effects that may have stopped
+   * waiting.
+   */
   boolean hasFullBatch() {
     return deferred.size() >= BATCH_SIZE;
   }

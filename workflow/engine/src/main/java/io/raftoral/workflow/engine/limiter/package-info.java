@@ -1,6 +1,4 @@
-/**
- * Acquires and releases queue permits for the side effects that run on this node.
- */
+/** Acquires and releases queue permits for the side effects that run on this node. */
 @ApiStatus.Internal
 @NullMarked
 package io.raftoral.workflow.engine.limiter;

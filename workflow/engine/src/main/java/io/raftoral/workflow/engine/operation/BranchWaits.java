@@ -13,8 +13,9 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Implements the waits of workflow code: for a timer, a condition, a signal, a child, other branches, or an effect's
- * retry. During any wait, signals and updates that have a handler are handled in arrival order.
+ * Implements the waits of workflow code: for a timer, a condition, a signal, a child, other
+ * branches, or an effect's retry. During any wait, signals and updates that have a handler are
+ * handled in arrival order.
  */
 final class BranchWaits {
   /** The deadline of a wait without a timer. */
@@ -31,22 +32,38 @@ final class BranchWaits {
     this.reception = reception;
   }
 
-  /** Creates the operation for a wait, from the names of the signals that may arrive during it and its start time. */
+  /**
+   * Creates the operation for a wait, from the names of the signals that may arrive during it and
+   * its start time.
+   */
   @FunctionalInterface
   interface OperationFactory {
     Operation create(Set<String> signals, long sinceMs);
   }
 
-  /** Waits until {@code condition} is true or the deadline passes. Returns whether the condition is true. */
+  /**
+   * Waits until {@code condition} is true or the deadline passes. Returns whether the condition is
+   * true.
+   */
   boolean await(Operation.Purpose purpose, BooleanSupplier condition, long deadlineMs) {
-    Outcome over = await(timedWait(purpose, "", deadlineMs, null), "", Void.class, new Timer(deadlineMs), condition);
+    Outcome over =
+        await(
+            timedWait(purpose, "", deadlineMs, null),
+            "",
+            Void.class,
+            new Timer(deadlineMs),
+            condition);
     return over == null || condition.getAsBoolean();
   }
 
   /** Waits for a signal until the deadline, or forever if that is {@link #NO_TIMER}. */
   @Nullable Outcome awaitSignal(String signal, Type type, long deadlineMs) {
     return await(
-        timedWait(Operation.Purpose.SIGNAL, signal, deadlineMs, null), signal, type, new Timer(deadlineMs), () -> false);
+        timedWait(Operation.Purpose.SIGNAL, signal, deadlineMs, null),
+        signal,
+        type,
+        new Timer(deadlineMs),
+        () -> false);
   }
 
   /** Waits until a failed effect is due for its next attempt. */
@@ -61,9 +78,13 @@ final class BranchWaits {
   }
 
   private static OperationFactory timedWait(
-      Operation.Purpose purpose, String name, long deadlineMs, Operation.@Nullable FailedAttempts failing) {
+      Operation.Purpose purpose,
+      String name,
+      long deadlineMs,
+      Operation.@Nullable FailedAttempts failing) {
     return (signals, sinceMs) ->
-        new Operation.Wait(purpose, name, signals, new Operation.Span(sinceMs, deadlineMs), failing);
+        new Operation.Wait(
+            purpose, name, signals, new Operation.Span(sinceMs, deadlineMs), failing);
   }
 
   /** Fires at a deadline on the group's clock, or never. */
@@ -101,7 +122,11 @@ final class BranchWaits {
    * @return the outcome that ended the wait, or null if the condition did
    */
   private @Nullable Outcome await(
-      OperationFactory factory, String signal, Type type, Branch.AwaitedEvent waiting, BooleanSupplier done) {
+      OperationFactory factory,
+      String signal,
+      Type type,
+      Branch.AwaitedEvent waiting,
+      BooleanSupplier done) {
     long sinceMs = NOT_STARTED;
     while (!done.getAsBoolean()) {
       sinceMs = sinceMs == NOT_STARTED ? context.branch().journal().operationStartMs() : sinceMs;
@@ -111,8 +136,13 @@ final class BranchWaits {
         signals.add(signal);
       }
       Outcome outcome =
-          context.branch().await(factory.create(signals, sinceMs), new SignalOrEvent(signals, signal, type, waiting));
-      if (!(outcome instanceof Outcome.Received received) || received.entry().name().equals(signal)) {
+          context
+              .branch()
+              .await(
+                  factory.create(signals, sinceMs),
+                  new SignalOrEvent(signals, signal, type, waiting));
+      if (!(outcome instanceof Outcome.Received received)
+          || received.entry().name().equals(signal)) {
         return outcome;
       }
       reception.handle(received);
@@ -141,13 +171,16 @@ final class BranchWaits {
       entry = came == null ? entry : storedSignalBefore(came);
       return entry == null
           ? came
-          : reception.receivedOutcome(entry, entry.name().equals(signal) ? type : reception.handlerArgumentType(entry));
+          : reception.receivedOutcome(
+              entry, entry.name().equals(signal) ? type : reception.handlerArgumentType(entry));
     }
 
     @Override
     public @Nullable Outcome pollBeforeCommit() {
       Outcome ahead = other.pollBeforeCommit();
-      return ahead == null || nextSignal() != null || storedSignalBefore(ahead) != null ? null : ahead;
+      return ahead == null || nextSignal() != null || storedSignalBefore(ahead) != null
+          ? null
+          : ahead;
     }
 
     private @Nullable InboxEntry nextSignal() {
@@ -155,11 +188,13 @@ final class BranchWaits {
     }
 
     /**
-     * A child's end is read from the store, which may hold signals of the same batch that the run has not been
-     * notified of yet.
+     * A child's end is read from the store, which may hold signals of the same batch that the run
+     * has not been notified of yet.
      */
     private @Nullable InboxEntry storedSignalBefore(Outcome came) {
-      return came instanceof Outcome.ChildEnded && !signals.isEmpty() ? reception.firstUnclaimedInStore(this::accepts) : null;
+      return came instanceof Outcome.ChildEnded && !signals.isEmpty()
+          ? reception.firstUnclaimedInStore(this::accepts)
+          : null;
     }
 
     private boolean accepts(InboxEntry entry) {

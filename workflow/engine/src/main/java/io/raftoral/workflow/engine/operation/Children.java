@@ -36,7 +36,10 @@ final class Children {
 
   private final RunContext context;
 
-  /** Children started by this incarnation that may not be applied yet, oldest first. Guarded by itself. */
+  /**
+   * Children started by this incarnation that may not be applied yet, oldest first. Guarded by
+   * itself.
+   */
   private final LinkedHashMap<String, ChildStart> unappliedStarts = new LinkedHashMap<>();
 
   Children(RunContext context) {
@@ -44,10 +47,17 @@ final class Children {
   }
 
   <I, O extends @Nullable Object> ChildWorkflow<O> start(
-      WorkflowType<I, O> type, String id, I input, ParentClosePolicy onClose, @Nullable QueueEntry queue) {
+      WorkflowType<I, O> type,
+      String id,
+      I input,
+      ParentClosePolicy onClose,
+      @Nullable QueueEntry queue) {
     RunInfo.checkId(id);
     if (queue != null && !queue.deduplicationKey().isEmpty()) {
-      throw new IllegalArgumentException("child \"" + id + "\" has a deduplication key, which only runs can have that a client starts");
+      throw new IllegalArgumentException(
+          "child \""
+              + id
+              + "\" has a deduplication key, which only runs can have that a client starts");
     }
     String what = "the input of child " + id;
     byte[] json = context.payloads().encodeStable(what, type.inputType(), input);
@@ -56,37 +66,50 @@ final class Children {
     }
     TypedValue typed = new TypedValue(context.payloads(), type.inputType(), input);
     ChildStart start =
-        new ChildStart(id, type.name(), type.version(), json, RunInfo.Origin.NO_DEADLINE, onClose, queue);
-    Outcome outcome = context.branch().perform(new Operation.StartChild(start, typed), () -> decideStart(start, typed));
-    if (outcome instanceof Outcome.ChildEnded refused && refused.result() instanceof Result.Failure why) {
+        new ChildStart(
+            id, type.name(), type.version(), json, RunInfo.Origin.NO_DEADLINE, onClose, queue);
+    Outcome outcome =
+        context
+            .branch()
+            .perform(new Operation.StartChild(start, typed), () -> decideStart(start, typed));
+    if (outcome instanceof Outcome.ChildEnded refused
+        && refused.result() instanceof Result.Failure why) {
       throw new RefusedException(
           why.isA(ID_IN_USE)
               ? RefusedException.Code.ID_IN_USE
-              : why.isA(UNAVAILABLE) ? RefusedException.Code.UNAVAILABLE : RefusedException.Code.UNKNOWN_TYPE,
+              : why.isA(UNAVAILABLE)
+                  ? RefusedException.Code.UNAVAILABLE
+                  : RefusedException.Code.UNKNOWN_TYPE,
           why.message());
     }
     return new Child<>(id, type.resultType());
   }
 
-  /** Returns a handle to a child started by this run, or by a run whose children it has taken over. */
+  /**
+   * Returns a handle to a child started by this run, or by a run whose children it has taken over.
+   */
   <O extends @Nullable Object> ChildWorkflow<O> handleFor(String id, Type resultType) {
     RunInfo.checkId(id);
     return new Child<>(id, resultType);
   }
 
   /**
-   * Validates a child's start and returns the outcome to record. As for a start by a client, every member must have
-   * the workflow type. The child gets the requested version or, during an upgrade, the newest that all members have.
-   * If there is no compatible version while the parent's code is being rolled out, waits without recording anything.
+   * Validates a child's start and returns the outcome to record. As for a start by a client, every
+   * member must have the workflow type. The child gets the requested version or, during an upgrade,
+   * the newest that all members have. If there is no compatible version while the parent's code is
+   * being rolled out, waits without recording anything.
    */
   private Outcome decideStart(ChildStart start, TypedValue input) {
     ClusterCapabilities capabilities = context.services().capabilities();
     int version;
-    for (long pauseMs = MIN_ROLLOUT_PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, MAX_ROLLOUT_PAUSE_MS)) {
+    for (long pauseMs = MIN_ROLLOUT_PAUSE_MS;
+        ;
+        pauseMs = Math.min(2 * pauseMs, MAX_ROLLOUT_PAUSE_MS)) {
       // Checked first: if the rollout completed between the two checks, the child would be refused.
       boolean rollingOut = capabilities.deployments().isRollingOut(context.info());
       version = capabilities.compatibleVersion(start.type(), start.version());
-      if (version != ClusterCapabilities.NONE || !rollingOut && capabilities.hasSeenAllAnnouncements()) {
+      if (version != ClusterCapabilities.NONE
+          || !rollingOut && capabilities.hasSeenAllAnnouncements()) {
         break;
       }
       String cancel = context.branch().scope().pendingCancel();
@@ -101,28 +124,45 @@ final class Children {
     if (version == ClusterCapabilities.NONE) {
       List<String> lacking = capabilities.membersLacking(start.type());
       String message =
-          "child \"" + start.workflowId() + "\" was not started: workflow type " + start.type() + " is not registered on "
-              + String.join(", ", lacking) + "; register it on every node";
+          "child \""
+              + start.workflowId()
+              + "\" was not started: workflow type "
+              + start.type()
+              + " is not registered on "
+              + String.join(", ", lacking)
+              + "; register it on every node";
       return new Outcome.ChildEnded(
-          start.workflowId(), new Result.Failure(RefusedException.class.getName(), message, List.of()));
+          start.workflowId(),
+          new Result.Failure(RefusedException.class.getName(), message, List.of()));
     }
     String noQueue = start.queue() == null ? null : queueRejectionReason(start.queue());
     if (noQueue != null) {
       String message = "child \"" + start.workflowId() + "\" was not started: " + noQueue;
       return new Outcome.ChildEnded(
-          start.workflowId(), new Result.Failure(RefusedException.class.getName(), message, List.of(UNAVAILABLE)));
+          start.workflowId(),
+          new Result.Failure(RefusedException.class.getName(), message, List.of(UNAVAILABLE)));
     }
     String other = context.info().format() == Format.FIRST ? null : findConflict(start, input);
     if (other != null) {
       String message =
-          "child \"" + start.workflowId() + "\" was not started: this run has started a child of that id with another "
-              + other + "; choose another id";
+          "child \""
+              + start.workflowId()
+              + "\" was not started: this run has started a child of that id with another "
+              + other
+              + "; choose another id";
       return new Outcome.ChildEnded(
-          start.workflowId(), new Result.Failure(RefusedException.class.getName(), message, List.of(ID_IN_USE)));
+          start.workflowId(),
+          new Result.Failure(RefusedException.class.getName(), message, List.of(ID_IN_USE)));
     }
     return new Outcome.ChildStarted(
         new ChildStart(
-            start.workflowId(), start.type(), version, start.input(), start.timeoutMs(), start.onParentClose(), start.queue()));
+            start.workflowId(),
+            start.type(),
+            version,
+            start.input(),
+            start.timeoutMs(),
+            start.onParentClose(),
+            start.queue()));
   }
 
   /** Returns why a child cannot be added to the queue, or null if it can. */
@@ -136,9 +176,9 @@ final class Children {
   }
 
   /**
-   * Returns what differs ("type" or "input") from a child that this run has already started under the same ID. Returns
-   * null if there is no such child or the start is identical. Runs of the first format skip this check and get the
-   * first child's result.
+   * Returns what differs ("type" or "input") from a child that this run has already started under
+   * the same ID. Returns null if there is no such child or the start is identical. Runs of the
+   * first format skip this check and get the first child's result.
    */
   private @Nullable String findConflict(ChildStart start, TypedValue input) {
     StateReader reader = context.services().reader();
@@ -149,7 +189,8 @@ final class Children {
       // Each start prunes at most two entries, which bounds its cost.
       oldest = unappliedStarts.keySet().stream().limit(2).toList();
     }
-    // Read outside the lock, for which other branches may be waiting. A child is removed only once it is applied.
+    // Read outside the lock, for which other branches may be waiting. A child is removed only once
+    // it is applied.
     for (String id : oldest) {
       if (reader.info(id) != null) {
         synchronized (unappliedStarts) {
@@ -161,20 +202,26 @@ final class Children {
     if (known == null) {
       return before == null ? null : difference(start, input, before.type(), before.input());
     }
-    return known.origin().parent() == context.info().family() && !context.info().isRestartOfParentOf(known)
+    return known.origin().parent() == context.info().family()
+            && !context.info().isRestartOfParentOf(known)
         ? difference(start, input, known.type(), known.startInput())
         : null;
   }
 
-  private @Nullable String difference(ChildStart start, TypedValue input, String type, byte[] stored) {
+  private @Nullable String difference(
+      ChildStart start, TypedValue input, String type, byte[] stored) {
     if (!start.type().equals(type)) {
       return "type";
     }
     byte[] earlier = context.decrypt("the input of " + start.workflowId(), stored);
-    return Arrays.equals(start.input(), earlier) || input.differsOnlyInProperties(start.input(), earlier) ? null : "input";
+    return Arrays.equals(start.input(), earlier)
+            || input.differsOnlyInProperties(start.input(), earlier)
+        ? null
+        : "input";
   }
 
-  private final class Child<O extends @Nullable Object> implements ChildWorkflow<O>, Branch.AwaitedEvent {
+  private final class Child<O extends @Nullable Object>
+      implements ChildWorkflow<O>, Branch.AwaitedEvent {
     private final String id;
     private final Type resultType;
 
@@ -196,27 +243,45 @@ final class Children {
       Outcome.ChildEnded known = cachedOutcome;
       if (known == null) {
         Outcome outcome =
-            context.waits().await(
-                (signals, sinceMs) ->
-                    new Operation.Wait(
-                        Operation.Purpose.CHILD, id, signals, new Operation.Span(sinceMs, RunHead.NEVER), null),
-                this);
+            context
+                .waits()
+                .await(
+                    (signals, sinceMs) ->
+                        new Operation.Wait(
+                            Operation.Purpose.CHILD,
+                            id,
+                            signals,
+                            new Operation.Span(sinceMs, RunHead.NEVER),
+                            null),
+                    this);
         known = (Outcome.ChildEnded) outcome;
         cachedOutcome = known;
       }
       if (known.result() instanceof Result.Failure failure) {
         throw failure.explain(
-            new WorkflowFailedException("child workflow \"" + id + "\"", known.status(), failure.type(), failure.message()));
+            new WorkflowFailedException(
+                "child workflow \"" + id + "\"",
+                known.status(),
+                failure.type(),
+                failure.message()));
       }
       return new ResultCodec<O>(context, "child", id, resultType).decodeOrThrow(known.result());
     }
 
-    /** Lets the parent collect the results of several finished children without a commit between them. */
+    /**
+     * Lets the parent collect the results of several finished children without a commit between
+     * them.
+     */
     @Override
     public @Nullable Outcome pollBeforeCommit() {
       RunInfo child = context.services().reader().info(id);
-      // The ID may still belong to a child of the previous run, which a start in flight is about to replace.
-      return child == null || child.origin().parent() != context.info().family() || context.info().isRestartOfParentOf(child) ? null : outcomeIfEnded(child);
+      // The ID may still belong to a child of the previous run, which a start in flight is about to
+      // replace.
+      return child == null
+              || child.origin().parent() != context.info().family()
+              || context.info().isRestartOfParentOf(child)
+          ? null
+          : outcomeIfEnded(child);
     }
 
     @Override
@@ -246,8 +311,10 @@ final class Children {
         return null;
       }
       Result came = context.services().reader().result(child, head);
-      Result kept = came instanceof Result.Failure failure ? failure.keptIn(context.info().format()) : came;
-      // A replica of an older release would ignore the status, and its copy of the parent could take another path.
+      Result kept =
+          came instanceof Result.Failure failure ? failure.keptIn(context.info().format()) : came;
+      // A replica of an older release would ignore the status, and its copy of the parent could
+      // take another path.
       return context.services().capabilities().format() < Format.FOURTH
           ? new Outcome.ChildEnded(id, kept)
           : new Outcome.ChildEnded(id, kept, head.status());

@@ -62,8 +62,8 @@ import org.slf4j.Logger;
 /**
  * A side effect call: its options, its retry loop and its attempts.
  *
- * <p>Each attempt takes one journal position, and the backoff before the next attempt takes two, for its start and its
- * end. Attempts and backoff therefore survive node failures.
+ * <p>Each attempt takes one journal position, and the backoff before the next attempt takes two,
+ * for its start and its end. Attempts and backoff therefore survive node failures.
  */
 final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Recorder<T> {
   /** The value of a timeout that is not set. */
@@ -73,8 +73,9 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
   static final String RULED_OUT = "io.raftoral.workflow.RuledOut";
 
   /**
-   * Marker among the supertypes of a failure that no retry policy may retry. Either the body returned but its result
-   * could not be recorded, or the body was not run because no result could have been recorded.
+   * Marker among the supertypes of a failure that no retry policy may retry. Either the body
+   * returned but its result could not be recorded, or the body was not run because no result could
+   * have been recorded.
    */
   static final String RETURNED = TaskProtocol.NOT_RETRYABLE;
 
@@ -113,7 +114,9 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
   /** The queue from which each attempt needs a permit; null if it needs none. */
   private @Nullable QueueEntry queueEntry;
 
-  /** Determines the result of an attempt whose outcome was lost; null if the effect has no verifier. */
+  /**
+   * Determines the result of an attempt whose outcome was lost; null if the effect has no verifier.
+   */
   private @Nullable EffectVerifier<T> verifier;
 
   /** The timeout of all attempts together. */
@@ -127,7 +130,10 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
 
   private @Nullable IntFunction<ArgumentPrints> arguments;
 
-  /** The argument fingerprints that are compared with the journal; null if arguments are not compared. */
+  /**
+   * The argument fingerprints that are compared with the journal; null if arguments are not
+   * compared.
+   */
   private @Nullable ArgumentPrints argumentPrints;
 
   EffectCall(RunContext context, String name, Type type, @Nullable EffectBody<T> body) {
@@ -139,14 +145,16 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
 
   /** Creates the call of a task. */
   static <T extends @Nullable Object> Effect<T> ofTask(RunContext context, RemoteBody.Call task) {
-    EffectCall<T> call = new EffectCall<>(context, task.type().name(), task.type().resultType(), null);
+    EffectCall<T> call =
+        new EffectCall<>(context, task.type().name(), task.type().resultType(), null);
     call.task = task;
     call.retry = task.type().retry().orElse(RetryPolicy.NONE);
     call.lacksRetryPolicy = task.type().retry().isEmpty();
     return call;
   }
 
-  // ---------------------------------------------------------------------------------------------- options
+  // ----------------------------------------------------------------------------------------------
+  // options
 
   private Effect<T> with(Consumer<EffectCall<T>> change) {
     EffectCall<T> changed = new EffectCall<>(context, name, type, body);
@@ -204,14 +212,16 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
   @Override
   public Effect<T> withLimit(QueueEntry entry) {
     if (!entry.deduplicationKey().isEmpty()) {
-      throw new IllegalArgumentException("effect " + name + " has a deduplication key, which only runs can have");
+      throw new IllegalArgumentException(
+          "effect " + name + " has a deduplication key, which only runs can have");
     }
     return with(call -> call.queueEntry = entry);
   }
 
   private long positiveMs(String what, Duration time) {
     if (time.isNegative() || time.isZero()) {
-      throw new IllegalArgumentException("the " + what + " of effect " + name + " must be positive, but is " + time);
+      throw new IllegalArgumentException(
+          "the " + what + " of effect " + name + " must be positive, but is " + time);
     }
     return RunContext.saturatedMs(time);
   }
@@ -241,13 +251,16 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
     return with(call -> call.input = new RecordedInput(changed));
   }
 
-  // ------------------------------------------------------------------------------------------- retry loop
+  // -------------------------------------------------------------------------------------------
+  // retry loop
 
   @Override
   public T call() {
     if (lacksRetryPolicy) {
       throw new IllegalStateException(
-          "task " + name + " has no retry policy, and would fail whenever its worker is lost: call withRetry on its"
+          "task "
+              + name
+              + " has no retry policy, and would fail whenever its worker is lost: call withRetry on its"
               + " TaskType or on this call; RetryPolicy.NONE accepts such failures");
     }
     if (arguments != null && context.services().capabilities().format() >= Format.THIRD) {
@@ -255,7 +268,8 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
     }
     context.branch().markWaited();
     if (delivery == Delivery.AT_MOST_ONCE && context.signals().canRunHandlers()) {
-      // An intent refers to the next position, which a signal handled in the meantime would take. So the effect runs
+      // An intent refers to the next position, which a signal handled in the meantime would take.
+      // So the effect runs
       // in a branch with its own journal.
       return context.all(List.<Callable<T>>of(this::runAttempts)).getFirst();
     }
@@ -266,7 +280,8 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
     Attempt attempt = new Attempt(totalTimeoutMs == NO_LIMIT ? NO_LIMIT : nowMs() + totalTimeoutMs);
     while (true) {
       Result result = attempt.perform();
-      Attempt next = result instanceof Result.Failure failure ? awaitNextAttempt(attempt, failure) : null;
+      Attempt next =
+          result instanceof Result.Failure failure ? awaitNextAttempt(attempt, failure) : null;
       if (next == null) {
         if (result instanceof Result.Failure failure) {
           checkRebuildable(attempt, failure);
@@ -281,24 +296,33 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
     }
   }
 
-  /** Waits for the backoff after a failed attempt and returns the next attempt, or null if there is no retry. */
+  /**
+   * Waits for the backoff after a failed attempt and returns the next attempt, or null if there is
+   * no retry.
+   */
   private @Nullable Attempt awaitNextAttempt(Attempt failed, Result.Failure failure) {
     FailureHandling handling = recordedOrCurrentHandling(failed, failure);
     if (!handling.allowsRetry()) {
       return null;
     }
     long backoffMs = handling.backoffMs();
-    if (handling.deadlineMs() != FailureHandling.NO_DEADLINE && nowMs() + backoffMs >= handling.deadlineMs()) {
+    if (handling.deadlineMs() != FailureHandling.NO_DEADLINE
+        && nowMs() + backoffMs >= handling.deadlineMs()) {
       return null;
     }
     String error = Texts.cut(failure.causes().replaceAll("\\s+", " "), RunActivity.MAX_ERROR);
     long sinceMs = failed.failing == null ? failed.sinceMs : failed.failing.sinceMs();
-    Operation.FailedAttempts failing = new Operation.FailedAttempts(failed.number, sinceMs, context.services().sealOrRedact(error));
+    Operation.FailedAttempts failing =
+        new Operation.FailedAttempts(
+            failed.number, sinceMs, context.services().sealOrRedact(error));
     context.waits().awaitRetry(name, failing, context.setTimer(backoffMs));
     return new Attempt(failed, failing, failure.isA(RETURNED) ? failure : null);
   }
 
-  /** A recorded decision stands, even if the retry policy has changed. Entries before format 4 record none. */
+  /**
+   * A recorded decision stands, even if the retry policy has changed. Entries before format 4
+   * record none.
+   */
   private FailureHandling recordedOrCurrentHandling(Attempt failed, Result.Failure failure) {
     FailureHandling current = applyRetryPolicy(failed, failure, false);
     FailureHandling recorded = failed.handling;
@@ -307,49 +331,69 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
     }
     // Jitter depends on the run, so it differs for the entries that a restart has copied.
     boolean sameBackoff = retry.jitter() > 0 || recorded.backoffMs() == current.backoffMs();
-    if (recorded.allowsRetry() != current.allowsRetry() || !sameBackoff || recorded.deadlineMs() != current.deadlineMs()) {
+    if (recorded.allowsRetry() != current.allowsRetry()
+        || !sameBackoff
+        || recorded.deadlineMs() != current.deadlineMs()) {
       BranchJournal journal = context.branch().journal();
-      journal.onToleratedDifference(() -> Operation.nonDeterminism(journal.position(), describe(recorded), describe(current)));
+      journal.onToleratedDifference(
+          () ->
+              Operation.nonDeterminism(journal.position(), describe(recorded), describe(current)));
     }
     return recorded;
   }
 
-  private FailureHandling applyRetryPolicy(Attempt failed, Result.Failure failure, boolean rebuildable) {
+  private FailureHandling applyRetryPolicy(
+      Attempt failed, Result.Failure failure, boolean rebuildable) {
     if (failed.number >= retry.maxAttempts() || !isRetryable(failure)) {
-      return new FailureHandling(FailureHandling.NO_RETRY, FailureHandling.NO_DEADLINE, rebuildable);
+      return new FailureHandling(
+          FailureHandling.NO_RETRY, FailureHandling.NO_DEADLINE, rebuildable);
     }
-    long backoffMs = addJitter(retry.backoffAfter(failed.number).toMillis(), failed.key(failed.position));
-    return new FailureHandling(Math.max(backoffMs, requestedDelayMs(failure)), failed.deadlineMs, rebuildable);
+    long backoffMs =
+        addJitter(retry.backoffAfter(failed.number).toMillis(), failed.key(failed.position));
+    return new FailureHandling(
+        Math.max(backoffMs, requestedDelayMs(failure)), failed.deadlineMs, rebuildable);
   }
 
   private String describe(FailureHandling handling) {
     return !handling.allowsRetry()
         ? "no retry of effect " + name
-        : "a retry of effect " + name + " after " + handling.backoffMs() + " ms"
-            + (handling.deadlineMs() == FailureHandling.NO_DEADLINE ? "" : ", until " + Instant.ofEpochMilli(handling.deadlineMs()));
+        : "a retry of effect "
+            + name
+            + " after "
+            + handling.backoffMs()
+            + " ms"
+            + (handling.deadlineMs() == FailureHandling.NO_DEADLINE
+                ? ""
+                : ", until " + Instant.ofEpochMilli(handling.deadlineMs()));
   }
 
   private boolean canRebuild(Result.Failure failure) {
     return body instanceof ExceptionRebuilder rebuilder
-        && RunContext.toException("effect " + name, failure) instanceof SideEffectFailedException failed
+        && RunContext.toException("effect " + name, failure)
+            instanceof SideEffectFailedException failed
         && rebuilder.canRebuild(failed);
   }
 
   /**
-   * Blocks the replica if the code is about to receive another exception than the writer's code did, for example
-   * because its class was renamed. Catch blocks would no longer match it.
+   * Blocks the replica if the code is about to receive another exception than the writer's code
+   * did, for example because its class was renamed. Catch blocks would no longer match it.
    */
   private void checkRebuildable(Attempt failed, Result.Failure failure) {
     if (failed.ranHere || !(body instanceof ExceptionRebuilder rebuilder)) {
       return;
     }
     UnreadableHistory history =
-        new UnreadableHistory(context, "the failure of effect " + name, failure.type() + " is missing or cannot be instantiated");
+        new UnreadableHistory(
+            context,
+            "the failure of effect " + name,
+            failure.type() + " is missing or cannot be instantiated");
     FailureHandling handling = failed.handling;
     if (handling != null && handling.rebuildable() && !canRebuild(failure)) {
       throw history.block();
     }
-    if (handling == null && !failure.type().equals(RULED_OUT) && !rebuilder.hasClass(failure.type())) {
+    if (handling == null
+        && !failure.type().equals(RULED_OUT)
+        && !rebuilder.hasClass(failure.type())) {
       history.blockUnlessRecorded();
     }
   }
@@ -359,18 +403,21 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
   }
 
   /**
-   * Returns the delay requested by a {@link RetryLaterException}, or 0. Runs of older formats ignore it, because
-   * members of older releases would compute a different backoff.
+   * Returns the delay requested by a {@link RetryLaterException}, or 0. Runs of older formats
+   * ignore it, because members of older releases would compute a different backoff.
    */
   private long requestedDelayMs(Result.Failure failure) {
     String delayMs = failure.origin().fields().get("delayMs");
-    return delayMs != null && failure.type().equals(RetryLaterException.class.getName()) && context.info().format() >= Format.THIRD
+    return delayMs != null
+            && failure.type().equals(RetryLaterException.class.getName())
+            && context.info().format() >= Format.THIRD
         ? Long.parseLong(delayMs)
         : 0;
   }
 
   /**
-   * Adds jitter to a backoff. The jitter is derived from the attempt's key, so all replicas compute the same value.
+   * Adds jitter to a backoff. The jitter is derived from the attempt's key, so all replicas compute
+   * the same value.
    */
   private long addJitter(long backoffMs, String key) {
     CRC32C hash = new CRC32C();
@@ -379,11 +426,12 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
   }
 
   /**
-   * Returns whether the failure permits another attempt. An at-most-once effect is retried only if the failure proves
-   * that it did not happen.
+   * Returns whether the failure permits another attempt. An at-most-once effect is retried only if
+   * the failure proves that it did not happen.
    *
-   * <p>An effect whose body has returned is never run again. A run of the first format still records further attempts,
-   * because members of release 0.1.0 expect their positions; these attempts only repeat the failure.
+   * <p>An effect whose body has returned is never run again. A run of the first format still
+   * records further attempts, because members of release 0.1.0 expect their positions; these
+   * attempts only repeat the failure.
    */
   private boolean isRetryable(Result.Failure failure) {
     if (failure.isA(RETURNED) && context.info().format() != Format.FIRST) {
@@ -400,7 +448,11 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
       throw discarded;
     } catch (Throwable failed) {
       // The no-op cannot influence the outcome, so its failure must not affect the run either.
-      LOG.warn("the no-op of effect {} of {} failed", name, context.workflowId(), context.services().redact(failed));
+      LOG.warn(
+          "the no-op of effect {} of {} failed",
+          name,
+          context.workflowId(),
+          context.services().redact(failed));
     }
   }
 
@@ -408,15 +460,17 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
     return failure.type().equals(RULED_OUT) || retry.notExecuted().stream().anyMatch(failure::isA);
   }
 
-  // ------------------------------------------------------------------------------------- a single attempt
+  // ------------------------------------------------------------------------------------- a single
+  // attempt
 
   /**
-   * A single attempt. Its outcome is read from the journal or, on the active replica, produced by running the body.
+   * A single attempt. Its outcome is read from the journal or, on the active replica, produced by
+   * running the body.
    *
-   * <p>If the branch handles signals or updates, the body runs on a separate thread, and the messages handled in the
-   * meantime take the positions before the outcome. An exception from a signal handler is rethrown to the workflow
-   * code only once the outcome is in the journal, because the effect happens regardless. No further messages are
-   * handled until then.
+   * <p>If the branch handles signals or updates, the body runs on a separate thread, and the
+   * messages handled in the meantime take the positions before the outcome. An exception from a
+   * signal handler is rethrown to the workflow code only once the outcome is in the journal,
+   * because the effect happens regardless. No further messages are handled until then.
    */
   private final class Attempt {
     private final int number;
@@ -427,7 +481,10 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
     /** Describes the preceding failed attempts; null for the first attempt. */
     private final Operation.@Nullable FailedAttempts failing;
 
-    /** The failure to repeat because the body already returned in an earlier attempt; null if the body is to run. */
+    /**
+     * The failure to repeat because the body already returned in an earlier attempt; null if the
+     * body is to run.
+     */
     private final Result.@Nullable Failure failureToRepeat;
 
     private final Branch branch = context.branch();
@@ -440,7 +497,8 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
     private final long firstPosition;
 
     /** Names of the signals and updates that may be handled while it runs. */
-    private final Set<String> signals = context.signals().canRunHandlers() ? branch.scope().handledNames() : Set.of();
+    private final Set<String> signals =
+        context.signals().canRunHandlers() ? branch.scope().handledNames() : Set.of();
 
     /** The exception that a signal handler threw during the attempt, if any. */
     private @Nullable Throwable handlerFailure;
@@ -455,10 +513,16 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
     /** The body of a task, once the attempt has been offered to workers. */
     private volatile @Nullable RemoteBody<T> remote;
 
-    /** Whether the body has started on this node. From then on the permit is released when the body returns. */
+    /**
+     * Whether the body has started on this node. From then on the permit is released when the body
+     * returns.
+     */
     private boolean bodyStarted;
 
-    /** Whether the body's latency is being measured. The first thread that sees the attempt end records it. */
+    /**
+     * Whether the body's latency is being measured. The first thread that sees the attempt end
+     * records it.
+     */
     private final AtomicBoolean timerRunning = new AtomicBoolean();
 
     private volatile long startNanos;
@@ -487,7 +551,10 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
       firstPosition = before.firstPosition;
     }
 
-    /** Returns the externally visible key of the attempt at a position. Computed on demand: shadows rarely need it. */
+    /**
+     * Returns the externally visible key of the attempt at a position. Computed on demand: shadows
+     * rarely need it.
+     */
     private String key(long at) {
       return context.services().operationKey(context.info(), branch.path(), at);
     }
@@ -495,10 +562,12 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
     /** Runs or replays the attempt and returns its result. */
     Result perform() {
       Operation.Span span =
-          new Operation.Span(sinceMs, Math.min(Operation.Span.of(sinceMs, timeoutMs).untilMs(), deadlineMs));
+          new Operation.Span(
+              sinceMs, Math.min(Operation.Span.of(sinceMs, timeoutMs).untilMs(), deadlineMs));
       Outcome outcome =
           branch.perform(
-              new Operation.Effect(name, number, signals, span, failing, number == 1 ? argumentPrints : null),
+              new Operation.Effect(
+                  name, number, signals, span, failing, number == 1 ? argumentPrints : null),
               () -> {
                 ranHere = true;
                 return failureToRepeat == null ? run() : toOutcome(failureToRepeat);
@@ -513,12 +582,16 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
       return done.result();
     }
 
-    @SuppressWarnings({"unchecked", "TypeParameterUnusedInFormals"}) // a handler's own exception, checked or not
+    @SuppressWarnings({
+      "unchecked",
+      "TypeParameterUnusedInFormals"
+    }) // a handler's own exception, checked or not
     private static <E extends Throwable> E sneakyThrow(Throwable thrown) throws E {
       throw (E) thrown;
     }
 
-    // ------------------------------------------------------------------------- signals during the attempt
+    // ------------------------------------------------------------------------- signals during the
+    // attempt
 
     /** Calls the handler of a signal or update that was received before the outcome. */
     private void handleSignal(Outcome.Received received) {
@@ -540,14 +613,21 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
       RunHost host = branch.incarnation().host();
       while (true) {
         long seen = host.changeCount();
-        boolean handles = !signals.isEmpty() && handlerFailure == null && !branch.scope().isJournalFull();
+        boolean handles =
+            !signals.isEmpty() && handlerFailure == null && !branch.scope().isJournalFull();
         InboxEntry entry = handles ? context.signals().claimNext(signals) : null;
         if (entry != null) {
-          Outcome.Received received = context.signals().receivedOutcome(entry, context.signals().handlerArgumentType(entry));
+          Outcome.Received received =
+              context
+                  .signals()
+                  .receivedOutcome(entry, context.signals().handlerArgumentType(entry));
           branch.journal().produce(received);
           handleSignal(received);
         } else {
-          branch.parkUntil(() -> condition.getAsBoolean() || host.changeCount() != seen, RunHead.NEVER, maySuspend);
+          branch.parkUntil(
+              () -> condition.getAsBoolean() || host.changeCount() != seen,
+              RunHead.NEVER,
+              maySuspend);
           branch.markProgress();
           if (condition.getAsBoolean()) {
             return;
@@ -556,7 +636,8 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
       }
     }
 
-    // ----------------------------------------------------------------------------------------- on the active node
+    // ----------------------------------------------------------------------------------------- on
+    // the active node
 
     private Outcome run() {
       if (number == 1 && input != null) {
@@ -569,20 +650,26 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
     private Outcome runInQueue(QueueEntry entry) {
       EffectPermits permits = context.services().permits();
       RunHost host = branch.incarnation().host();
-      boolean claimsPosition = host.hasRetainedQueuePositions() && !branch.journal().followsOwnOutcome(position);
-      // A run that is slow to replay must not be suspended again: it would miss every permit that wakes it.
+      boolean claimsPosition =
+          host.hasRetainedQueuePositions() && !branch.journal().followsOwnOutcome(position);
+      // A run that is slow to replay must not be suspended again: it would miss every permit that
+      // wakes it.
       boolean late = claimsPosition && host.ageMs() > EffectPermits.LATE_CLAIM_MS;
       if (!claimsPosition && permits.isLikelyCached(entry)) {
-        // A permit request can overlap with this commit, but a cached permit would be held unused during it.
+        // A permit request can overlap with this commit, but a cached permit would be held unused
+        // during it.
         branch.journal().awaitOutputCommit();
         if (branch.scope().pendingCancel() != null) {
           return cancelBeforeStart();
         }
       }
-      EffectPermits.PermitRequest request = permits.request(entry, context.info(), name, branch.path(), position, claimsPosition, branch::wakeUp);
+      EffectPermits.PermitRequest request =
+          permits.request(
+              entry, context.info(), name, branch.path(), position, claimsPosition, branch::wakeUp);
       try {
         branch.effects().setAwaitedPermit(request);
-        handleSignalsUntil(() -> request.isGranted() || branch.scope().pendingCancel() != null, !late);
+        handleSignalsUntil(
+            () -> request.isGranted() || branch.scope().pendingCancel() != null, !late);
         branch.effects().setAwaitedPermit(null);
         return request.isGranted() || branch.scope().pendingCancel() == null
             // Includes the time for which a previous owner may have waited.
@@ -601,8 +688,12 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
       }
     }
 
-    /** Runs the attempt, first waiting for a platform thread if it needs one. Timeouts exclude that wait. */
-    private Outcome runWhenThreadIsFree(EffectPermits.@Nullable PermitRequest request, long waitedMs) {
+    /**
+     * Runs the attempt, first waiting for a platform thread if it needs one. Timeouts exclude that
+     * wait.
+     */
+    private Outcome runWhenThreadIsFree(
+        EffectPermits.@Nullable PermitRequest request, long waitedMs) {
       if (task != null) {
         return runWhenWorkerIsFree(task, request);
       }
@@ -610,8 +701,10 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
         return run(request, waitedMs);
       }
       long requestedMs = context.services().clock().nowMs();
-      try (EngineRuntime.PlatformPermit permit = context.services().runtime().requestPlatformPermit(branch::wakeUp)) {
-        handleSignalsUntil(() -> permit.isGranted() || branch.scope().pendingCancel() != null, false);
+      try (EngineRuntime.PlatformPermit permit =
+          context.services().runtime().requestPlatformPermit(branch::wakeUp)) {
+        handleSignalsUntil(
+            () -> permit.isGranted() || branch.scope().pendingCancel() != null, false);
         return branch.scope().pendingCancel() == null
             ? run(request, waitedMs + context.services().clock().nowMs() - requestedMs)
             : cancelBeforeStart();
@@ -619,18 +712,21 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
     }
 
     /** Runs the attempt of a task, first waiting for a worker. Timeouts exclude that wait. */
-    private Outcome runWhenWorkerIsFree(RemoteBody.Call call, EffectPermits.@Nullable PermitRequest request) {
+    private Outcome runWhenWorkerIsFree(
+        RemoteBody.Call call, EffectPermits.@Nullable PermitRequest request) {
       if (delivery == Delivery.AT_MOST_ONCE && branch.journal().hasIntent()) {
         // An earlier owner has started it, so it can only be verified.
         return cancelBeforeStart();
       }
-      Result encoded = context.encodeResult("the input of task " + name, call.type().inputType(), call.input());
+      Result encoded =
+          context.encodeResult("the input of task " + name, call.type().inputType(), call.input());
       if (!(encoded instanceof Result.Value json)) {
         return toOutcome(markNonRetryable((Result.Failure) encoded, "; the task was not run"));
       }
       // The queue has already ordered the attempts that hold its permits.
       long waitingSinceMs = request == null ? sinceMs : context.services().clock().nowMs();
-      try (RemoteBody<T> offered = new RemoteBody<>(context, call.type(), json.json(), waitingSinceMs)) {
+      try (RemoteBody<T> offered =
+          new RemoteBody<>(context, call.type(), json.json(), waitingSinceMs)) {
         remote = offered;
         // An evicted run would lose its permit.
         awaitWorker(offered, request == null);
@@ -641,12 +737,13 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
     }
 
     private void awaitWorker(RemoteBody<T> offered, boolean mayEvict) {
-      handleSignalsUntil(() -> offered.hasWorker() || branch.scope().pendingCancel() != null, mayEvict);
+      handleSignalsUntil(
+          () -> offered.hasWorker() || branch.scope().pendingCancel() != null, mayEvict);
     }
 
     /**
-     * Returns the outcome of an attempt that was cancelled while waiting. If its intent is recorded, it may have run
-     * on another node, so it is verified first; that needs no permit.
+     * Returns the outcome of an attempt that was cancelled while waiting. If its intent is
+     * recorded, it may have run on another node, so it is verified first; that needs no permit.
      */
     private Outcome cancelBeforeStart() {
       if (!branch.journal().hasIntent()) {
@@ -669,12 +766,21 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
       }
       String unreadable = context.payloads().unreadable(type);
       if (unreadable != null) {
-        String message = "what effect " + name + " returns could not be read back, so it was not run: " + unreadable;
+        String message =
+            "what effect "
+                + name
+                + " returns could not be read back, so it was not run: "
+                + unreadable;
         return toOutcome(markNonRetryable(logFailure(new PayloadException(message)), ""));
       }
       Execution<T> ran;
       try {
-        ran = execute(Objects.requireNonNull(body == null ? remote : body), effectiveTimeoutMs(waitedMs), true, asked);
+        ran =
+            execute(
+                Objects.requireNonNull(body == null ? remote : body),
+                effectiveTimeoutMs(waitedMs),
+                true,
+                asked);
       } catch (Incarnation.ThreadDiscarded discarded) {
         recordLatency(LatencyRecorder.EffectEnd.INTERRUPTED);
         throw discarded;
@@ -692,13 +798,15 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
       Throwable thrown = ran.thrown();
       return thrown == null
           ? encodeResult("what effect " + name + " returned", ran.value())
-          : classifyFailure(logFailure(thrown), ran.timedOut() || ran.cancelled(), isInterruptOrTimeout(thrown));
+          : classifyFailure(
+              logFailure(thrown), ran.timedOut() || ran.cancelled(), isInterruptOrTimeout(thrown));
     }
 
     private static LatencyRecorder.EffectEnd classifyEnd(Result result, boolean timedOut) {
       return switch (result) {
         case Result.Value _ -> LatencyRecorder.EffectEnd.COMPLETED;
-        case Result.Failure _ -> timedOut ? LatencyRecorder.EffectEnd.TIMED_OUT : LatencyRecorder.EffectEnd.FAILED;
+        case Result.Failure _ ->
+            timedOut ? LatencyRecorder.EffectEnd.TIMED_OUT : LatencyRecorder.EffectEnd.FAILED;
         case Result.Unknown _ -> LatencyRecorder.EffectEnd.UNKNOWN;
       };
     }
@@ -722,7 +830,10 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
       }
     }
 
-    /** Returns the outcome to record after a timeout while the body still occupies the branch's thread. */
+    /**
+     * Returns the outcome to record after a timeout while the body still occupies the branch's
+     * thread.
+     */
     private Outcome recordTimeout(Throwable overdue) {
       recordLatency(LatencyRecorder.EffectEnd.TIMED_OUT);
       return toOutcome(logFailure(overdue));
@@ -735,16 +846,29 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
     private Outcome toOutcome(Result result) {
       ArgumentPrints prints = number == 1 ? argumentPrints : null;
       RunCounts.AttemptCounts here = counts;
-      Map<String, Long> counted = here == null || context.services().capabilities().format() < Format.THIRD ? Map.of() : here.own();
+      Map<String, Long> counted =
+          here == null || context.services().capabilities().format() < Format.THIRD
+              ? Map.of()
+              : here.own();
       FailureHandling decided =
-          result instanceof Result.Failure failure && context.services().capabilities().format() >= Format.FOURTH
+          result instanceof Result.Failure failure
+                  && context.services().capabilities().format() >= Format.FOURTH
               ? applyRetryPolicy(this, failure, canRebuild(failure))
               : null;
       return new Outcome.EffectDone(
-          name, number, result, prints == null ? ArgumentPrints.UNKNOWN : prints.prints(), recordedInputJson, counted, decided);
+          name,
+          number,
+          result,
+          prints == null ? ArgumentPrints.UNKNOWN : prints.prints(),
+          recordedInputJson,
+          counted,
+          decided);
     }
 
-    /** Encodes a value for the journal. If that fails, returns a failure stating that the effect has happened. */
+    /**
+     * Encodes a value for the journal. If that fails, returns a failure stating that the effect has
+     * happened.
+     */
     private Result encodeResult(String what, @Nullable T value) {
       Result result = codec.encode(what, value);
       return result instanceof Result.Failure lost
@@ -756,11 +880,13 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
     private static Result.Failure markNonRetryable(Result.Failure failure, String consequence) {
       List<String> supertypes = new ArrayList<>(failure.supertypes());
       supertypes.add(RETURNED);
-      return new Result.Failure(failure.type(), failure.message() + consequence, supertypes, failure.origin());
+      return new Result.Failure(
+          failure.type(), failure.message() + consequence, supertypes, failure.origin());
     }
 
     /** How the execution of a body or verifier ended. */
-    private record Execution<R>(@Nullable R value, @Nullable Throwable thrown, boolean timedOut, boolean cancelled) {}
+    private record Execution<R>(
+        @Nullable R value, @Nullable Throwable thrown, boolean timedOut, boolean cancelled) {}
 
     /**
      * Runs the body or the verifier under the lease.
@@ -769,15 +895,25 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
      * @param request the queue permit; null if none is needed
      */
     private <R> Execution<R> execute(
-        EffectBody<? extends @Nullable R> what, long limitMs, boolean cancellable, EffectPermits.@Nullable PermitRequest request) {
+        EffectBody<? extends @Nullable R> what,
+        long limitMs,
+        boolean cancellable,
+        EffectPermits.@Nullable PermitRequest request) {
       long epoch = branch.effects().epoch();
       ProgressReporter progress = new ProgressReporter(context, branch, epoch, firstPosition);
       Supplier<TimeoutException> overdue =
           () -> new TimeoutException(timeoutReason(progress, limitMs));
       boolean repeatable = delivery == Delivery.AT_LEAST_ONCE;
       BranchEffects.RunningEffect running =
-          branch.effects()
-              .begin(description(), cancellable, limitMs, progress, repeatable ? () -> recordTimeout(overdue.get()) : null, request);
+          branch
+              .effects()
+              .begin(
+                  description(),
+                  cancellable,
+                  limitMs,
+                  progress,
+                  repeatable ? () -> recordTimeout(overdue.get()) : null,
+                  request);
       bodyStarted |= cancellable;
       RunCounts.AttemptCounts counting = context.counts().new AttemptCounts();
       if (cancellable) {
@@ -818,8 +954,11 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
             }
             runtime.runApplicationCode(
                 () -> {
-                  try (WorkflowLog.MdcScope _ = WorkflowLog.MdcScope.open(context.info(), name, number)) {
-                    value.set(ScopedValue.where(Current.EFFECT, effect).call(() -> invoke(effect, what, cancellable)));
+                  try (WorkflowLog.MdcScope _ =
+                      WorkflowLog.MdcScope.open(context.info(), name, number)) {
+                    value.set(
+                        ScopedValue.where(Current.EFFECT, effect)
+                            .call(() -> invoke(effect, what, cancellable)));
                   } catch (Throwable any) {
                     thrown.set(any);
                   }
@@ -834,53 +973,71 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
             branch.effects().onBodyReturned(running, thrown.get() != null);
           };
       boolean platform = platformThread && cancellable;
-      if (platform || !signals.isEmpty() || !branch.path().equals(BranchPath.MAIN) || !cancellable) {
-        // A stuck body on the branch's thread forces a rebuild of the run. That must not affect other branches or
+      if (platform
+          || !signals.isEmpty()
+          || !branch.path().equals(BranchPath.MAIN)
+          || !cancellable) {
+        // A stuck body on the branch's thread forces a rebuild of the run. That must not affect
+        // other branches or
         // restart a verifier.
         runOnSeparateThread(running, platform, work);
       } else {
         work.run();
       }
       branch.effects().end();
-      // Reporting a timeout for a transaction that has committed would hide its rows from the workflow.
+      // Reporting a timeout for a transaction that has committed would hide its rows from the
+      // workflow.
       if (running.timedOut() && !(running.committedInTime() && thrown.get() == null)) {
-        return new Execution<>(running.isAbandoned() ? null : value.get(), overdue.get(), true, running.cancelled());
+        return new Execution<>(
+            running.isAbandoned() ? null : value.get(), overdue.get(), true, running.cancelled());
       }
       return running.isAbandoned()
-          ? new Execution<>(null, new InterruptedException("it was cancelled, and did not end"), false, true)
+          ? new Execution<>(
+              null, new InterruptedException("it was cancelled, and did not end"), false, true)
           : new Execution<>(value.get(), thrown.get(), false, running.cancelled());
     }
 
     private String timeoutReason(ProgressReporter progress, long limitMs) {
       RemoteBody<T> offered = remote;
       String lost = offered == null ? null : offered.timeoutReason();
-      return lost != null ? lost : progress.heartbeatTimedOut() ? "no progress" : "no outcome within " + Duration.ofMillis(limitMs);
+      return lost != null
+          ? lost
+          : progress.heartbeatTimedOut()
+              ? "no progress"
+              : "no outcome within " + Duration.ofMillis(limitMs);
     }
 
-    private <R extends @Nullable Object> R invoke(EffectContext effect, EffectBody<R> what, boolean isBody) throws Exception {
+    private <R extends @Nullable Object> R invoke(
+        EffectContext effect, EffectBody<R> what, boolean isBody) throws Exception {
       return isBody
           ? Interception.runEffect(context.services(), effect, () -> what.run(effect))
           : what.run(effect);
     }
 
     /** Runs {@code work} on a separate thread while this thread handles signals and updates. */
-    private void runOnSeparateThread(BranchEffects.RunningEffect running, boolean platform, Runnable work) {
+    private void runOnSeparateThread(
+        BranchEffects.RunningEffect running, boolean platform, Runnable work) {
       InheritedVariables inherited = branch.scope().captureInheritedVariables();
-      branch.effects().runOnSeparateThread(running, context.workflowId() + "/" + name, platform, () -> inherited.run(work));
+      branch
+          .effects()
+          .runOnSeparateThread(
+              running, context.workflowId() + "/" + name, platform, () -> inherited.run(work));
       handleSignalsUntil(running::isFinished, false);
     }
 
     /** Returns the timeout of an attempt that starts now. */
     private long effectiveTimeoutMs(long waitedMs) {
       long leftMs =
-          deadlineMs == NO_LIMIT ? NO_LIMIT : Math.max(1, deadlineMs + waitedMs - context.services().clock().nowMs());
+          deadlineMs == NO_LIMIT
+              ? NO_LIMIT
+              : Math.max(1, deadlineMs + waitedMs - context.services().clock().nowMs());
       return Math.min(timeoutMs, leftMs);
     }
 
     /**
-     * Asks the verifier for the result of an attempt whose outcome was lost. The effect can run again only if the
-     * verifier rules the attempt out. That the target has no record of it is no proof, because a request may still be
-     * in flight.
+     * Asks the verifier for the result of an attempt whose outcome was lost. The effect can run
+     * again only if the verifier rules the attempt out. That the target has no record of it is no
+     * proof, because a request may still be in flight.
      */
     private Result verify() {
       EffectVerifier<T> effectVerifier = verifier;
@@ -895,9 +1052,13 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
         if (answer != null) {
           return switch (answer) {
             case Verified.Happened<T> happened ->
-                encodeResult("what the verification of effect " + name + " returned", happened.value());
+                encodeResult(
+                    "what the verification of effect " + name + " returned", happened.value());
             case Verified.RuledOut<T> _ ->
-                new Result.Failure(RULED_OUT, "it was begun, did not happen, and cannot happen any more", List.of());
+                new Result.Failure(
+                    RULED_OUT,
+                    "it was begun, did not happen, and cannot happen any more",
+                    List.of());
             case Verified.Unknown<T> _ -> Result.UNKNOWN;
           };
         }
@@ -915,12 +1076,14 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
     }
 
     /**
-     * Returns the result to record for a failure. After a timeout or an interrupt, the result of an at-most-once
-     * effect is unknown. The retry policy may declare an exception thrown by the body as proof that the effect did not
-     * happen, but a timeout or cancellation by the engine never counts as proof.
+     * Returns the result to record for a failure. After a timeout or an interrupt, the result of an
+     * at-most-once effect is unknown. The retry policy may declare an exception thrown by the body
+     * as proof that the effect did not happen, but a timeout or cancellation by the engine never
+     * counts as proof.
      */
     private Result classifyFailure(Result.Failure failure, boolean timedOut, boolean cutShort) {
-      return delivery == Delivery.AT_MOST_ONCE && (timedOut || cutShort && !provesNotExecuted(failure))
+      return delivery == Delivery.AT_MOST_ONCE
+              && (timedOut || cutShort && !provesNotExecuted(failure))
           ? Result.UNKNOWN
           : failure;
     }

@@ -23,19 +23,21 @@ import org.jspecify.annotations.Nullable;
 /**
  * Forks and joins structured parallel branches.
  *
- * <p>Each branch has its own thread and journal, so an operation's position depends only on its branch and never on
- * thread scheduling. Which branch decides the join does depend on scheduling, so it is recorded as an outcome of the
- * parent branch.
+ * <p>Each branch has its own thread and journal, so an operation's position depends only on its
+ * branch and never on thread scheduling. Which branch decides the join does depend on scheduling,
+ * so it is recorded as an outcome of the parent branch.
  *
- * <p>The parent continues only after all its branches have ended, including the losers. It considers only branches
- * whose outcomes are all committed; otherwise its decision could survive a failover that loses those outcomes.
+ * <p>The parent continues only after all its branches have ended, including the losers. It
+ * considers only branches whose outcomes are all committed; otherwise its decision could survive a
+ * failover that loses those outcomes.
  */
 final class ForkJoin {
   /** The maximum number of branches in one fork. */
   static final int MAX_BRANCHES = 10_000;
 
   private static final String LOST_RACE_REASON = "another branch was decisive";
-  private static final String HANDLER_FAILED_REASON = "a signal's handler has failed in the branch above";
+  private static final String HANDLER_FAILED_REASON =
+      "a signal's handler has failed in the branch above";
   private static final int NO_DECIDING_BRANCH = -1;
   private static final Result DONE = new Result.Value("null".getBytes(StandardCharsets.UTF_8));
 
@@ -52,8 +54,9 @@ final class ForkJoin {
   }
 
   /**
-   * Limits concurrency by starting branches in index order, each once enough others have succeeded. A branch that has
-   * started on one node can therefore start on every node that has its journal, and nothing needs to be recorded.
+   * Limits concurrency by starting branches in index order, each once enough others have succeeded.
+   * A branch that has started on one node can therefore start on every node that has its journal,
+   * and nothing needs to be recorded.
    */
   private final class ConcurrencyLimiter {
     private final List<? extends Task<?>> tasks;
@@ -63,7 +66,10 @@ final class ForkJoin {
 
     private int succeeded;
 
-    /** Whether all branches are being cancelled. Those that have not started see the cancellation when they do. */
+    /**
+     * Whether all branches are being cancelled. Those that have not started see the cancellation
+     * when they do.
+     */
     private boolean limitLifted;
 
     ConcurrencyLimiter(List<? extends Task<?>> tasks, int atOnce) {
@@ -74,12 +80,16 @@ final class ForkJoin {
     /** Blocks the branch's thread until the branch may start. */
     void awaitStart(Branch branch, int index) {
       if (index >= maxConcurrency) {
-        branch.parkUntil(() -> limitLifted || index - succeeded < maxConcurrency, RunHead.NEVER, true);
+        branch.parkUntil(
+            () -> limitLifted || index - succeeded < maxConcurrency, RunHead.NEVER, true);
         branch.markProgress();
       }
     }
 
-    /** Lets the next branch start, unless the finished one failed, which is about to cancel them all. */
+    /**
+     * Lets the next branch start, unless the finished one failed, which is about to cancel them
+     * all.
+     */
     void onBranchEnded(Task<?> task) {
       try (ShortLock _ = host.hold()) {
         int next = maxConcurrency + succeeded;
@@ -101,7 +111,10 @@ final class ForkJoin {
     }
   }
 
-  /** A forked branch and its result. The result is written by the branch's thread, and read after it has finished. */
+  /**
+   * A forked branch and its result. The result is written by the branch's thread, and read after it
+   * has finished.
+   */
   private static final class Task<T extends @Nullable Object> {
     private final Branch branch;
     private @Nullable T value;
@@ -117,7 +130,8 @@ final class ForkJoin {
   }
 
   @SuppressWarnings("NullAway") // a value is null only if T may be
-  <T extends @Nullable Object> List<T> all(List<? extends Callable<? extends T>> callables, int atOnce) {
+  <T extends @Nullable Object> List<T> all(
+      List<? extends Callable<? extends T>> callables, int atOnce) {
     if (atOnce < 1) {
       throw new IllegalArgumentException("at least 1 branch has to run at once, not " + atOnce);
     }
@@ -137,7 +151,8 @@ final class ForkJoin {
   }
 
   @SuppressWarnings("NullAway") // a value is null only if T may be
-  <T extends @Nullable Object> T firstResult(Outcome.Join join, List<? extends Callable<? extends T>> callables) {
+  <T extends @Nullable Object> T firstResult(
+      Outcome.Join join, List<? extends Callable<? extends T>> callables) {
     if (callables.isEmpty()) {
       throw new IllegalArgumentException("there is no branch that could be decisive");
     }
@@ -151,15 +166,21 @@ final class ForkJoin {
   }
 
   /**
-   * Runs the branches, at most {@code atOnce} concurrently, until all have ended. Returns the index of the deciding
-   * branch, or {@link #NO_DECIDING_BRANCH} if no single branch decided.
+   * Runs the branches, at most {@code atOnce} concurrently, until all have ended. Returns the index
+   * of the deciding branch, or {@link #NO_DECIDING_BRANCH} if no single branch decided.
    */
   private <T extends @Nullable Object> int forkAndJoin(
-      Outcome.Join join, List<? extends Callable<? extends T>> callables, List<Task<T>> tasks, int atOnce) {
+      Outcome.Join join,
+      List<? extends Callable<? extends T>> callables,
+      List<Task<T>> tasks,
+      int atOnce) {
     int count = callables.size();
     if (count > MAX_BRANCHES) {
       throw new IllegalArgumentException(
-          count + " branches are more than the " + MAX_BRANCHES + " that may be forked at once; start children instead");
+          count
+              + " branches are more than the "
+              + MAX_BRANCHES
+              + " that may be forked at once; start children instead");
     }
     Branch parent = context.branch();
     boolean[] forkedHere = {false};
@@ -169,7 +190,8 @@ final class ForkJoin {
           forkedHere[0] = true;
           return new Outcome.Forked(join, count);
         });
-    // If the fork is not in the journal yet, a branch's first outcome continues the parent's outcomes.
+    // If the fork is not in the journal yet, a branch's first outcome continues the parent's
+    // outcomes.
     long emptyBase = forkedHere[0] ? -1 : 0;
     ConcurrencyLimiter limiter = new ConcurrencyLimiter(tasks, atOnce);
     startBranches(parent, emptyBase, callables, tasks, limiter);
@@ -195,7 +217,8 @@ final class ForkJoin {
     awaitEnd(parent, tasks);
     // If one branch had to succeed and all failed, the parent receives the failure of the first.
     int reportedIndex = join == Outcome.Join.ALL ? decidedBy : Math.max(0, decidedBy);
-    if (reportedIndex != NO_DECIDING_BRANCH && tasks.get(reportedIndex).branch.scope().wasCancelled()) {
+    if (reportedIndex != NO_DECIDING_BRANCH
+        && tasks.get(reportedIndex).branch.scope().wasCancelled()) {
       parent.scope().markCancelDelivered();
     }
     return decidedBy;
@@ -207,10 +230,17 @@ final class ForkJoin {
   }
 
   private <T extends @Nullable Object> void startBranches(
-      Branch parent, long emptyBase, List<? extends Callable<? extends T>> callables, List<Task<T>> tasks, ConcurrencyLimiter limiter) {
+      Branch parent,
+      long emptyBase,
+      List<? extends Callable<? extends T>> callables,
+      List<Task<T>> tasks,
+      ConcurrencyLimiter limiter) {
     long position = parent.journal().position();
     InheritedVariables inherited = parent.scope().captureInheritedVariables();
-    List<BranchPath> paths = IntStream.range(0, callables.size()).mapToObj(i -> parent.path().child(position, i)).toList();
+    List<BranchPath> paths =
+        IntStream.range(0, callables.size())
+            .mapToObj(i -> parent.path().child(position, i))
+            .toList();
     List<BranchHead> heads = incarnation.prepareForks(paths);
     try (ShortLock _ = host.hold()) {
       for (int i = 0; i < callables.size(); i++) {
@@ -247,7 +277,8 @@ final class ForkJoin {
     task.branch.markFinished();
   }
 
-  private <T extends @Nullable Object> @Nullable Outcome decide(Outcome.Join join, List<Task<T>> tasks) {
+  private <T extends @Nullable Object> @Nullable Outcome decide(
+      Outcome.Join join, List<Task<T>> tasks) {
     boolean all = true;
     try (ShortLock _ = host.hold()) {
       for (int i = 0; i < tasks.size(); i++) {

@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Calls interceptors around application code. Interceptors cannot change the code's result, because replicas must
- * agree and the same interceptor may fail or be missing on another node.
+ * Calls interceptors around application code. Interceptors cannot change the code's result, because
+ * replicas must agree and the same interceptor may fail or be missing on another node.
  */
 final class Interception {
   private static final Logger LOG = QueuedLog.of(Interception.class);
@@ -28,7 +28,8 @@ final class Interception {
   }
 
   /** Runs the code of a branch inside the interceptors. */
-  static <T extends @Nullable Object> T runBranch(RunContext context, Callable<? extends T> code) throws Exception {
+  static <T extends @Nullable Object> T runBranch(RunContext context, Callable<? extends T> code)
+      throws Exception {
     if (context.services().config().interceptors().isEmpty()) {
       return code.call();
     }
@@ -45,14 +46,16 @@ final class Interception {
     RunThread thread = new RunThread(context, context.branch());
     scope.inInterceptor = true;
     try {
-      return Interception.<T>runIntercepted(context.services(), own, (each, next) -> each.run(thread, next), false);
+      return Interception.<T>runIntercepted(
+          context.services(), own, (each, next) -> each.run(thread, next), false);
     } finally {
       scope.inInterceptor = false;
     }
   }
 
   /** Runs the body of a side effect inside the interceptors. */
-  static <T extends @Nullable Object> T runEffect(RunServices services, EffectContext effect, Callable<T> body) throws Exception {
+  static <T extends @Nullable Object> T runEffect(
+      RunServices services, EffectContext effect, Callable<T> body) throws Exception {
     return runIntercepted(services, body, (each, next) -> each.effect(effect, next), true);
   }
 
@@ -98,8 +101,13 @@ final class Interception {
       }
     }
 
-    @SuppressWarnings({"NullAway", "ReferenceEquality"}) // null only if T may be; the very exception that the code threw
-    T callThrough(RunServices services, WorkflowInterceptor interceptor, Around<T> around, boolean mayPrevent) throws Exception {
+    @SuppressWarnings({
+      "NullAway",
+      "ReferenceEquality"
+    }) // null only if T may be; the very exception that the code threw
+    T callThrough(
+        RunServices services, WorkflowInterceptor interceptor, Around<T> around, boolean mayPrevent)
+        throws Exception {
       try {
         around.call(interceptor, this);
       } catch (Throwable failed) {
@@ -107,7 +115,10 @@ final class Interception {
           throw failed;
         }
         if (failed != thrown) {
-          LOG.warn("interceptor {} failed; the result of the wrapped code is not affected", interceptor, services.redact(failed));
+          LOG.warn(
+              "interceptor {} failed; the result of the wrapped code is not affected",
+              interceptor,
+              services.redact(failed));
         }
       }
       if (!called) {
@@ -120,7 +131,10 @@ final class Interception {
     }
   }
 
-  @SuppressWarnings({"unchecked", "TypeParameterUnusedInFormals"}) // the code's own exception, checked or not
+  @SuppressWarnings({
+    "unchecked",
+    "TypeParameterUnusedInFormals"
+  }) // the code's own exception, checked or not
   private static <E extends Throwable> E sneakyThrow(Throwable thrown) throws E {
     throw (E) thrown;
   }

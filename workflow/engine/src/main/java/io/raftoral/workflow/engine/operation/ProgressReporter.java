@@ -19,8 +19,9 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Replicates the progress reports of a running side effect and enforces its heartbeat timeout. Reports are stored
- * outside the journal: workflow code never sees them, only later attempts of the same effect do.
+ * Replicates the progress reports of a running side effect and enforces its heartbeat timeout.
+ * Reports are stored outside the journal: workflow code never sees them, only later attempts of the
+ * same effect do.
  */
 public final class ProgressReporter implements EffectProgress, CommitGuard, AttemptReporter {
   /** How long reports are coalesced before the latest one is sent. */
@@ -48,14 +49,14 @@ public final class ProgressReporter implements EffectProgress, CommitGuard, Atte
   private volatile boolean sendPending;
 
   /**
-   * Whether the heartbeat timeout has expired. Read without the lock, because readers hold the run's lock, for which
-   * the holder of this lock may be waiting.
+   * Whether the heartbeat timeout has expired. Read without the lock, because readers hold the
+   * run's lock, for which the holder of this lock may be waiting.
    */
   private volatile boolean heartbeatTimedOut;
 
   /**
-   * Whether the workflow has abandoned the effect. Written without the lock, because the writer holds locks for which
-   * the holder of this lock may be waiting.
+   * Whether the workflow has abandoned the effect. Written without the lock, because the writer
+   * holds locks for which the holder of this lock may be waiting.
    */
   private volatile boolean abandoned;
 
@@ -63,7 +64,8 @@ public final class ProgressReporter implements EffectProgress, CommitGuard, Atte
    * Creates the progress of an attempt that has not reported yet.
    *
    * @param epoch the term or epoch in which the attempt runs
-   * @param firstAttemptPosition the position of the effect's first attempt, which identifies the effect
+   * @param firstAttemptPosition the position of the effect's first attempt, which identifies the
+   *     effect
    */
   ProgressReporter(RunContext context, Branch branch, long epoch, long firstAttemptPosition) {
     this.context = context;
@@ -83,7 +85,10 @@ public final class ProgressReporter implements EffectProgress, CommitGuard, Atte
     store(encrypt(context.encodeResult("the progress of an effect", type, progress)));
   }
 
-  /** Reports the progress that a worker has sent. Progress that is empty or invalid counts only as a heartbeat. */
+  /**
+   * Reports the progress that a worker has sent. Progress that is empty or invalid counts only as a
+   * heartbeat.
+   */
   void reportSealed(byte[] sealed) {
     String what = "the progress of a task";
     Result checked;
@@ -103,10 +108,13 @@ public final class ProgressReporter implements EffectProgress, CommitGuard, Atte
     try (ShortLock _ = lock.hold()) {
       reportedNanos = runtime().nanoTime();
       if (!(encoded instanceof Result.Value value)) {
-        // Throwing would abort the effect in the middle of its work, and a retry would repeat that work.
+        // Throwing would abort the effect in the middle of its work, and a retry would repeat that
+        // work.
         if (!dropLogged) {
           dropLogged = true;
-          LOG.warn("{}; the report is dropped, and a retry will see the previous one", context.services().redact((Result.Failure) encoded).message());
+          LOG.warn(
+              "{}; the report is dropped, and a retry will see the previous one",
+              context.services().redact((Result.Failure) encoded).message());
         }
         return;
       }
@@ -120,7 +128,9 @@ public final class ProgressReporter implements EffectProgress, CommitGuard, Atte
 
   private Result encrypt(Result encoded) {
     try {
-      return encoded instanceof Result.Value value ? new Result.Value(context.services().seal(value.json())) : encoded;
+      return encoded instanceof Result.Value value
+          ? new Result.Value(context.services().seal(value.json()))
+          : encoded;
     } catch (PayloadException withoutKey) {
       return Result.Failure.of(withoutKey);
     }
@@ -130,22 +140,26 @@ public final class ProgressReporter implements EffectProgress, CommitGuard, Atte
     if (!sendPending) {
       return;
     }
-    // Read before the check for abandonment, after which the position may be another attempt's. Also read before
+    // Read before the check for abandonment, after which the position may be another attempt's.
+    // Also read before
     // taking the lock: timers wait for that lock, and this call waits for the run's.
     long position = branch.journal().nextPosition();
     try (ShortLock _ = lock.hold()) {
       byte[] json = latest;
       if (sendPending && json != null && !abandoned) {
         // If the command is lost, a retry resumes from an earlier report.
-        context.services().propose(new Command.Progress(
-                        context.services().clock().nowMs(),
-                        context.info().run(),
-                        context.info().slot(),
-                        branch.path(),
-                        epoch,
-                        position,
-                        firstAttemptPosition,
-                        json));
+        context
+            .services()
+            .propose(
+                new Command.Progress(
+                    context.services().clock().nowMs(),
+                    context.info().run(),
+                    context.info().slot(),
+                    branch.path(),
+                    epoch,
+                    position,
+                    firstAttemptPosition,
+                    json));
         sendPending = false;
       }
     }
@@ -165,10 +179,15 @@ public final class ProgressReporter implements EffectProgress, CommitGuard, Atte
   private <P> Optional<P> read(Type type) {
     byte[] json = lastJson();
     try {
-      return json == null ? Optional.empty() : Optional.ofNullable((P) context.payloads().decode("the progress of an effect", type, json));
+      return json == null
+          ? Optional.empty()
+          : Optional.ofNullable(
+              (P) context.payloads().decode("the progress of an effect", type, json));
     } catch (PayloadException otherBuild) {
       // Throwing would fail the effect, and with it the run, because of a deployment.
-      LOG.warn("{}; the effect restarts without its saved progress", context.services().redact(otherBuild).getMessage());
+      LOG.warn(
+          "{}; the effect restarts without its saved progress",
+          context.services().redact(otherBuild).getMessage());
       return Optional.empty();
     }
   }
@@ -181,9 +200,14 @@ public final class ProgressReporter implements EffectProgress, CommitGuard, Atte
     }
     if (json == null) {
       try {
-        json = context.services().reader().progress(context.info(), branch.path(), firstAttemptPosition);
+        json =
+            context
+                .services()
+                .reader()
+                .progress(context.info(), branch.path(), firstAttemptPosition);
       } catch (StorageException failed) {
-        // A thread started by the body is not recognized as the branch's, so the failure is reported explicitly.
+        // A thread started by the body is not recognized as the branch's, so the failure is
+        // reported explicitly.
         throw branch.abortOnReadFailure(failed);
       }
     }
@@ -220,7 +244,8 @@ public final class ProgressReporter implements EffectProgress, CommitGuard, Atte
         heartbeatTimedOut = true;
         onTimeout.run();
       } else {
-        var _ = runtime().schedule(timeoutMs - elapsedMs, () -> watchHeartbeat(timeoutMs, onTimeout));
+        var _ =
+            runtime().schedule(timeoutMs - elapsedMs, () -> watchHeartbeat(timeoutMs, onTimeout));
       }
     }
   }

@@ -9,21 +9,22 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The input of a side effect, recorded in the journal for operators. The effect runs even if it cannot be recorded.
+ * The input of a side effect, recorded in the journal for operators. The effect runs even if it
+ * cannot be recorded.
  */
 record RecordedInput(@Nullable Object value) {
   /** The maximum size of the recorded JSON. */
   static final int MAX_BYTES = 4 << 10;
 
   /**
-   * The length to which an oversized value is truncated. A character takes up to three bytes, or two if JSON escapes
-   * it with a backslash.
+   * The length to which an oversized value is truncated. A character takes up to three bytes, or
+   * two if JSON escapes it with a backslash.
    */
   private static final int TRUNCATED_CHARS = MAX_BYTES / 3 - 50;
 
   /**
-   * Encodes the input as JSON. An oversized input becomes a string with its prefix, and one that cannot be encoded
-   * becomes a string with the reason.
+   * Encodes the input as JSON. An oversized input becomes a string with its prefix, and one that
+   * cannot be encoded becomes a string with the reason.
    */
   byte[] json(RunContext context, String effect) {
     if (context.services().capabilities().format() < Format.THIRD) {
@@ -32,15 +33,26 @@ record RecordedInput(@Nullable Object value) {
     return switch (context.encodeResult("the input of effect " + effect, Object.class, value)) {
       case Result.Value written when written.json().length <= MAX_BYTES -> written.json();
       case Result.Value written ->
-          encodeString(context, Texts.start(Payloads.text(written.json()), TRUNCATED_CHARS) + "… (" + written.json().length + " bytes in all)");
-      case Result.Failure unwritten -> encodeString(context, Texts.start("not recorded: " + unwritten.message(), TRUNCATED_CHARS));
+          encodeString(
+              context,
+              Texts.start(Payloads.text(written.json()), TRUNCATED_CHARS)
+                  + "… ("
+                  + written.json().length
+                  + " bytes in all)");
+      case Result.Failure unwritten ->
+          encodeString(
+              context, Texts.start("not recorded: " + unwritten.message(), TRUNCATED_CHARS));
       case Result.Unknown _ -> EffectDone.NO_INPUT;
     };
   }
 
   private static byte[] encodeString(RunContext context, String text) {
-    byte[] json = context.payloads().encode("the input of an effect", String.class, Texts.storable(text));
-    // Control characters take six bytes each in JSON, so the truncated string can still be too long.
-    return json.length <= MAX_BYTES ? json : "\"too long to be recorded\"".getBytes(StandardCharsets.UTF_8);
+    byte[] json =
+        context.payloads().encode("the input of an effect", String.class, Texts.storable(text));
+    // Control characters take six bytes each in JSON, so the truncated string can still be too
+    // long.
+    return json.length <= MAX_BYTES
+        ? json
+        : "\"too long to be recorded\"".getBytes(StandardCharsets.UTF_8);
   }
 }

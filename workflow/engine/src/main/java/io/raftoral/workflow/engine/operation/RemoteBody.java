@@ -25,8 +25,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The body of one attempt of a task: it hands the input to a worker, and waits for the result. Everything else about
- * the attempt, such as its intent, timeouts and retries, is the same as for a local side effect.
+ * The body of one attempt of a task: it hands the input to a worker, and waits for the result.
+ * Everything else about the attempt, such as its intent, timeouts and retries, is the same as for a
+ * local side effect.
  */
 final class RemoteBody<T extends @Nullable Object> implements EffectBody<T>, AutoCloseable {
   private static final long CODEC_RETRY_MS = 250;
@@ -34,7 +35,10 @@ final class RemoteBody<T extends @Nullable Object> implements EffectBody<T>, Aut
   /** A task with its input. */
   record Call(TaskType<?, ?> type, @Nullable Object input) {}
 
-  /** Carries a worker's failure to the attempt, which records it unchanged (rule <b>Same failures</b>). */
+  /**
+   * Carries a worker's failure to the attempt, which records it unchanged (rule <b>Same
+   * failures</b>).
+   */
   static final class WorkerFailure extends Exception {
     private static final long serialVersionUID = 1L;
 
@@ -67,7 +71,9 @@ final class RemoteBody<T extends @Nullable Object> implements EffectBody<T>, Aut
   private final byte[] input;
   private final TaskBoard.Offer offer;
 
-  /** Why the worker's result will never come; null unless the attempt has timed out for that reason. */
+  /**
+   * Why the worker's result will never come; null unless the attempt has timed out for that reason.
+   */
   private volatile @Nullable String lost;
 
   /**
@@ -83,7 +89,11 @@ final class RemoteBody<T extends @Nullable Object> implements EffectBody<T>, Aut
     branch = context.branch();
     envelopes = context.services().config().envelopes();
     branch.incarnation().chargeJsonBytes(input.length);
-    offer = context.services().tasks().offer(type.name(), context.workflowId(), sinceMs, branch::wakeUp);
+    offer =
+        context
+            .services()
+            .tasks()
+            .offer(type.name(), context.workflowId(), sinceMs, branch::wakeUp);
     branch.effects().setAwaitedWorker(offer);
   }
 
@@ -115,7 +125,10 @@ final class RemoteBody<T extends @Nullable Object> implements EffectBody<T>, Aut
       }
       offer.start(withCodec(progress, self, () -> prepare(effect, progress)), self::wake);
       TaskReport report = awaitReport(progress);
-      return accept(report, effect, withCodecOrMalformed(progress, self, Objects.requireNonNull(report.result())));
+      return accept(
+          report,
+          effect,
+          withCodecOrMalformed(progress, self, Objects.requireNonNull(report.result())));
     } finally {
       offer.withdraw();
     }
@@ -128,7 +141,13 @@ final class RemoteBody<T extends @Nullable Object> implements EffectBody<T>, Aut
     byte[] sealedProgress = saved == null ? new byte[0] : envelopes.seal(saved);
     // Both may be as large as a payload. Progress is allowed to be lost.
     boolean fits = sealedInput.length + sealedProgress.length <= TaskProtocol.MAX_BATCH_BYTES;
-    return new TaskExecution("", sealedInput, fits ? sealedProgress : new byte[0], effect, effect.counts().sums(), maxPayloadBytes());
+    return new TaskExecution(
+        "",
+        sealedInput,
+        fits ? sealedProgress : new byte[0],
+        effect,
+        effect.counts().sums(),
+        maxPayloadBytes());
   }
 
   private byte[] sealInput() {
@@ -158,8 +177,8 @@ final class RemoteBody<T extends @Nullable Object> implements EffectBody<T>, Aut
   }
 
   /**
-   * Rule <b>Silence is a timeout</b>: the worker's call may still be in flight, so the queue permit is retained, and
-   * the outcome of an at-most-once task is unknown.
+   * Rule <b>Silence is a timeout</b>: the worker's call may still be in flight, so the queue permit
+   * is retained, and the outcome of an at-most-once task is unknown.
    */
   private void timeOut(ProgressReporter progress) {
     branch.effects().timeOut(progress);
@@ -177,8 +196,13 @@ final class RemoteBody<T extends @Nullable Object> implements EffectBody<T>, Aut
     return new InterruptedException(type + " was interrupted while it waited for its worker");
   }
 
-  /** Retries while the codec is failing, so that an outage of a key service neither uses attempts nor loses results. */
-  private <R> R withCodec(ProgressReporter progress, EngineRuntime.EngineThread self, Supplier<R> call) throws InterruptedException {
+  /**
+   * Retries while the codec is failing, so that an outage of a key service neither uses attempts
+   * nor loses results.
+   */
+  private <R> R withCodec(
+      ProgressReporter progress, EngineRuntime.EngineThread self, Supplier<R> call)
+      throws InterruptedException {
     while (true) {
       try {
         return call.get();
@@ -186,32 +210,41 @@ final class RemoteBody<T extends @Nullable Object> implements EffectBody<T>, Aut
         if (!Envelopes.isCodecOutage(failed) && !Envelopes.isEncryptionFailure(failed)) {
           throw failed;
         }
-        EngineRuntime.Cancellable alarm = context.services().runtime().schedule(CODEC_RETRY_MS, self::wake);
+        EngineRuntime.Cancellable alarm =
+            context.services().runtime().schedule(CODEC_RETRY_MS, self::wake);
         park(progress);
         alarm.cancel();
       }
     }
   }
 
-  private Result withCodecOrMalformed(ProgressReporter progress, EngineRuntime.EngineThread self, Result sealed)
+  private Result withCodecOrMalformed(
+      ProgressReporter progress, EngineRuntime.EngineThread self, Result sealed)
       throws WorkerFailure, InterruptedException {
     try {
-      return withCodec(progress, self, () -> SealedResults.open(envelopes, "the result of " + type, sealed));
+      return withCodec(
+          progress, self, () -> SealedResults.open(envelopes, "the result of " + type, sealed));
     } catch (PayloadException unreadable) {
       throw malformed(unreadable);
     }
   }
 
   /** Validates a worker's result, and returns its value or throws its failure. */
-  @SuppressWarnings({"unchecked", "NullAway"}) // The value is decoded as T, and is null only if T allows that.
+  @SuppressWarnings({
+    "unchecked",
+    "NullAway"
+  }) // The value is decoded as T, and is null only if T allows that.
   private T accept(TaskReport report, EffectContext effect, Result result) throws WorkerFailure {
     if (result instanceof Result.Value value && value.json().length > maxPayloadBytes()) {
-      throw reject(Tasks.Verdict.TOO_LARGE, TaskProtocol.oversized(type.toString(), value.json().length, maxPayloadBytes()));
+      throw reject(
+          Tasks.Verdict.TOO_LARGE,
+          TaskProtocol.oversized(type.toString(), value.json().length, maxPayloadBytes()));
     }
     try {
       report.counts().forEach(effect.counts()::add);
       if (result instanceof Result.Value value) {
-        return (T) context.payloads().decode("the result of " + type, type.resultType(), value.json());
+        return (T)
+            context.payloads().decode("the result of " + type, type.resultType(), value.json());
       }
       checkFailure((Result.Failure) result);
     } catch (Incarnation.ThreadDiscarded discarded) {
@@ -222,18 +255,28 @@ final class RemoteBody<T extends @Nullable Object> implements EffectBody<T>, Aut
     throw new WorkerFailure((Result.Failure) result);
   }
 
-  /** Rejects a failure that would not fit into the journal, or that every replica's retry loop would fail to read. */
+  /**
+   * Rejects a failure that would not fit into the journal, or that every replica's retry loop would
+   * fail to read.
+   */
   private void checkFailure(Result.Failure failure) {
     int bytes = failure.encodeFailure().getSerializedSize();
     if (bytes > TaskProtocol.MAX_FAILURE_BYTES) {
-      throw new PayloadException("the failure of " + type + " has " + bytes + " bytes, and may have " + TaskProtocol.MAX_FAILURE_BYTES);
+      throw new PayloadException(
+          "the failure of "
+              + type
+              + " has "
+              + bytes
+              + " bytes, and may have "
+              + TaskProtocol.MAX_FAILURE_BYTES);
     }
     if (failure.type().isEmpty()) {
       throw new PayloadException("the failure of " + type + " has no type");
     }
     if (failure.type().equals(RetryLaterException.class.getName())
         && !failure.origin().fields().getOrDefault("delayMs", "0").matches("\\d{1,18}")) {
-      throw new PayloadException("the failure of " + type + " has a retry delay that is not a number of milliseconds");
+      throw new PayloadException(
+          "the failure of " + type + " has a retry delay that is not a number of milliseconds");
     }
   }
 
@@ -244,7 +287,10 @@ final class RemoteBody<T extends @Nullable Object> implements EffectBody<T>, Aut
   private WorkerFailure reject(Tasks.Verdict verdict, Result.Failure failure) {
     // A decoding error may quote the value, and responses are not sealed.
     boolean quotes = verdict == Tasks.Verdict.MALFORMED && envelopes.areSecret();
-    String message = quotes ? "the result of " + type + " cannot be read: see the workflow's description" : failure.message();
+    String message =
+        quotes
+            ? "the result of " + type + " cannot be read: see the workflow's description"
+            : failure.message();
     offer.rejectResult(new Tasks.Receipt(verdict, message));
     return new WorkerFailure(failure);
   }

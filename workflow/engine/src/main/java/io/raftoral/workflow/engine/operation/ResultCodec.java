@@ -10,8 +10,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Encodes and decodes the result of one side effect, computation or child.
  *
- * <p>The writer decodes a value before it records it, and records a failure instead if it cannot. A recorded value
- * that a replica cannot decode was therefore written by different code, and blocks the replica.
+ * <p>The writer decodes a value before it records it, and records a failure instead if it cannot. A
+ * recorded value that a replica cannot decode was therefore written by different code, and blocks
+ * the replica.
  */
 final class ResultCodec<T extends @Nullable Object> {
   private final RunContext context;
@@ -32,7 +33,10 @@ final class ResultCodec<T extends @Nullable Object> {
     this.type = type;
   }
 
-  /** Returns the result to record: the value, or a failure if it is too large or cannot be written and read back. */
+  /**
+   * Returns the result to record: the value, or a failure if it is too large or cannot be written
+   * and read back.
+   */
   Result encode(String what, @Nullable T value) {
     Result result = context.encodeResult(what, type, value);
     if (result instanceof Result.Value encoded) {
@@ -47,8 +51,15 @@ final class ResultCodec<T extends @Nullable Object> {
     return result;
   }
 
-  /** Returns the value of a recorded result, or throws its failure. Behaves identically on every replica. */
-  @SuppressWarnings({"unchecked", "NullAway", "ReferenceEquality"}) // written as T; null only if T may be
+  /**
+   * Returns the value of a recorded result, or throws its failure. Behaves identically on every
+   * replica.
+   */
+  @SuppressWarnings({
+    "unchecked",
+    "NullAway",
+    "ReferenceEquality"
+  }) // written as T; null only if T may be
   T decodeOrThrow(Result result) {
     return switch (result) {
       case Result.Value value -> {
@@ -58,23 +69,31 @@ final class ResultCodec<T extends @Nullable Object> {
       case Result.Failure failure -> throw RunContext.toException(kind + " " + name, failure);
       case Result.Unknown _ ->
           throw new OutcomeUnknownException(
-              kind + " " + name + " was begun, and nobody can tell how it ended; it may run at most once, so it is not repeated");
+              kind
+                  + " "
+                  + name
+                  + " was begun, and nobody can tell how it ended; it may run at most once, so it is not repeated");
     };
   }
 
   private @Nullable Object read(Result.Value value) {
-    return context.payloads().decodeResult(() -> "the outcome of " + kind + " " + name, type, value.json());
+    return context
+        .payloads()
+        .decodeResult(() -> "the outcome of " + kind + " " + name, type, value.json());
   }
 
   private @Nullable Object readOrBlock(Result.Value value) {
     try {
       return read(value);
     } catch (PayloadException unreadable) {
-      UnreadableHistory history = new UnreadableHistory(context, "the result of " + kind + " " + name, unreadable.getMessage());
+      UnreadableHistory history =
+          new UnreadableHistory(
+              context, "the result of " + kind + " " + name, unreadable.getMessage());
       if (context.info().format() >= Format.FOURTH) {
         throw history.block();
       }
-      // Releases before 0.4.0 recorded values that they could not decode, and passed this exception to the code.
+      // Releases before 0.4.0 recorded values that they could not decode, and passed this exception
+      // to the code.
       history.blockUnlessRecorded();
       throw unreadable;
     }

@@ -34,7 +34,10 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** The workflow code of a run, if this node has it. Executes it on the main branch and records the run's result. */
+/**
+ * The workflow code of a run, if this node has it. Executes it on the main branch and records the
+ * run's result.
+ */
 public final class RunCode implements RunProgram {
   private static final long ANNOUNCEMENT_POLL_MS = 250;
 
@@ -57,14 +60,20 @@ public final class RunCode implements RunProgram {
     suspension = Suspension.of(type == null ? List.of() : type.suspendOn());
   }
 
-  private static final String CHILD_HANDOVER_UNSUPPORTED = "children cannot be handed on while some member of the cluster has release 0.2.0 or an older one";
+  private static final String CHILD_HANDOVER_UNSUPPORTED =
+      "children cannot be handed on while some member of the cluster has release 0.2.0 or an older one";
 
   @Override
   public @Nullable String missingCodeMessage() {
     return type != null
         ? null
-        : "workflow type " + info.type() + " version " + info.version() + " is not registered on node "
-            + services.config().node() + "; restart the node with a release that has it";
+        : "workflow type "
+            + info.type()
+            + " version "
+            + info.version()
+            + " is not registered on node "
+            + services.config().node()
+            + "; restart the node with a release that has it";
   }
 
   @Override
@@ -126,15 +135,34 @@ public final class RunCode implements RunProgram {
     if (branch.journal().replayNext(operation) == null) {
       Outcome.Ended end = operation.end();
       if (end.transfersChildren() && services.capabilities().format() < Format.THIRD) {
-        end = Outcome.Ended.of(Result.Failure.of(new IllegalStateException(CHILD_HANDOVER_UNSUPPORTED)));
+        end =
+            Outcome.Ended.of(
+                Result.Failure.of(new IllegalStateException(CHILD_HANDOVER_UNSUPPORTED)));
       }
-      boolean continues = end.status() == RunStatus.CONTINUED_AS_NEW && end.result() instanceof Result.Value;
-      Outcome.Ended kept = logAndConvertEnd(!continues && timedOut.getAsBoolean() ? timedOutEnd(end.result()) : end);
+      boolean continues =
+          end.status() == RunStatus.CONTINUED_AS_NEW && end.result() instanceof Result.Value;
+      Outcome.Ended kept =
+          logAndConvertEnd(!continues && timedOut.getAsBoolean() ? timedOutEnd(end.result()) : end);
       int next = continues ? nextVersion((Result.Value) end.result()) : Outcome.Ended.SAME_VERSION;
-      String release = services.capabilities().format() < Format.THIRD ? "" : CodeRelease.of(type.code());
-      Map<String, Long> counts = continues && services.capabilities().format() >= Format.THIRD ? context.counts().sums() : Map.of();
-      Outcome.Reencrypted reencrypted = continues ? reencrypt(branch, (Result.Value) end.result()) : Outcome.Reencrypted.NONE;
-      branch.journal().produce(new Outcome.Ended(kept.status(), kept.result(), next, release, end.transfersChildren(), counts, reencrypted));
+      String release =
+          services.capabilities().format() < Format.THIRD ? "" : CodeRelease.of(type.code());
+      Map<String, Long> counts =
+          continues && services.capabilities().format() >= Format.THIRD
+              ? context.counts().sums()
+              : Map.of();
+      Outcome.Reencrypted reencrypted =
+          continues ? reencrypt(branch, (Result.Value) end.result()) : Outcome.Reencrypted.NONE;
+      branch
+          .journal()
+          .produce(
+              new Outcome.Ended(
+                  kept.status(),
+                  kept.result(),
+                  next,
+                  release,
+                  end.transfersChildren(),
+                  counts,
+                  reencrypted));
     }
   }
 
@@ -144,12 +172,17 @@ public final class RunCode implements RunProgram {
       return Outcome.Reencrypted.NONE;
     }
     Reencryption reencryption = new Reencryption(services.config().envelopes());
-    return branch.withCodec(() -> reencryption.forContinuation(services.reader(), info, nextInput.json().length));
+    return branch.withCodec(
+        () -> reencryption.forContinuation(services.reader(), info, nextInput.json().length));
   }
 
   /** Executes the workflow code. Anything that it throws becomes the run's result. */
-  @SuppressWarnings({"unchecked", "NullAway"}) // decode returns what the class says, or null for a type without input
-  private <I, O extends @Nullable Object> Operation.End run(WorkflowType<I, O> known, RunContext context) {
+  @SuppressWarnings({
+    "unchecked",
+    "NullAway"
+  }) // decode returns what the class says, or null for a type without input
+  private <I, O extends @Nullable Object> Operation.End run(
+      WorkflowType<I, O> known, RunContext context) {
     try {
       Payloads payloads = Payloads.of(info.format());
       I input = (I) decodeInput(known.inputType(), context);
@@ -157,19 +190,28 @@ public final class RunCode implements RunProgram {
         context.sleep(Duration.ofMillis(info.origin().delayMs()));
       }
       O result = Interception.runBranch(context, () -> known.code().run(context, input));
-      byte[] json = payloads.encode("the result of " + info.workflowId(), known.resultType(), result);
+      byte[] json =
+          payloads.encode("the result of " + info.workflowId(), known.resultType(), result);
       int max = services.config().limits().maxPayloadBytes();
       if (json.length > max) {
         throw new LimitExceededException(
-            "the result of " + info.workflowId() + " has " + json.length + " bytes, more than the " + max
+            "the result of "
+                + info.workflowId()
+                + " has "
+                + json.length
+                + " bytes, more than the "
+                + max
                 + " that a payload may have");
       }
-      return new Operation.End(Outcome.Ended.of(new Result.Value(json)), new TypedValue(payloads, known.resultType(), result));
+      return new Operation.End(
+          Outcome.Ended.of(new Result.Value(json)),
+          new TypedValue(payloads, known.resultType(), result));
     } catch (Incarnation.ThreadDiscarded discarded) {
       throw discarded;
     } catch (ContinueAsNew next) {
       byte[] input = withUnknownProperties(next, known.inputType(), context.branch());
-      return new Operation.End(Outcome.Ended.continued(input, next.transfersChildren()), next.value());
+      return new Operation.End(
+          Outcome.Ended.continued(input, next.transfersChildren()), next.value());
     } catch (WorkflowCancelledException cancelled) {
       RunStatus status = context.wasCancelled() ? RunStatus.CANCELLED : RunStatus.FAILED;
       return new Operation.End(new Outcome.Ended(status, Result.Failure.of(cancelled)), null);
@@ -181,14 +223,17 @@ public final class RunCode implements RunProgram {
   }
 
   /**
-   * Returns the next run's input with the properties of this run's input that only another build knows. Runs of older
-   * formats drop them, because replicas of older releases would compute a different input.
+   * Returns the next run's input with the properties of this run's input that only another build
+   * knows. Runs of older formats drop them, because replicas of older releases would compute a
+   * different input.
    */
   private byte[] withUnknownProperties(ContinueAsNew next, Type inputType, Branch branch) {
     if (info.format() < Format.FOURTH || !next.value().type().equals(inputType)) {
       return next.input();
     }
-    byte[] merged = UnknownProperties.carryOver(next.value().payloads(), inputType, readInput(branch), next.input());
+    byte[] merged =
+        UnknownProperties.carryOver(
+            next.value().payloads(), inputType, readInput(branch), next.input());
     return merged.length <= services.config().limits().maxPayloadBytes() ? merged : next.input();
   }
 
@@ -203,7 +248,8 @@ public final class RunCode implements RunProgram {
 
   private byte[] readInput(Branch branch) {
     byte[] stored = takeInput(branch.incarnation());
-    return branch.withCodec(() -> services.config().envelopes().open("the input of " + info.workflowId(), stored));
+    return branch.withCodec(
+        () -> services.config().envelopes().open("the input of " + info.workflowId(), stored));
   }
 
   private byte[] takeInput(Incarnation incarnation) {
@@ -231,10 +277,17 @@ public final class RunCode implements RunProgram {
     Result.Failure cause = result instanceof Result.Failure failure ? failure : null;
     return new Outcome.Ended(
         RunStatus.TIMED_OUT,
-        new Result.Failure(late.type(), late.message(), late.supertypes(), new Result.Origin(List.of(), cause, List.of())));
+        new Result.Failure(
+            late.type(),
+            late.message(),
+            late.supertypes(),
+            new Result.Origin(List.of(), cause, List.of())));
   }
 
-  /** Converts an end to its stored form, and logs it if it is a failure. Called only on the active node. */
+  /**
+   * Converts an end to its stored form, and logs it if it is a failure. Called only on the active
+   * node.
+   */
   private Outcome.Ended logAndConvertEnd(Outcome.Ended end) {
     if (!(end.result() instanceof Result.Failure failure)) {
       return end;
@@ -246,8 +299,8 @@ public final class RunCode implements RunProgram {
   }
 
   /**
-   * Chooses the next run's version: the newest that every member has, if it can decode the input. Old versions thus
-   * drain without intervention.
+   * Chooses the next run's version: the newest that every member has, if it can decode the input.
+   * Old versions thus drain without intervention.
    */
   private int nextVersion(Result.Value input) {
     WorkflowType<?, ?> newest = services.capabilities().startable(info.type());
@@ -269,7 +322,10 @@ public final class RunCode implements RunProgram {
       return Void.class;
     }
     Type declared = type == null ? Object.class : type.inputType();
-    boolean fits = declared instanceof Payloads.Parts ? input instanceof Object[] : TypeRef.of(declared).rawClass().isInstance(input);
+    boolean fits =
+        declared instanceof Payloads.Parts
+            ? input instanceof Object[]
+            : TypeRef.of(declared).rawClass().isInstance(input);
     return fits && info.format() != Format.FIRST ? declared : input.getClass();
   }
 }

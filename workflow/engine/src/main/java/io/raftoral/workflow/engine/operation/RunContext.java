@@ -54,8 +54,8 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Implements the durable operations for one incarnation of a run. Each operation applies to the branch of the calling
- * thread.
+ * Implements the durable operations for one incarnation of a run. Each operation applies to the
+ * branch of the calling thread.
  */
 public final class RunContext implements RunOfFormat {
   private static final int MAX_NAME_CHARS = 128;
@@ -108,16 +108,21 @@ public final class RunContext implements RunOfFormat {
   }
 
   @Override
-  public <T extends @Nullable Object> ReplicatedVar<T> replicated(String name, Class<? super T> type, T initial) {
+  public <T extends @Nullable Object> ReplicatedVar<T> replicated(
+      String name, Class<? super T> type, T initial) {
     return declareVariable(name, type, type, initial, false);
   }
 
   @Override
-  public <T extends @Nullable Object> ReplicatedVar<T> replicated(String name, TypeRef<T> type, T initial) {
+  public <T extends @Nullable Object> ReplicatedVar<T> replicated(
+      String name, TypeRef<T> type, T initial) {
     return declareVariable(name, type.type(), type.rawClass(), initial, true);
   }
 
-  /** Returns the named variable, declaring it if needed. If {@code refines}, narrows an existing variable's type. */
+  /**
+   * Returns the named variable, declaring it if needed. If {@code refines}, narrows an existing
+   * variable's type.
+   */
   private <T extends @Nullable Object> ReplicatedVar<T> declareVariable(
       String name, Type type, Class<?> raw, T initial, boolean refines) {
     Branch branch = branch();
@@ -134,7 +139,13 @@ public final class RunContext implements RunOfFormat {
     boolean isKnown = refines ? known.rawClass().isAssignableFrom(raw) : known.rawClass() == raw;
     if (!isKnown) {
       throw new IllegalArgumentException(
-          "variable " + name + " of " + info.workflowId() + " holds " + known.type().getTypeName() + ", not "
+          "variable "
+              + name
+              + " of "
+              + info.workflowId()
+              + " holds "
+              + known.type().getTypeName()
+              + ", not "
               + type.getTypeName());
     }
     if (refines) {
@@ -153,17 +164,20 @@ public final class RunContext implements RunOfFormat {
   }
 
   @Override
-  public <T extends @Nullable Object> Effect<T> sideEffect(String name, TypeRef<T> type, EffectBody<T> body) {
+  public <T extends @Nullable Object> Effect<T> sideEffect(
+      String name, TypeRef<T> type, EffectBody<T> body) {
     checkName("effect", name);
     return new EffectCall<>(this, name, type.type(), body);
   }
 
   @Override
-  public <I extends @Nullable Object, O extends @Nullable Object> Effect<O> task(TaskType<I, O> type, I input) {
+  public <I extends @Nullable Object, O extends @Nullable Object> Effect<O> task(
+      TaskType<I, O> type, I input) {
     return EffectCall.ofTask(this, new RemoteBody.Call(type, input));
   }
 
-  // --------------------------------------------------------------------------------------------- waiting
+  // ---------------------------------------------------------------------------------------------
+  // waiting
 
   @Override
   public void sleep(Duration duration) {
@@ -184,13 +198,14 @@ public final class RunContext implements RunOfFormat {
   /** Records a timer and returns its deadline on the group clock. */
   long setTimer(long durationMs) {
     Outcome outcome =
-        branch().perform(
-            new Operation.SetTimer(durationMs),
-            () -> {
-              long nowMs = Math.max(services.clock().nowMs(), branch().scope().latestMs);
-              long deadlineMs = nowMs + Math.min(durationMs, Long.MAX_VALUE - 1 - nowMs);
-              return new Outcome.TimerSet(durationMs, deadlineMs);
-            });
+        branch()
+            .perform(
+                new Operation.SetTimer(durationMs),
+                () -> {
+                  long nowMs = Math.max(services.clock().nowMs(), branch().scope().latestMs);
+                  long deadlineMs = nowMs + Math.min(durationMs, Long.MAX_VALUE - 1 - nowMs);
+                  return new Outcome.TimerSet(durationMs, deadlineMs);
+                });
     return ((Outcome.TimerSet) outcome).deadlineMs();
   }
 
@@ -202,7 +217,8 @@ public final class RunContext implements RunOfFormat {
   @Override
   public boolean await(BooleanSupplier condition, Duration timeout) {
     return condition.getAsBoolean()
-        || waits.await(Operation.Purpose.CONDITION, condition, setTimer(Math.max(0, saturatedMs(timeout))));
+        || waits.await(
+            Operation.Purpose.CONDITION, condition, setTimer(Math.max(0, saturatedMs(timeout))));
   }
 
   @Override
@@ -236,18 +252,24 @@ public final class RunContext implements RunOfFormat {
   }
 
   @Override
-  public <T extends @Nullable Object> void onSignal(String signal, Class<? super T> type, Consumer<T> handler) {
+  public <T extends @Nullable Object> void onSignal(
+      String signal, Class<? super T> type, Consumer<T> handler) {
     signals.onSignal(signal, type, handler);
   }
 
   @Override
-  public <T extends @Nullable Object> void onSignal(String signal, TypeRef<T> type, Consumer<T> handler) {
+  public <T extends @Nullable Object> void onSignal(
+      String signal, TypeRef<T> type, Consumer<T> handler) {
     signals.onSignal(signal, type.type(), handler);
   }
 
   @Override
   public <A extends @Nullable Object, R extends @Nullable Object> void onUpdate(
-      String update, TypeRef<A> argument, TypeRef<R> result, Consumer<A> validator, Function<A, R> handler) {
+      String update,
+      TypeRef<A> argument,
+      TypeRef<R> result,
+      Consumer<A> validator,
+      Function<A, R> handler) {
     signals.onUpdate(update, argument.type(), result.type(), validator, handler);
   }
 
@@ -266,7 +288,8 @@ public final class RunContext implements RunOfFormat {
     return new SignalCompletion<>(this, name, type.type());
   }
 
-  // -------------------------------------------------------------------------------------------- branches
+  // --------------------------------------------------------------------------------------------
+  // branches
 
   @Override
   public <T extends @Nullable Object> List<T> all(List<? extends Callable<? extends T>> tasks) {
@@ -274,7 +297,8 @@ public final class RunContext implements RunOfFormat {
   }
 
   @Override
-  public <T extends @Nullable Object> List<T> all(List<? extends Callable<? extends T>> tasks, int atOnce) {
+  public <T extends @Nullable Object> List<T> all(
+      List<? extends Callable<? extends T>> tasks, int atOnce) {
     return newForkJoin().all(tasks, atOnce);
   }
 
@@ -316,18 +340,21 @@ public final class RunContext implements RunOfFormat {
   }
 
   @Override
-  @SuppressWarnings("TypeParameterUnusedInFormals") // never returns; the type lets it stand in a return statement
+  @SuppressWarnings(
+      "TypeParameterUnusedInFormals") // never returns; the type lets it stand in a return statement
   public <T> T continueAsNew(@Nullable Object input) {
     return continueAsNew(input, ContinueOptions.DEFAULT);
   }
 
   @Override
-  @SuppressWarnings("TypeParameterUnusedInFormals") // never returns; the type lets it stand in a return statement
+  @SuppressWarnings(
+      "TypeParameterUnusedInFormals") // never returns; the type lets it stand in a return statement
   public <T> T continueAsNew(@Nullable Object input, ContinueOptions options) {
     Branch branch = branch();
     branch.scope().checkNotNested();
     if (!branch.path().equals(BranchPath.MAIN)) {
-      throw new IllegalStateException("only the main branch of " + info.workflowId() + " can continue as a new run");
+      throw new IllegalStateException(
+          "only the main branch of " + info.workflowId() + " can continue as a new run");
     }
     String what = "the input with which " + info.workflowId() + " continues";
     Type type = incarnation.host().code().nextInputType(input);
@@ -338,14 +365,17 @@ public final class RunContext implements RunOfFormat {
     throw new ContinueAsNew(json, new TypedValue(payloads, type, input), options.children());
   }
 
-  // ---------------------------------------------------------------------------------------- determinism
+  // ----------------------------------------------------------------------------------------
+  // determinism
 
   @Override
   public Instant now() {
     BranchScope scope = branch().scope();
     Outcome outcome =
-        branch().perform(
-            new Operation.ReadTime(), () -> new Outcome.TimeRead(Math.max(services.clock().nowMs(), scope.latestMs)));
+        branch()
+            .perform(
+                new Operation.ReadTime(),
+                () -> new Outcome.TimeRead(Math.max(services.clock().nowMs(), scope.latestMs)));
     if (outcome instanceof Outcome.TimeRead read) {
       scope.latestMs = read.timeMs();
     }
@@ -354,7 +384,8 @@ public final class RunContext implements RunOfFormat {
 
   @Override
   public UUID randomUuid() {
-    Outcome outcome = branch().perform(new Operation.GenerateUuid(), () -> new Outcome.UuidDrawn(generateUuid()));
+    Outcome outcome =
+        branch().perform(new Operation.GenerateUuid(), () -> new Outcome.UuidDrawn(generateUuid()));
     if (outcome instanceof Outcome.UuidDrawn drawn) {
       return drawn.uuid();
     }
@@ -372,36 +403,42 @@ public final class RunContext implements RunOfFormat {
   private UUID generateUuid() {
     long most = services.runtime().randomLong();
     long least = services.runtime().randomLong();
-    return new UUID(most & ~0xF000L | 0x4000L, least & 0x3FFF_FFFF_FFFF_FFFFL | 0x8000_0000_0000_0000L);
+    return new UUID(
+        most & ~0xF000L | 0x4000L, least & 0x3FFF_FFFF_FFFF_FFFFL | 0x8000_0000_0000_0000L);
   }
 
   @Override
-  public <T extends @Nullable Object> T compute(String name, Class<? super T> type, Supplier<T> computation) {
+  public <T extends @Nullable Object> T compute(
+      String name, Class<? super T> type, Supplier<T> computation) {
     return performCompute(name, type, computation);
   }
 
   @Override
-  public <T extends @Nullable Object> T compute(String name, TypeRef<T> type, Supplier<T> computation) {
+  public <T extends @Nullable Object> T compute(
+      String name, TypeRef<T> type, Supplier<T> computation) {
     return performCompute(name, type.type(), computation);
   }
 
-  private <T extends @Nullable Object> T performCompute(String name, Type type, Supplier<T> computation) {
+  private <T extends @Nullable Object> T performCompute(
+      String name, Type type, Supplier<T> computation) {
     checkName("computation", name);
     ResultCodec<T> codec = new ResultCodec<>(this, "computation", name, type);
     Outcome outcome =
-        branch().perform(
-            new Operation.Compute(name),
-            () -> {
-              Result result;
-              try {
-                T value = computation.get();
-                result = codec.encode("what computation " + name + " returned", value);
-              } catch (Throwable thrown) {
-                // Record errors too: otherwise only the active replica would throw, and all others would diverge.
-                result = logFailure("computation " + name, thrown);
-              }
-              return new Outcome.Computed(name, result);
-            });
+        branch()
+            .perform(
+                new Operation.Compute(name),
+                () -> {
+                  Result result;
+                  try {
+                    T value = computation.get();
+                    result = codec.encode("what computation " + name + " returned", value);
+                  } catch (Throwable thrown) {
+                    // Record errors too: otherwise only the active replica would throw, and all
+                    // others would diverge.
+                    result = logFailure("computation " + name, thrown);
+                  }
+                  return new Outcome.Computed(name, result);
+                });
     if (outcome instanceof Outcome.Computed computed) {
       return codec.decodeOrThrow(computed.result());
     }
@@ -412,7 +449,8 @@ public final class RunContext implements RunOfFormat {
   public int version(String changeId, int newest) {
     checkName("change", changeId);
     if (newest < 1) {
-      throw new IllegalArgumentException("the version of change " + changeId + " must be at least 1");
+      throw new IllegalArgumentException(
+          "the version of change " + changeId + " must be at least 1");
     }
     Branch branch = branch();
     branch.scope().checkNotNested();
@@ -439,7 +477,8 @@ public final class RunContext implements RunOfFormat {
     Branch branch = branch();
     branch.scope().checkNotNested();
     if (branch.scope().runningHandler != null) {
-      throw new IllegalStateException("nextEffectIs was called in a handler, which cannot call side effects");
+      throw new IllegalStateException(
+          "nextEffectIs was called in a handler, which cannot call side effects");
     }
     return EffectLookahead.nextEffectIs(branch, name);
   }
@@ -461,7 +500,8 @@ public final class RunContext implements RunOfFormat {
     branch.journal().awaitOutputCommit();
   }
 
-  // --------------------------------------------------------------------------------------------- internal
+  // ---------------------------------------------------------------------------------------------
+  // internal
 
   private ForkJoin newForkJoin() {
     return new ForkJoin(this, incarnation, incarnation.host());
@@ -494,12 +534,16 @@ public final class RunContext implements RunOfFormat {
     return payloads;
   }
 
-  /** Encodes a value as JSON. Returns a failure if the value is too large or cannot be serialized. */
+  /**
+   * Encodes a value as JSON. Returns a failure if the value is too large or cannot be serialized.
+   */
   Result encodeResult(String what, Type type, @Nullable Object value) {
     try {
-      return checkPayloadSize(what, payloads.encode(what + " in " + info.workflowId(), type, value));
+      return checkPayloadSize(
+          what, payloads.encode(what + " in " + info.workflowId(), type, value));
     } catch (Throwable failed) {
-      // Includes errors from the value's own code: only the active replica sees them, so they must be recorded.
+      // Includes errors from the value's own code: only the active replica sees them, so they must
+      // be recorded.
       return toFailure(failed);
     }
   }
@@ -518,7 +562,10 @@ public final class RunContext implements RunOfFormat {
     return incarnation.host().code().suspension();
   }
 
-  /** Converts a recorded failure to an exception. Limit and payload exceptions keep their type; others are wrapped. */
+  /**
+   * Converts a recorded failure to an exception. Limit and payload exceptions keep their type;
+   * others are wrapped.
+   */
   static RuntimeException toException(String what, Result.Failure failure) {
     if (failure.type().equals(LimitExceededException.class.getName())) {
       return failure.explain(new LimitExceededException(failure.message()));
@@ -534,9 +581,15 @@ public final class RunContext implements RunOfFormat {
     return Result.Failure.of(thrown).keptIn(info.format());
   }
 
-  /** Logs an exception that only this node sees, and converts it to the form that the journal stores. */
+  /**
+   * Logs an exception that only this node sees, and converts it to the form that the journal
+   * stores.
+   */
   Result.Failure logFailure(String what, Throwable thrown) {
-    Result.Failure failure = thrown instanceof RemoteBody.WorkerFailure remote ? remote.failure() : Result.Failure.of(thrown);
+    Result.Failure failure =
+        thrown instanceof RemoteBody.WorkerFailure remote
+            ? remote.failure()
+            : Result.Failure.of(thrown);
     services.logFailure(what + " of " + info.workflowId(), failure);
     return failure.keptIn(info.format());
   }
@@ -548,13 +601,21 @@ public final class RunContext implements RunOfFormat {
         ? new Result.Value(json)
         : toFailure(
             new LimitExceededException(
-                what + " in " + info.workflowId() + " has " + json.length + " bytes as JSON, more than the " + max
+                what
+                    + " in "
+                    + info.workflowId()
+                    + " has "
+                    + json.length
+                    + " bytes as JSON, more than the "
+                    + max
                     + " that a payload may have"));
   }
 
   /** Returns the JSON of a stored value, decrypting it if necessary. */
   byte[] decrypt(String what, byte[] stored) {
-    return Envelopes.isSealed(stored) ? branch().withCodec(() -> services.config().envelopes().open(what, stored)) : stored;
+    return Envelopes.isSealed(stored)
+        ? branch().withCodec(() -> services.config().envelopes().open(what, stored))
+        : stored;
   }
 
   /** Returns whether a cancellation has been delivered to the current branch. */
@@ -567,7 +628,10 @@ public final class RunContext implements RunOfFormat {
     Branch branch = Branch.current();
     if (branch == null || branch.incarnation() != incarnation) {
       throw new IllegalStateException(
-          "the context of " + info.workflowId() + " was used on " + Thread.currentThread().getName()
+          "the context of "
+              + info.workflowId()
+              + " was used on "
+              + Thread.currentThread().getName()
               + "; workflow code has to stay on its own thread");
     }
     return branch;
@@ -584,10 +648,15 @@ public final class RunContext implements RunOfFormat {
   static void checkName(String what, String name) {
     if (name.isEmpty() || name.length() > MAX_NAME_CHARS) {
       throw new IllegalArgumentException(
-          what + " name must have 1 to " + MAX_NAME_CHARS + " characters, but has " + name.length());
+          what
+              + " name must have 1 to "
+              + MAX_NAME_CHARS
+              + " characters, but has "
+              + name.length());
     }
     if (hasSurrogates(name) && !StandardCharsets.UTF_8.newEncoder().canEncode(name)) {
-      throw new IllegalArgumentException(what + " name \"" + name + "\" holds half of a surrogate pair");
+      throw new IllegalArgumentException(
+          what + " name \"" + name + "\" holds half of a surrogate pair");
     }
   }
 

@@ -6,7 +6,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The counters that a run's side effects increment. The totals are derived from the journal and the initial values.
+ * The counters that a run's side effects increment. The totals are derived from the journal and the
+ * initial values.
  */
 final class RunCounts {
   /** Sorted by name. */
@@ -47,7 +48,8 @@ final class RunCounts {
       RunContext.checkName("count", name);
       Map<String, Long> all = sums();
       if (!all.containsKey(name) && all.size() >= MAX_NAMES) {
-        throw new IllegalStateException("a run counts at most " + MAX_NAMES + " names, and " + name + " would be one more");
+        throw new IllegalStateException(
+            "a run counts at most " + MAX_NAMES + " names, and " + name + " would be one more");
       }
       own = sum(own, Map.of(name, amount));
     }

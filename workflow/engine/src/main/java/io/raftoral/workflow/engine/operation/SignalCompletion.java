@@ -21,7 +21,10 @@ final class SignalCompletion<T> implements Completion<T> {
   private final CompletionToken token;
   private final Type responseType;
 
-  /** Only the receiving branch may use this: whether another branch sees it would depend on thread timing. */
+  /**
+   * Only the receiving branch may use this: whether another branch sees it would depend on thread
+   * timing.
+   */
   private volatile @Nullable Delivered delivered;
 
   private record Delivered(BranchPath branch, Outcome.Received response) {}
@@ -29,12 +32,14 @@ final class SignalCompletion<T> implements Completion<T> {
   SignalCompletion(RunContext context, String name, Type resultType) {
     CompletionToken.checkName(name);
     if (resultType == Void.class || resultType == void.class) {
-      throw new IllegalArgumentException("completion " + name + " needs a result; use Boolean or String, not Void");
+      throw new IllegalArgumentException(
+          "completion " + name + " needs a result; use Boolean or String, not Void");
     }
     this.context = context;
     token = new CompletionToken(context.workflowId(), name, context.randomUuid());
     responseType = CompletionResponse.typeOf(resultType);
-    // Lets the node reject a malformed response that arrives before the wait, or while the run sleeps.
+    // Lets the node reject a malformed response that arrives before the wait, or while the run
+    // sleeps.
     context.signals().seenMessages().recordSignal(token.signal(), responseType);
   }
 
@@ -60,22 +65,30 @@ final class SignalCompletion<T> implements Completion<T> {
       return Optional.of(read(known.response()));
     }
     long deadlineMs =
-        timeout == null ? BranchWaits.NO_TIMER : context.setTimer(Math.max(0, RunContext.saturatedMs(timeout)));
-    if (!(context.waits().awaitSignal(token.signal(), responseType, deadlineMs) instanceof Outcome.Received response)) {
+        timeout == null
+            ? BranchWaits.NO_TIMER
+            : context.setTimer(Math.max(0, RunContext.saturatedMs(timeout)));
+    if (!(context.waits().awaitSignal(token.signal(), responseType, deadlineMs)
+        instanceof Outcome.Received response)) {
       return Optional.empty();
     }
     delivered = new Delivered(branch, response);
     return Optional.of(read(response));
   }
 
-  /** Throws if the response is unreadable. Skipping it like a signal would wait forever: there is no second one. */
+  /**
+   * Throws if the response is unreadable. Skipping it like a signal would wait forever: there is no
+   * second one.
+   */
   @SuppressWarnings("unchecked") // the result was decoded as T
   private T read(Outcome.Received received) {
     String what = "completion " + token.name();
     if (!received.decodeError().isEmpty()) {
-      throw new PayloadException(what + " received an unreadable response: " + received.decodeError());
+      throw new PayloadException(
+          what + " received an unreadable response: " + received.decodeError());
     }
-    if (context.signals().deliver(received.entry(), responseType) instanceof CompletionResponse<?> response) {
+    if (context.signals().deliver(received.entry(), responseType)
+        instanceof CompletionResponse<?> response) {
       if (response.failure() != null) {
         throw new SideEffectFailedException(what, FAILURE_TYPE, response.failure());
       }

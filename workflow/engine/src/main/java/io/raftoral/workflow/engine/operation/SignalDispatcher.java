@@ -24,9 +24,10 @@ import org.slf4j.Logger;
 /**
  * Delivers signals and updates to workflow code.
  *
- * <p>Messages wait in the run's inbox in arrival order. A branch takes one when it waits or polls, and records that as
- * an outcome, so every replica takes the same message at the same position. Handlers run at these points too, on the
- * branch's own thread, whatever the branch is waiting for. Their assignments follow in the journal.
+ * <p>Messages wait in the run's inbox in arrival order. A branch takes one when it waits or polls,
+ * and records that as an outcome, so every replica takes the same message at the same position.
+ * Handlers run at these points too, on the branch's own thread, whatever the branch is waiting for.
+ * Their assignments follow in the journal.
  */
 final class SignalDispatcher {
   private static final Logger LOG = QueuedLog.of(SignalDispatcher.class);
@@ -37,7 +38,8 @@ final class SignalDispatcher {
     this.context = context;
   }
 
-  // -------------------------------------------------------------------------------------------- handlers
+  // --------------------------------------------------------------------------------------------
+  // handlers
 
   @SuppressWarnings("unchecked") // the argument is decoded as this type
   <T extends @Nullable Object> void onSignal(String signal, Type type, Consumer<T> handler) {
@@ -57,15 +59,15 @@ final class SignalDispatcher {
 
   @SuppressWarnings({"unchecked", "NullAway"}) // the types match the handler; null only if A may be
   <A extends @Nullable Object, R extends @Nullable Object> void onUpdate(
-      String update,
-      Type argument,
-      Type result,
-      Consumer<A> validator,
-      Function<A, R> handler) {
+      String update, Type argument, Type result, Consumer<A> validator, Function<A, R> handler) {
     registerHandler(
         update,
         new BranchScope.Handler(
-            true, argument, result, value -> validator.accept((A) value), value -> handler.apply((A) value)));
+            true,
+            argument,
+            result,
+            value -> validator.accept((A) value),
+            value -> handler.apply((A) value)));
     seenMessages().recordUpdate(update, argument);
   }
 
@@ -78,7 +80,11 @@ final class SignalDispatcher {
     BranchScope scope = context.branch().scope();
     if (scope.isHandled(name)) {
       throw new IllegalArgumentException(
-          "signal or update " + name + " of " + context.info().workflowId() + " has a handler already");
+          "signal or update "
+              + name
+              + " of "
+              + context.info().workflowId()
+              + " has a handler already");
     }
     scope.registerHandler(name, handler);
   }
@@ -113,7 +119,8 @@ final class SignalDispatcher {
     } catch (Incarnation.ThreadDiscarded discarded) {
       throw discarded;
     } catch (PayloadException malformed) {
-      // Client input must not fail the run. In the first format, neither does a value that the handler produces.
+      // Client input must not fail the run. In the first format, neither does a value that the
+      // handler produces.
       if (!entry.update() && context.info().format() != Format.FIRST) {
         throw malformed;
       }
@@ -129,21 +136,27 @@ final class SignalDispatcher {
     }
     if (entry.update()) {
       Result answer = result;
-      context.branch().perform(
-          new Operation.UpdateResponse(entry.requestId(), answer, returned),
-          () -> {
-            if (answer instanceof Result.Failure failure) {
-              context.services().logRejection("update " + entry.name() + " of " + context.info().workflowId(), failure);
-            }
-            return new Outcome.Answered(entry.requestId(), answer);
-          });
+      context
+          .branch()
+          .perform(
+              new Operation.UpdateResponse(entry.requestId(), answer, returned),
+              () -> {
+                if (answer instanceof Result.Failure failure) {
+                  context
+                      .services()
+                      .logRejection(
+                          "update " + entry.name() + " of " + context.info().workflowId(), failure);
+                }
+                return new Outcome.Answered(entry.requestId(), answer);
+              });
     }
   }
 
   /**
-   * Returns the outcome of taking a signal or update from the inbox. Client input must not fail the run, so a signal
-   * that cannot be decoded is consumed and ignored. The active replica records the error, so that all replicas agree
-   * and operators can find it. A signal that another build has validated stays in the inbox, and blocks the replica.
+   * Returns the outcome of taking a signal or update from the inbox. Client input must not fail the
+   * run, so a signal that cannot be decoded is consumed and ignored. The active replica records the
+   * error, so that all replicas agree and operators can find it. A signal that another build has
+   * validated stays in the inbox, and blocks the replica.
    *
    * @param type the type to which the value will be decoded
    */
@@ -153,7 +166,9 @@ final class SignalDispatcher {
         var _ = decode(entry, type, entry.strict() && !entry.validated());
       } catch (PayloadException malformed) {
         if (entry.validated() && mayBeFromAnotherBuild()) {
-          throw new UnreadableHistory(context, "the pending signal " + entry.name(), malformed.getMessage()).block();
+          throw new UnreadableHistory(
+                  context, "the pending signal " + entry.name(), malformed.getMessage())
+              .block();
         }
         LOG.warn(
             "signal {} of {} is ignored: {}",
@@ -164,18 +179,26 @@ final class SignalDispatcher {
           return new Outcome.Received(entry, Result.Failure.of(malformed).message());
         }
       } catch (Throwable failed) {
-        // Thrown by the value's own code. It fails the run on every replica when the value is delivered.
+        // Thrown by the value's own code. It fails the run on every replica when the value is
+        // delivered.
         return new Outcome.Received(entry);
       }
     }
     return new Outcome.Received(entry);
   }
 
-  /** Without a deployment, a validated signal is unreadable only if the code receives its name with several types. */
+  /**
+   * Without a deployment, a validated signal is unreadable only if the code receives its name with
+   * several types.
+   */
   private boolean mayBeFromAnotherBuild() {
     RunInfo run = context.info();
     return run.origin().previous() != RunInfo.Origin.NO_RUN
-        || !context.services().capabilities().deployments().wasWrittenByThisCode(run, run.startedMs());
+        || !context
+            .services()
+            .capabilities()
+            .deployments()
+            .wasWrittenByThisCode(run, run.startedMs());
   }
 
   /** Returns the argument type of the entry's handler, or {@code Object} if it has none. */
@@ -194,7 +217,9 @@ final class SignalDispatcher {
     try {
       return decode(entry, type, false);
     } catch (PayloadException unreadable) {
-      throw new UnreadableHistory(context, "the received signal " + entry.name(), unreadable.getMessage()).block();
+      throw new UnreadableHistory(
+              context, "the received signal " + entry.name(), unreadable.getMessage())
+          .block();
     }
   }
 
@@ -213,25 +238,42 @@ final class SignalDispatcher {
     return scope.runningHandler == null && !scope.handledNames().isEmpty();
   }
 
-  /** Claims the oldest message with one of these names. Returns null if there is none or another branch was faster. */
+  /**
+   * Claims the oldest message with one of these names. Returns null if there is none or another
+   * branch was faster.
+   */
   @Nullable InboxEntry claimNext(Set<String> signals) {
     InboxEntry entry = firstUnclaimed(each -> signals.contains(each.name()));
-    return entry != null && context.branch().incarnation().tryClaimSignal(entry.sequence()) ? entry : null;
+    return entry != null && context.branch().incarnation().tryClaimSignal(entry.sequence())
+        ? entry
+        : null;
   }
 
   /** Returns the oldest matching message that no branch has claimed, or null. */
   @Nullable InboxEntry firstUnclaimed(Predicate<InboxEntry> wanted) {
     Incarnation incarnation = context.branch().incarnation();
-    return incarnation.host().findSignal(entry -> wanted.test(entry) && incarnation.isSignalUnclaimed(entry.sequence()));
+    return incarnation
+        .host()
+        .findSignal(entry -> wanted.test(entry) && incarnation.isSignalUnclaimed(entry.sequence()));
   }
 
-  /** Like {@link #firstUnclaimed}, but includes stored messages of which the run has not been notified yet. */
+  /**
+   * Like {@link #firstUnclaimed}, but includes stored messages of which the run has not been
+   * notified yet.
+   */
   @Nullable InboxEntry firstUnclaimedInStore(Predicate<InboxEntry> wanted) {
     Incarnation incarnation = context.branch().incarnation();
-    return incarnation.host().findStoredSignal(entry -> wanted.test(entry) && incarnation.isSignalUnclaimed(entry.sequence()));
+    return incarnation
+        .host()
+        .findStoredSignal(
+            entry -> wanted.test(entry) && incarnation.isSignalUnclaimed(entry.sequence()));
   }
 
-  @SuppressWarnings({"unchecked", "NullAway", "TypeParameterUnusedInFormals"}) // read as T; null only if T may be
+  @SuppressWarnings({
+    "unchecked",
+    "NullAway",
+    "TypeParameterUnusedInFormals"
+  }) // read as T; null only if T may be
   <T extends @Nullable Object> T receive(String signal, Type type) {
     return (T) awaitValue(signal, type, BranchWaits.NO_TIMER).map(Value::value).orElse(null);
   }
@@ -260,7 +302,10 @@ final class SignalDispatcher {
     }
   }
 
-  /** Decodes a received signal. Returns empty if it is unreadable; the run then continues as if it had not arrived. */
+  /**
+   * Decodes a received signal. Returns empty if it is unreadable; the run then continues as if it
+   * had not arrived.
+   */
   private Optional<Value> read(Outcome.Received received, Type type) {
     if (!received.decodeError().isEmpty()) {
       return Optional.empty();
@@ -278,7 +323,8 @@ final class SignalDispatcher {
     checkReceivable(signal);
     seenMessages().recordSignal(signal, type);
     while (true) {
-      Outcome outcome = context.branch().perform(new Operation.Poll(signal), () -> pollInbox(signal, type));
+      Outcome outcome =
+          context.branch().perform(new Operation.Poll(signal), () -> pollInbox(signal, type));
       if (!(outcome instanceof Outcome.Received received)) {
         return Optional.empty();
       }
@@ -291,7 +337,8 @@ final class SignalDispatcher {
 
   private Outcome pollInbox(String signal, Type type) {
     while (true) {
-      InboxEntry entry = firstUnclaimed(waiting -> !waiting.update() && waiting.name().equals(signal));
+      InboxEntry entry =
+          firstUnclaimed(waiting -> !waiting.update() && waiting.name().equals(signal));
       if (entry == null) {
         return new Outcome.NothingReceived(signal);
       }
@@ -305,7 +352,11 @@ final class SignalDispatcher {
     RunContext.checkName("signal", signal);
     if (context.branch().scope().isHandled(signal)) {
       throw new IllegalStateException(
-          "signal " + signal + " of " + context.info().workflowId() + " has a handler; it cannot be received as well");
+          "signal "
+              + signal
+              + " of "
+              + context.info().workflowId()
+              + " has a handler; it cannot be received as well");
     }
   }
 }

@@ -8,8 +8,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stored data that this node's code cannot read, although the code that wrote it could. It blocks the replica: as an
- * exception it would fail or compensate a healthy run.
+ * Stored data that this node's code cannot read, although the code that wrote it could. It blocks
+ * the replica: as an exception it would fail or compensate a healthy run.
  *
  * @param what names the data, such as "the result of effect charge"
  * @param reason why it cannot be read; may contain values
@@ -20,7 +20,10 @@ record UnreadableHistory(RunContext context, String what, @Nullable String reaso
     return context.branch().journal().blocker().block(problem());
   }
 
-  /** For entries that do not show whether their writer could read them: only the recorded steps may follow. */
+  /**
+   * For entries that do not show whether their writer could read them: only the recorded steps may
+   * follow.
+   */
   void blockUnlessRecorded() {
     context.branch().journal().blocker().blockUnlessRecorded(problem());
   }
@@ -29,10 +32,19 @@ record UnreadableHistory(RunContext context, String what, @Nullable String reaso
     Branch branch = context.branch();
     String line = ApplicationFrames.line();
     String message =
-        "this node's code cannot read " + what + (line.isEmpty() ? "" : ", at " + line) + " ("
+        "this node's code cannot read "
+            + what
+            + (line.isEmpty() ? "" : ", at " + line)
+            + " ("
             + context.services().sealOrRedact(String.valueOf(reason))
             + "); the run has not failed, and continues when code that can read it is deployed";
     return new RunProblem(
-        RunProblem.Kind.DIVERGED, message, branch.journal().position(), what, "a type that cannot read it", line, List.of());
+        RunProblem.Kind.DIVERGED,
+        message,
+        branch.journal().position(),
+        what,
+        "a type that cannot read it",
+        line,
+        List.of());
   }
 }

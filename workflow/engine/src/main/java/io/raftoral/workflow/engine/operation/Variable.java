@@ -52,7 +52,10 @@ public final class Variable<T extends @Nullable Object> implements ReplicatedVar
     return rawClass;
   }
 
-  /** The type used for encoding. Release 0.1.0 supports only raw classes, and its runs must keep their encoding. */
+  /**
+   * The type used for encoding. Release 0.1.0 supports only raw classes, and its runs must keep
+   * their encoding.
+   */
   Type encodingType() {
     return context.info().format() == Format.FIRST ? rawClass : type;
   }
@@ -70,7 +73,10 @@ public final class Variable<T extends @Nullable Object> implements ReplicatedVar
   @Override
   public T get() {
     Branch reader = Branch.current();
-    if (reader != null && reader != owner && !owner.isFinished() && !reader.scope().isWithin(owner.scope())) {
+    if (reader != null
+        && reader != owner
+        && !owner.isFinished()
+        && !reader.scope().isWithin(owner.scope())) {
       throw wrongBranchException("read");
     }
     return InheritedVariables.valueOf(this, name, value);
@@ -88,9 +94,11 @@ public final class Variable<T extends @Nullable Object> implements ReplicatedVar
             .encodeStable(what + " of " + context.info().workflowId(), encodingType(), changed);
     Outcome outcome =
         owner.perform(
-            new Operation.Assign(name, json, new TypedValue(context.payloads(), encodingType(), changed)),
+            new Operation.Assign(
+                name, json, new TypedValue(context.payloads(), encodingType(), changed)),
             () -> new Outcome.Assigned(name, context.checkPayloadSize(what, json)));
-    if (outcome instanceof Outcome.Assigned assigned && assigned.result() instanceof Result.Failure refused) {
+    if (outcome instanceof Outcome.Assigned assigned
+        && assigned.result() instanceof Result.Failure refused) {
       throw RunContext.toException(what, refused);
     }
     value = changed;
@@ -102,7 +110,12 @@ public final class Variable<T extends @Nullable Object> implements ReplicatedVar
 
   private IllegalStateException wrongBranchException(String what) {
     return new IllegalStateException(
-        "variable " + name + " of " + context.info().workflowId() + " belongs to another branch and cannot be " + what
+        "variable "
+            + name
+            + " of "
+            + context.info().workflowId()
+            + " belongs to another branch and cannot be "
+            + what
             + " here: branches run in a nondeterministic order. Return the value from the branch, and assign it"
             + " after the branches are joined");
   }

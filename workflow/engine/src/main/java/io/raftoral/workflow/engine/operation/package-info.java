@@ -1,6 +1,7 @@
 /**
- * The operations that workflow code calls through {@code RunContext}: variables, side effects, timers, signals, child
- * workflows and parallel branches. Each records its outcome through its {@code Branch}.
+ * The operations that workflow code calls through {@code RunContext}: variables, side effects,
+ * timers, signals, child workflows and parallel branches. Each records its outcome through its
+ * {@code Branch}.
  */
 @ApiStatus.Internal
 @NullMarked

@@ -12,17 +12,20 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 
 /**
- * Transfers leadership if the leader's apply thread is stalled while other nodes make progress. {@link LeaseGrantor}
- * measures apply lag relative to the leader, so it cannot detect that the leader itself is behind. The next leader
- * treats this process as unresponsive and reassigns its slots.
+ * Transfers leadership if the leader's apply thread is stalled while other nodes make progress.
+ * {@link LeaseGrantor} measures apply lag relative to the leader, so it cannot detect that the
+ * leader itself is behind. The next leader treats this process as unresponsive and reassigns its
+ * slots.
  *
- * <p>Lease renewal requests carry the sender's applied index. Leadership is transferred only if this node has applied
- * no entry for {@link LeaseTimes#maxApplyLagMs}, and only to a node that has applied more. A leader that is merely slow
- * therefore stays, and leadership cannot circulate among nodes that are all stalled.
+ * <p>Lease renewal requests carry the sender's applied index. Leadership is transferred only if
+ * this node has applied no entry for {@link LeaseTimes#maxApplyLagMs}, and only to a node that has
+ * applied more. A leader that is merely slow therefore stays, and leadership cannot circulate among
+ * nodes that are all stalled.
  *
- * <p>Role changes reach the engine on the stalled apply thread, so this class asks the driver whether this node is the
- * leader: it may have been elected during the stall. Used only when workflows have owners, because their side effects
- * need not be stopped before a transfer. Thread-safe.
+ * <p>Role changes reach the engine on the stalled apply thread, so this class asks the driver
+ * whether this node is the leader: it may have been elected during the stall. Used only when
+ * workflows have owners, because their side effects need not be stopped before a transfer.
+ * Thread-safe.
  */
 final class ApplyWatch {
   private static final Logger LOG = QueuedLog.of(ApplyWatch.class);
@@ -33,7 +36,10 @@ final class ApplyWatch {
 
   private volatile boolean stopped;
 
-  /** This node's applied index when another node was first seen to be ahead; {@link #stalledSinceNanos} is when that was. */
+  /**
+   * This node's applied index when another node was first seen to be ahead; {@link
+   * #stalledSinceNanos} is when that was.
+   */
   @GuardedBy("this")
   private long stalledIndex = -1;
 
@@ -44,7 +50,10 @@ final class ApplyWatch {
   @GuardedBy("this")
   private long lastRequestNanos;
 
-  /** The highest applied index reported before the stall timeout expired. A successor below it may be stalled too. */
+  /**
+   * The highest applied index reported before the stall timeout expired. A successor below it may
+   * be stalled too.
+   */
   @GuardedBy("this")
   private long furthestIndex;
 
@@ -58,22 +67,28 @@ final class ApplyWatch {
     this.group = group;
   }
 
-  /** Checks a lease renewal request from another process against this node's {@code appliedIndex}. */
+  /**
+   * Checks a lease renewal request from another process against this node's {@code appliedIndex}.
+   */
   void onRenewalRequest(Request.AskPermit request, long appliedIndex) {
-    if (request.appliedIndex() > appliedIndex && recordPeerAhead(request.appliedIndex(), appliedIndex) && !request.leaving()) {
+    if (request.appliedIndex() > appliedIndex
+        && recordPeerAhead(request.appliedIndex(), appliedIndex)
+        && !request.leaving()) {
       group.status(raft -> beginTransfer(raft, request.holder().node(), appliedIndex));
     }
   }
 
   /**
-   * Records that another node is ahead. Returns whether the stall has timed out and that node is an eligible
-   * successor.
+   * Records that another node is ahead. Returns whether the stall has timed out and that node is an
+   * eligible successor.
    */
   private synchronized boolean recordPeerAhead(long othersIndex, long appliedIndex) {
     long nowNanos = runtime.nanoTime();
-    // After a gap in the requests, the whole process may have been paused. Restart the timeout so that the apply
+    // After a gap in the requests, the whole process may have been paused. Restart the timeout so
+    // that the apply
     // thread gets a chance to run.
-    if (appliedIndex != stalledIndex || TimeUnit.NANOSECONDS.toMillis(nowNanos - lastRequestNanos) > times.pauseDetectionMs()) {
+    if (appliedIndex != stalledIndex
+        || TimeUnit.NANOSECONDS.toMillis(nowNanos - lastRequestNanos) > times.pauseDetectionMs()) {
       stalledIndex = appliedIndex;
       stalledSinceNanos = nowNanos;
     }
@@ -87,11 +102,15 @@ final class ApplyWatch {
 
   private void beginTransfer(Status raft, long successor, long appliedIndex) {
     // The list of successors is empty unless this node is the leader.
-    if (raft.successors().stream().anyMatch(peer -> peer.node() == successor) && tryClaimTransfer(raft.term())) {
+    if (raft.successors().stream().anyMatch(peer -> peer.node() == successor)
+        && tryClaimTransfer(raft.term())) {
       LOG.warn(
           "Node {} has applied nothing after index {} for {} ms and is transferring leadership to node {}; "
               + "check the stack trace of its apply thread",
-          raft.node(), appliedIndex, times.maxApplyLagMs(), successor);
+          raft.node(),
+          appliedIndex,
+          times.maxApplyLagMs(),
+          successor);
       transferWithRetry(successor, raft.term());
     }
   }
@@ -103,8 +122,8 @@ final class ApplyWatch {
   }
 
   /**
-   * Requests a transfer, and retries with each voter in turn until the term ends. After the first attempt, the leader
-   * grants no more leases in its term, so it must not give up.
+   * Requests a transfer, and retries with each voter in turn until the term ends. After the first
+   * attempt, the leader grants no more leases in its term, so it must not give up.
    */
   private void transferWithRetry(long node, long term) {
     group.transferLeadership(node, term);
@@ -120,8 +139,8 @@ final class ApplyWatch {
   }
 
   /**
-   * Returns the next voter in round-robin order. This node is included: if it is the only voter left, the transfer
-   * starts a new term.
+   * Returns the next voter in round-robin order. This node is included: if it is the only voter
+   * left, the transfer starts a new term.
    */
   private static long nextVoter(long node, List<Long> voters) {
     return voters.stream().filter(voter -> voter > node).findFirst().orElse(voters.getFirst());

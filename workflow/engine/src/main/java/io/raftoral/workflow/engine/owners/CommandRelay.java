@@ -27,27 +27,32 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Forwards the commands of this process's workflows to the current leader, and retries them across leader changes.
+ * Forwards the commands of this process's workflows to the current leader, and retries them across
+ * leader changes.
  *
- * <p>Commands for a remote leader are sent in bundles, with one bundle in flight. Commands proposed in the meantime go
- * into the next bundle, so a single command is sent immediately and a busy node sends few messages.
+ * <p>Commands for a remote leader are sent in bundles, with one bundle in flight. Commands proposed
+ * in the meantime go into the next bundle, so a single command is sent immediately and a busy node
+ * sends few messages.
  *
- * <p>Rule <b>Once a term</b>: commands are submitted to the leader in order, once per term. A command is resubmitted
- * only after this node has applied an entry of a later term without having applied the command. Only then is it
- * certainly lost, because terms never decrease along the log. An election therefore does not disturb the workflows of
- * a healthy owner, and no command is applied twice. Applied commands are recognized by their bytes, in the order in
- * which they were sent.
+ * <p>Rule <b>Once a term</b>: commands are submitted to the leader in order, once per term. A
+ * command is resubmitted only after this node has applied an entry of a later term without having
+ * applied the command. Only then is it certainly lost, because terms never decrease along the log.
+ * An election therefore does not disturb the workflows of a healthy owner, and no command is
+ * applied twice. Applied commands are recognized by their bytes, in the order in which they were
+ * sent.
  *
- * <p>Rule <b>Now or never</b>: a client's command expires unless it is sent promptly. Otherwise a node that was
- * partitioned for an hour would start a workflow that the client has since started through another node, and the
- * workflow would run twice if the first run had already been deleted.
+ * <p>Rule <b>Now or never</b>: a client's command expires unless it is sent promptly. Otherwise a
+ * node that was partitioned for an hour would start a workflow that the client has since started
+ * through another node, and the workflow would run twice if the first run had already been deleted.
  *
- * <p>Thread-safe unless noted. Listeners are called without the lock, and never from within {@link #propose}.
+ * <p>Thread-safe unless noted. Listeners are called without the lock, and never from within {@link
+ * #propose}.
  *
- * <p><b>Proposers never block on the lock.</b> A workflow proposes while holding its run's lock. If it blocked, it
- * would release its carrier thread and get another only after all currently CPU-bound side effects. That would stall
- * the run and every thread that needs the run's lock, including the apply thread and thus the node. Proposers
- * therefore add commands to {@link #arrivals}, and the lock holder checks that queue again after unlocking.
+ * <p><b>Proposers never block on the lock.</b> A workflow proposes while holding its run's lock. If
+ * it blocked, it would release its carrier thread and get another only after all currently
+ * CPU-bound side effects. That would stall the run and every thread that needs the run's lock,
+ * including the apply thread and thus the node. Proposers therefore add commands to {@link
+ * #arrivals}, and the lock holder checks that queue again after unlocking.
  */
 public final class CommandRelay {
   /** The maximum size of a bundle. A single larger command is sent in a bundle of its own. */
@@ -72,8 +77,9 @@ public final class CommandRelay {
   private final Holder self;
 
   /**
-   * A no-op that replaces an expired command in a bundle that the leader may already have received. It is unique to
-   * this process, so that another process's expired command is not mistaken for a local one.
+   * A no-op that replaces an expired command in a bundle that the leader may already have received.
+   * It is unique to this process, so that another process's expired command is not mistaken for a
+   * local one.
    */
   private final byte[] noOp;
 
@@ -82,10 +88,14 @@ public final class CommandRelay {
 
   private final ReentrantLock lock = new ReentrantLock();
 
-  /** Proposed commands that have not been moved to {@link #unsent} yet. Accessed without the lock. */
+  /**
+   * Proposed commands that have not been moved to {@link #unsent} yet. Accessed without the lock.
+   */
   private final Queue<PendingCommand> arrivals = new ConcurrentLinkedQueue<>();
 
-  /** The size of the commands in {@link #arrivals} and {@link #unsent}. Accessed without the lock. */
+  /**
+   * The size of the commands in {@link #arrivals} and {@link #unsent}. Accessed without the lock.
+   */
   private final AtomicLong waitingBytes = new AtomicLong();
 
   private volatile boolean stopped;
@@ -109,7 +119,10 @@ public final class CommandRelay {
 
   /** A listener whose command is resubmitted after a leader change. */
   public interface RetryableListener extends ProposalListener {
-    /** Whether the command is still needed. Must not take locks, because it is called with the relay's lock held. */
+    /**
+     * Whether the command is still needed. Must not take locks, because it is called with the
+     * relay's lock held.
+     */
     boolean isWanted();
   }
 
@@ -126,8 +139,8 @@ public final class CommandRelay {
     boolean applied;
 
     /**
-     * Whether the command has expired, so that {@link #noOp} is sent instead. The leader may already have the
-     * original.
+     * Whether the command has expired, so that {@link #noOp} is sent instead. The leader may
+     * already have the original.
      */
     boolean expired;
 
@@ -155,7 +168,8 @@ public final class CommandRelay {
         return;
       }
       if (lock.isHeldByCurrentThread()) {
-        // Called from within Group.propose. Defer the callback: the listener's locks precede the relay's in the lock
+        // Called from within Group.propose. Defer the callback: the listener's locks precede the
+        // relay's in the lock
         // order.
         refuse(List.of(listener), reason);
       } else {
@@ -163,7 +177,9 @@ public final class CommandRelay {
       }
     }
 
-    /** Sets {@link #onApplied} if the given bytes are this command, or the no-op that replaced it. */
+    /**
+     * Sets {@link #onApplied} if the given bytes are this command, or the no-op that replaced it.
+     */
     void markIfApplied(byte[] entry, int from, int to, List<ProposalListener> lost) {
       boolean replaced = expired && Arrays.equals(noOp, 0, noOp.length, entry, from, to);
       if (replaced) {
@@ -178,7 +194,9 @@ public final class CommandRelay {
     }
 
     boolean isWanted() {
-      return outlastsTerms.getAsBoolean() && listener instanceof RetryableListener lasting && lasting.isWanted();
+      return outlastsTerms.getAsBoolean()
+          && listener instanceof RetryableListener lasting
+          && lasting.isWanted();
     }
   }
 
@@ -209,8 +227,11 @@ public final class CommandRelay {
     this.group = group;
     this.channel = channel;
     this.self = self;
-    // Older releases can apply this command too. Run numbers count up from 1, so no run ever has this number.
-    noOp = CommandCodec.encode(new Command.Wake(0, NO_RUN | self.node() << Integer.SIZE ^ self.life(), 0));
+    // Older releases can apply this command too. Run numbers count up from 1, so no run ever has
+    // this number.
+    noOp =
+        CommandCodec.encode(
+            new Command.Wake(0, NO_RUN | self.node() << Integer.SIZE ^ self.life(), 0));
     this.appliedTerm = appliedTerm;
     this.outlastsTerms = outlastsTerms;
   }
@@ -231,7 +252,10 @@ public final class CommandRelay {
     drainArrivals();
   }
 
-  /** Sends newly proposed commands. If another thread holds the lock, that thread sends them after unlocking. */
+  /**
+   * Sends newly proposed commands. If another thread holds the lock, that thread sends them after
+   * unlocking.
+   */
   private void drainArrivals() {
     while (!arrivals.isEmpty() && !lock.isHeldByCurrentThread() && lock.tryLock()) {
       try {
@@ -254,13 +278,18 @@ public final class CommandRelay {
 
   private void refuse(List<ProposalListener> listeners, Reason reason) {
     if (!listeners.isEmpty()) {
-      runtime.schedule(0, () -> listeners.forEach(listener -> listener.refused(reason, Message.NOBODY)));
+      runtime.schedule(
+          0, () -> listeners.forEach(listener -> listener.refused(reason, Message.NOBODY)));
     }
   }
 
-  // --------------------------------------------------------------------------------------------- with the lock
+  // ---------------------------------------------------------------------------------------------
+  // with the lock
 
-  /** Sends the unsent commands, if the leader is known and this node has applied an entry of its term. */
+  /**
+   * Sends the unsent commands, if the leader is known and this node has applied an entry of its
+   * term.
+   */
   private void send() {
     for (PendingCommand item = arrivals.poll(); item != null; item = arrivals.poll()) {
       if (!stopped) {
@@ -285,7 +314,9 @@ public final class CommandRelay {
       List<PendingCommand> items = new ArrayList<>();
       long bytes = 0;
       while (!unsent.isEmpty()
-          && (items.isEmpty() || items.size() < MAX_BUNDLE_COMMANDS && bytes + unsent.getFirst().command.length <= MAX_BUNDLE_BYTES)) {
+          && (items.isEmpty()
+              || items.size() < MAX_BUNDLE_COMMANDS
+                  && bytes + unsent.getFirst().command.length <= MAX_BUNDLE_BYTES)) {
         PendingCommand item = takeNext();
         if (item.isExpired()) {
           late.add(item.listener);
@@ -313,7 +344,10 @@ public final class CommandRelay {
     bundle.items.forEach(item -> item.expired |= item.isExpired());
     Request.Bundle request =
         new Request.Bundle(
-            self, bundle.term, bundle.number, bundle.items.stream().map(item -> item.expired ? noOp : item.command).toList());
+            self,
+            bundle.term,
+            bundle.number,
+            bundle.items.stream().map(item -> item.expired ? noOp : item.command).toList());
     Futures.whenDone(
         channel.send(leader, request),
         answer -> onResponse(bundle, answer),
@@ -383,7 +417,8 @@ public final class CommandRelay {
     return Reason.OVERLOADED;
   }
 
-  // ------------------------------------------------------------------------------------------ the apply thread
+  // ------------------------------------------------------------------------------------------ the
+  // apply thread
 
   /** Records the current leader and term. */
   public void onRoleChange(RoleChange change) {
@@ -394,7 +429,10 @@ public final class CommandRelay {
         });
   }
 
-  /** Matches applied entries with sent commands. Called after all other listeners have been notified of the batch. */
+  /**
+   * Matches applied entries with sent commands. Called after all other listeners have been notified
+   * of the batch.
+   */
   public void onApplied(List<Committed> batch) {
     List<ProposalListener> lost = new ArrayList<>();
     withLock(
@@ -403,7 +441,8 @@ public final class CommandRelay {
             if (entry.term() > appliedTerm) {
               beginTerm(entry.term(), lost);
             }
-            if (entry instanceof Committed.Commands commands && !(sent.isEmpty() && inFlight == null)) {
+            if (entry instanceof Committed.Commands commands
+                && !(sent.isEmpty() && inFlight == null)) {
               commands.read((bytes, at, length) -> matchApplied(bytes, at, at + length, lost));
             }
             appliedIndex = entry.index();
@@ -436,8 +475,8 @@ public final class CommandRelay {
   }
 
   /**
-   * Starts a new term. Sent commands that have not been applied are lost; those still needed are queued for the new
-   * leader.
+   * Starts a new term. Sent commands that have not been applied are lost; those still needed are
+   * queued for the new leader.
    */
   private void beginTerm(long term, List<ProposalListener> lost) {
     appliedTerm = term;
@@ -460,8 +499,8 @@ public final class CommandRelay {
   }
 
   /**
-   * Handles a restored snapshot that ends at {@code index} and {@code term}. The results of the commands in it are
-   * unknown, and their proposers have already restarted from the new state.
+   * Handles a restored snapshot that ends at {@code index} and {@code term}. The results of the
+   * commands in it are unknown, and their proposers have already restarted from the new state.
    */
   public void onRestored(long index, long term) {
     List<ProposalListener> lost = new ArrayList<>();

@@ -10,16 +10,19 @@ import org.jspecify.annotations.Nullable;
 /**
  * The leader's record, for one term, of the slots in which an owner may rely on a grace period.
  *
- * <p>An owner lease is short, so that failover is fast. That would let every short pause abort effects that have run for hours. So an
- * owner reports the slots with long-running effects when it renews its lease, and the leader {@linkplain OwnerTable#marked marks} them
- * in the replicated table, where its successors find them. In a marked slot, effects that have started continue for a grace period
- * after the lease has lapsed, and {@link LeaseGrantor} reassigns the slot correspondingly later. The rules, checked in {@code
- * docs/spec/Grace.tla}:
+ * <p>An owner lease is short, so that failover is fast. That would let every short pause abort
+ * effects that have run for hours. So an owner reports the slots with long-running effects when it
+ * renews its lease, and the leader {@linkplain OwnerTable#marked marks} them in the replicated
+ * table, where its successors find them. In a marked slot, effects that have started continue for a
+ * grace period after the lease has lapsed, and {@link LeaseGrantor} reassigns the slot
+ * correspondingly later. The rules, checked in {@code docs/spec/Grace.tla}:
  *
  * <ul>
- *   <li><b>Applied</b>: a grace period is granted only in a slot whose mark is applied, and is not being removed.
+ *   <li><b>Applied</b>: a grace period is granted only in a slot whose mark is applied, and is not
+ *       being removed.
  *   <li><b>Expired</b>: a mark is removed only after every grace period in its slot has expired.
- *   <li><b>Inherited</b>: a new leader assumes that its predecessor granted a grace period in every marked slot at the last moment.
+ *   <li><b>Inherited</b>: a new leader assumes that its predecessor granted a grace period in every
+ *       marked slot at the last moment.
  * </ul>
  *
  * <p>Guarded by the lock of {@link LeaseGrantor}.
@@ -41,7 +44,10 @@ final class GraceMarks {
     expiryNanos = TimeUnit.MILLISECONDS.toNanos(times.graceTimeoutMs());
   }
 
-  /** Takes over the marks of earlier leaders, which granted no grace period after {@code lastGrantNanos}. */
+  /**
+   * Takes over the marks of earlier leaders, which granted no grace period after {@code
+   * lastGrantNanos}.
+   */
   void inherit(BitSet marked, long lastGrantNanos) {
     recordReported(marked, lastGrantNanos);
   }
@@ -51,7 +57,10 @@ final class GraceMarks {
     slots.stream().forEach(slot -> reportedNanos.put(slot, nowNanos));
   }
 
-  /** Returns the marks that the caller must propose in place of {@code marked}; null if there is nothing to propose now. */
+  /**
+   * Returns the marks that the caller must propose in place of {@code marked}; null if there is
+   * nothing to propose now.
+   */
   @Nullable BitSet beginProposal(BitSet marked, long nowNanos) {
     if (proposed != null) {
       return null;

@@ -31,27 +31,30 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * The leader's side of the owner lease protocol: grants each {@link OwnerLease}, reassigns the slots of unresponsive
- * owners, and asks owners with too many slots to hand some off.
+ * The leader's side of the owner lease protocol: grants each {@link OwnerLease}, reassigns the
+ * slots of unresponsive owners, and asks owners with too many slots to hand some off.
  *
- * <p>These rules, checked in {@code docs/spec}, ensure that no two processes execute a workflow concurrently:
+ * <p>These rules, checked in {@code docs/spec}, ensure that no two processes execute a workflow
+ * concurrently:
  *
  * <ul>
- *   <li><b>Permit</b>: a lease is granted only after a quorum has confirmed this node's leadership, in a round that
- *       starts after the request arrived.
- *   <li><b>Silence</b>: an owner's slots are revoked only when its last request is older than the longest possible
- *       lease.
- *   <li><b>Patience</b>: a new leader does not know which leases its predecessor granted. It assumes that all were
- *       renewed at the last moment at which one of its voters followed a leader, or was one.
- *   <li><b>Hold</b>: an owner gets no lease between the decision to revoke its slots and the application of that
- *       decision.
- *   <li><b>Grace</b>: {@linkplain GraceMarks marked} slots are revoked only after the grace period, or when the
- *       process is gone.
+ *   <li><b>Permit</b>: a lease is granted only after a quorum has confirmed this node's leadership,
+ *       in a round that starts after the request arrived.
+ *   <li><b>Silence</b>: an owner's slots are revoked only when its last request is older than the
+ *       longest possible lease.
+ *   <li><b>Patience</b>: a new leader does not know which leases its predecessor granted. It
+ *       assumes that all were renewed at the last moment at which one of its voters followed a
+ *       leader, or was one.
+ *   <li><b>Hold</b>: an owner gets no lease between the decision to revoke its slots and the
+ *       application of that decision.
+ *   <li><b>Grace</b>: {@linkplain GraceMarks marked} slots are revoked only after the grace period,
+ *       or when the process is gone.
  * </ul>
  *
- * <p>Workflows stall on a process that lags in applying the log. A process therefore gets no slots until it has
- * {@linkplain ApplyLag caught up}, and the renewals of an owner that stays far behind are refused, so that its slots
- * are reassigned. An owner with long-running effects can renew as long as it makes progress.
+ * <p>Workflows stall on a process that lags in applying the log. A process therefore gets no slots
+ * until it has {@linkplain ApplyLag caught up}, and the renewals of an owner that stays far behind
+ * are refused, so that its slots are reassigned. An owner with long-running effects can renew as
+ * long as it makes progress.
  */
 final class LeaseGrantor {
   private static final Logger LOG = QueuedLog.of(LeaseGrantor.class);
@@ -60,8 +63,8 @@ final class LeaseGrantor {
   private static final long NOT_APPENDED = Long.MAX_VALUE;
 
   /**
-   * How many members, including the leader, must see a process as gone. A single one may just be blocked by a firewall
-   * rule.
+   * How many members, including the leader, must see a process as gone. A single one may just be
+   * blocked by a firewall rule.
    */
   static final int WITNESSES = 2;
 
@@ -78,8 +81,8 @@ final class LeaseGrantor {
   private long term = NO_TERM;
 
   /**
-   * The latest time at which a previous leader may have granted a lease: when one of this node's voters last followed
-   * it.
+   * The latest time at which a previous leader may have granted a lease: when one of this node's
+   * voters last followed it.
    */
   private long lastForeignGrantNanos;
 
@@ -87,15 +90,16 @@ final class LeaseGrantor {
   private long leaderSinceNanos;
 
   /**
-   * The value for {@link #lastForeignGrantNanos} from the latest election won, even if no entry of that term is applied yet.
+   * The value for {@link #lastForeignGrantNanos} from the latest election won, even if no entry of
+   * that term is applied yet.
    */
   private long electionQuietSinceNanos;
 
   private final Map<Holder, LastRenewal> renewals = new HashMap<>();
 
   /**
-   * The owners whose slots are being revoked, each with the log index of that command; {@link #NOT_APPENDED} if not
-   * known yet.
+   * The owners whose slots are being revoked, each with the log index of that command; {@link
+   * #NOT_APPENDED} if not known yet.
    */
   private final Map<Holder, Long> revoking = new HashMap<>();
 
@@ -113,7 +117,8 @@ final class LeaseGrantor {
   private boolean bootstrapping;
 
   /** A renewal request that waits for leadership to be confirmed. */
-  private record PendingRenewal(Holder holder, BitSet longRunning, CompletableFuture<Answer> response) {}
+  private record PendingRenewal(
+      Holder holder, BitSet longRunning, CompletableFuture<Answer> response) {}
 
   /** The table version for which adding types was last proposed; 0 if that proposal was refused. */
   private long typesProposedAtVersion;
@@ -127,7 +132,12 @@ final class LeaseGrantor {
    * @param grantCount how many leases the process has been granted in this term
    * @param typeHandoffRequested whether the last response asked it to hand off type-specific slots
    */
-  private record LastRenewal(long receivedNanos, Request.AskPermit request, ApplyLag lag, long grantCount, boolean typeHandoffRequested) {
+  private record LastRenewal(
+      long receivedNanos,
+      Request.AskPermit request,
+      ApplyLag lag,
+      long grantCount,
+      boolean typeHandoffRequested) {
     LastRenewal withGrant(boolean forType) {
       return new LastRenewal(receivedNanos, request, lag, grantCount + 1, forType);
     }
@@ -153,18 +163,22 @@ final class LeaseGrantor {
     marks = new GraceMarks(times);
   }
 
-  // ------------------------------------------------------------------------------------------ the apply thread
+  // ------------------------------------------------------------------------------------------ the
+  // apply thread
 
   /**
    * Records that this node has won an election.
    *
-   * @param quietNanos the minimum time for which there had been no leader, and thus no lease had been confirmed
+   * @param quietNanos the minimum time for which there had been no leader, and thus no lease had
+   *     been confirmed
    */
   synchronized void onElected(long quietNanos) {
     electionQuietSinceNanos = runtime.nanoTime() - quietNanos;
   }
 
-  /** Sets the term in which this node is the leader and has applied an entry; 0 if there is none. */
+  /**
+   * Sets the term in which this node is the leader and has applied an entry; 0 if there is none.
+   */
   void setLeaderTerm(long leaderTerm) {
     synchronized (this) {
       if (term == leaderTerm) {
@@ -185,7 +199,10 @@ final class LeaseGrantor {
     startChecksIfNeeded();
   }
 
-  /** Starts the periodic check of the owner table, if this node is the leader and a table exists or is wanted. */
+  /**
+   * Starts the periodic check of the owner table, if this node is the leader and a table exists or
+   * is wanted.
+   */
   void startChecksIfNeeded() {
     long currentTerm;
     synchronized (this) {
@@ -214,7 +231,8 @@ final class LeaseGrantor {
     }
   }
 
-  // --------------------------------------------------------------------------------------------- any thread
+  // ---------------------------------------------------------------------------------------------
+  // any thread
 
   CompletableFuture<Answer> handleRenewal(Request.AskPermit request) {
     Holder holder = request.holder();
@@ -224,26 +242,46 @@ final class LeaseGrantor {
       if (term == NO_TERM) {
         return CompletableFuture.completedFuture(refused("this node is not the leader"));
       }
-      if (renewals.keySet().stream().anyMatch(other -> other.node() == holder.node() && other.life() > holder.life())) {
-        return CompletableFuture.completedFuture(refused("a newer process of node " + holder.node() + " has taken over"));
+      if (renewals.keySet().stream()
+          .anyMatch(other -> other.node() == holder.node() && other.life() > holder.life())) {
+        return CompletableFuture.completedFuture(
+            refused("a newer process of node " + holder.node() + " has taken over"));
       }
       if (!policy.isMember(holder.node())) {
-        // A removed node receives no entries, so it can neither continue its workflows nor hand them off. Let its
+        // A removed node receives no entries, so it can neither continue its workflows nor hand
+        // them off. Let its
         // lease expire.
-        return CompletableFuture.completedFuture(refused("node " + holder.node() + " is not a member"));
+        return CompletableFuture.completedFuture(
+            refused("node " + holder.node() + " is not a member"));
       }
       LastRenewal before = renewals.get(holder);
       long nowNanos = runtime.nanoTime();
       ApplyLag lag =
           before == null
               ? ApplyLag.first(request.appliedIndex(), appliedIndex, nowNanos)
-              : before.lag.next(request.appliedIndex(), appliedIndex, nowNanos, times.caughtUpLagMs() * NANOS_PER_MS);
-      // A backlog that clients cause must not abort long-running effects: their owner is refused only if it applies nothing at all.
-      long behindSinceNanos = request.longRunning().isEmpty() ? lag.sinceNanos() : lag.progressNanos();
-      if (nowNanos - behindSinceNanos > times.maxApplyLagMs() * NANOS_PER_MS && owners.owners().contains(holder) && hasOtherTarget(holder)) {
-        return CompletableFuture.completedFuture(refused("node " + holder.node() + " is too far behind in applying the log"));
+              : before.lag.next(
+                  request.appliedIndex(),
+                  appliedIndex,
+                  nowNanos,
+                  times.caughtUpLagMs() * NANOS_PER_MS);
+      // A backlog that clients cause must not abort long-running effects: their owner is refused
+      // only if it applies nothing at all.
+      long behindSinceNanos =
+          request.longRunning().isEmpty() ? lag.sinceNanos() : lag.progressNanos();
+      if (nowNanos - behindSinceNanos > times.maxApplyLagMs() * NANOS_PER_MS
+          && owners.owners().contains(holder)
+          && hasOtherTarget(holder)) {
+        return CompletableFuture.completedFuture(
+            refused("node " + holder.node() + " is too far behind in applying the log"));
       }
-      renewals.put(holder, new LastRenewal(nowNanos, request, lag, before == null ? 0 : before.grantCount, before != null && before.typeHandoffRequested));
+      renewals.put(
+          holder,
+          new LastRenewal(
+              nowNanos,
+              request,
+              lag,
+              before == null ? 0 : before.grantCount,
+              before != null && before.typeHandoffRequested));
       requestTerm = term;
       longRunning = owners.slots(holder);
       longRunning.and(request.longRunning());
@@ -261,7 +299,8 @@ final class LeaseGrantor {
       batchedRequests.add(pending);
     }
     if (first) {
-      runtime.schedule(times.batchWindowMs(), () -> confirmAndGrant(takeBatchedRequests(), requestTerm));
+      runtime.schedule(
+          times.batchWindowMs(), () -> confirmAndGrant(takeBatchedRequests(), requestTerm));
     }
     return answer;
   }
@@ -294,19 +333,26 @@ final class LeaseGrantor {
     return taken;
   }
 
-  /** Responds to the requests once a quorum has confirmed this node's leadership, in a round that starts now. */
+  /**
+   * Responds to the requests once a quorum has confirmed this node's leadership, in a round that
+   * starts now.
+   */
   private void confirmAndGrant(List<PendingRenewal> requests, long inTerm) {
     group.confirmLeadership(
         inTerm,
         new Group.ReadListener() {
           @Override
           public void confirmed(long index) {
-            requests.forEach(each -> each.response.complete(grant(each.holder, each.longRunning, inTerm)));
+            requests.forEach(
+                each -> each.response.complete(grant(each.holder, each.longRunning, inTerm)));
           }
 
           @Override
           public void failed() {
-            requests.forEach(each -> each.response.complete(refused("no quorum has confirmed this node's leadership")));
+            requests.forEach(
+                each ->
+                    each.response.complete(
+                        refused("no quorum has confirmed this node's leadership")));
           }
         });
   }
@@ -323,34 +369,52 @@ final class LeaseGrantor {
     renewals.put(holder, known.withGrant(known.typeHandoffRequested));
     Placement.Handoff handoff = owners.isInEffect() ? nextHandoff(holder, known) : null;
     renewals.put(holder, known.withGrant(handoff != null && !handoff.candidates().isEmpty()));
-    boolean othersBusy = known.request.closing() && liveProcesses(Request.AskPermit::busy).stream().anyMatch(other -> !other.equals(holder));
+    boolean othersBusy =
+        known.request.closing()
+            && liveProcesses(Request.AskPermit::busy).stream()
+                .anyMatch(other -> !other.equals(holder));
     BitSet grace = marks.grantable(longRunning, owners.marked());
-    // Some slots may have been revoked since the request, and the process may not have applied that yet.
+    // Some slots may have been revoked since the request, and the process may not have applied that
+    // yet.
     grace.and(owners.slots(holder));
     return handoff == null
         ? new Answer.Permit(owners.version(), 0, null, new BitSet(), othersBusy, grace)
-        : new Answer.Permit(owners.version(), handoff.slotCount(), handoff.to(), handoff.candidates(), othersBusy, grace);
+        : new Answer.Permit(
+            owners.version(),
+            handoff.slotCount(),
+            handoff.to(),
+            handoff.candidates(),
+            othersBusy,
+            grace);
   }
 
   /**
-   * Returns the handoff to request from an owner; null if there is none. Alternates between type-specific and workflow
-   * ID slots if both must move, because effects may keep all slots of a type busy for hours.
+   * Returns the handoff to request from an owner; null if there is none. Alternates between
+   * type-specific and workflow ID slots if both must move, because effects may keep all slots of a
+   * type busy for hours.
    */
   private Placement.@Nullable Handoff nextHandoff(Holder owner, LastRenewal known) {
-    // A closing process starts no effects, so rotate through the types: none must wait for another to drain.
+    // A closing process starts no effects, so rotate through the types: none must wait for another
+    // to drain.
     long firstType = known.request.closing() ? known.grantCount / 2 : 0;
-    Placement.Handoff ofType = Placement.typeHandoff(owners, owner, typeCandidates(Holder.NOBODY), firstType);
-    Placement.Handoff ofIds = ofType == null || known.typeHandoffRequested ? Placement.idHandoffs(owners, targets()).get(owner) : null;
+    Placement.Handoff ofType =
+        Placement.typeHandoff(owners, owner, typeCandidates(Holder.NOBODY), firstType);
+    Placement.Handoff ofIds =
+        ofType == null || known.typeHandoffRequested
+            ? Placement.idHandoffs(owners, targets()).get(owner)
+            : null;
     return ofIds == null ? ofType : ofIds;
   }
 
   /**
-   * Returns the candidates for each type's slots. Falls back to processes that are leaving but not closing, rather
-   * than leave slots unowned.
+   * Returns the candidates for each type's slots. Falls back to processes that are leaving but not
+   * closing, rather than leave slots unowned.
    */
   private Placement.TypeCandidates typeCandidates(Holder gone) {
     return type -> {
-      Predicate<Request.AskPermit> can = question -> !question.holder().equals(gone) && policy.canRun(question.holder().node(), type);
+      Predicate<Request.AskPermit> can =
+          question ->
+              !question.holder().equals(gone) && policy.canRun(question.holder().node(), type);
       Set<Holder> suited = liveProcesses(can.and(question -> !question.leaving()));
       if (suited.isEmpty()) {
         suited = liveProcesses(can.and(question -> !question.closing()));
@@ -381,35 +445,51 @@ final class LeaseGrantor {
     runtime.schedulePoll(untilNext, () -> checkOwners(inTerm));
   }
 
-  /** Returns the delay until the next check: the check interval, or less if an owner times out sooner. */
+  /**
+   * Returns the delay until the next check: the check interval, or less if an owner times out
+   * sooner.
+   */
   private long nextCheckDelayMs() {
     long silence = times.ownerTimeoutMs() * NANOS_PER_MS;
     return owners.owners().stream()
         .filter(holder -> !revoking.containsKey(holder))
-        .mapToLong(holder -> (silence - nanosSinceRenewal(holder) + NANOS_PER_MS - 1) / NANOS_PER_MS)
+        .mapToLong(
+            holder -> (silence - nanosSinceRenewal(holder) + NANOS_PER_MS - 1) / NANOS_PER_MS)
         .filter(left -> left > 0)
         .reduce(times.checkIntervalMs(), Math::min);
   }
 
   /**
-   * Proposes the initial owner table, which assigns all slots to this node: as leader, it already executes all
-   * workflows. Waits until this node has a lease, because its side effects depend on the lease from then on.
+   * Proposes the initial owner table, which assigns all slots to this node: as leader, it already
+   * executes all workflows. Waits until this node has a lease, because its side effects depend on
+   * the lease from then on.
    */
   private void bootstrapTable() {
     LastRenewal own = renewals.get(self);
-    if (!bootstrapping && own != null && own.grantCount > 0 && !own.request.leaving() && policy.isEveryNodeEnabled()) {
+    if (!bootstrapping
+        && own != null
+        && own.grantCount > 0
+        && !own.request.leaving()
+        && policy.isEveryNodeEnabled()) {
       bootstrapping = true;
-      propose(List.of(new Assignment(new BitSet(), self)), List.of(), index -> {}, () -> bootstrapping = false);
+      propose(
+          List.of(new Assignment(new BitSet(), self)),
+          List.of(),
+          index -> {},
+          () -> bootstrapping = false);
     }
   }
 
   /**
-   * Proposes dedicated slots for types that only some nodes can run. Retries if the table has changed without them.
+   * Proposes dedicated slots for types that only some nodes can run. Retries if the table has
+   * changed without them.
    */
   private void addTypes() {
     List<TypeVersion> more = new ArrayList<>(policy.limitedTypes());
     more.removeAll(owners.types());
-    if (!more.isEmpty() && typesProposedAtVersion != owners.version() && owners.types().size() < OwnerTable.MAX_TYPES) {
+    if (!more.isEmpty()
+        && typesProposedAtVersion != owners.version()
+        && owners.types().size() < OwnerTable.MAX_TYPES) {
       typesProposedAtVersion = owners.version();
       propose(List.of(), more, index -> {}, () -> typesProposedAtVersion = 0);
     }
@@ -417,17 +497,21 @@ final class LeaseGrantor {
 
   private void revokeIfUnresponsive(Holder holder) {
     boolean nobody = holder.equals(Holder.NOBODY);
-    if (revoking.containsKey(holder) || !nobody && nanosSinceRenewal(holder) < times.ownerTimeoutMs() * NANOS_PER_MS) {
+    if (revoking.containsKey(holder)
+        || !nobody && nanosSinceRenewal(holder) < times.ownerTimeoutMs() * NANOS_PER_MS) {
       return;
     }
-    if (!nobody && !renewals.containsKey(holder) && runtime.nanoTime() - leaderSinceNanos < times.newLeaderWaitMs() * NANOS_PER_MS) {
+    if (!nobody
+        && !renewals.containsKey(holder)
+        && runtime.nanoTime() - leaderSinceNanos < times.newLeaderWaitMs() * NANOS_PER_MS) {
       return; // After a long election, every owner appears unresponsive.
     }
     Set<Holder> recipients = targets();
     recipients.remove(holder);
     List<Assignment> parts = Placement.reassign(owners, holder, recipients, typeCandidates(holder));
     if (runtime.nanoTime() - leaderSinceNanos < times.livenessWindowMs() * NANOS_PER_MS) {
-      // No node appears able to run the type, but one that can may not have contacted this leader yet.
+      // No node appears able to run the type, but one that can may not have contacted this leader
+      // yet.
       parts.removeIf(part -> part.to().equals(Holder.NOBODY));
     }
     if (!nobody && mayRelyOnGrace(holder)) {
@@ -436,7 +520,10 @@ final class LeaseGrantor {
       parts.removeIf(part -> part.slots().isEmpty());
     }
     if (!parts.isEmpty()) {
-      LOG.info("{}: its workflows go to {}", nobody ? "Nobody acted" : holder + " is silent", parts.stream().map(Assignment::to).toList());
+      LOG.info(
+          "{}: its workflows go to {}",
+          nobody ? "Nobody acted" : holder + " is silent",
+          parts.stream().map(Assignment::to).toList());
       revoking.put(holder, NOT_APPENDED);
       propose(
           parts,
@@ -459,25 +546,35 @@ final class LeaseGrantor {
   private void watchForGoneOwners() {
     long now = runtime.nanoTime();
     long recentNanos = now - times.livenessWindowMs() * NANOS_PER_MS;
-    List<Holder> witnessed = owners.owners().stream().filter(holder -> isWitnessedGone(holder, recentNanos)).toList();
+    List<Holder> witnessed =
+        owners.owners().stream().filter(holder -> isWitnessedGone(holder, recentNanos)).toList();
     goneSinceNanos.keySet().retainAll(witnessed);
     witnessed.forEach(holder -> goneSinceNanos.putIfAbsent(holder, now));
   }
 
-  /** Whether the process has appeared gone for so long that it has given up its grace period if it is alive. */
+  /**
+   * Whether the process has appeared gone for so long that it has given up its grace period if it
+   * is alive.
+   */
   private boolean isGone(Holder holder) {
     Long since = goneSinceNanos.get(holder);
     return since != null && isWitnessedGone(holder, since + LeaseTimes.GONE_MS * NANOS_PER_MS);
   }
 
-  /** Whether the process appears gone to this node now, and to enough others in a request received since {@code sinceNanos}. */
+  /**
+   * Whether the process appears gone to this node now, and to enough others in a request received
+   * since {@code sinceNanos}.
+   */
   private boolean isWitnessedGone(Holder holder, long sinceNanos) {
     if (!appearsGone.test(holder.node())) {
       return false;
     }
     long others =
         renewals.values().stream()
-            .filter(last -> last.receivedNanos - sinceNanos >= 0 && last.request.gone().contains(holder.node()))
+            .filter(
+                last ->
+                    last.receivedNanos - sinceNanos >= 0
+                        && last.request.gone().contains(holder.node()))
             .map(last -> last.request.holder().node())
             .filter(node -> node != self.node())
             .distinct()
@@ -493,8 +590,8 @@ final class LeaseGrantor {
   }
 
   /**
-   * Returns the processes that should own slots: all live ones that are not leaving, or only this one unless every
-   * member enables ownership.
+   * Returns the processes that should own slots: all live ones that are not leaving, or only this
+   * one unless every member enables ownership.
    */
   private Set<Holder> targets() {
     Set<Holder> live = liveProcesses(question -> !question.leaving());
@@ -505,8 +602,8 @@ final class LeaseGrantor {
   }
 
   /**
-   * Returns the live processes that can take slots and whose latest request matches {@code which}. Also evicts stale
-   * entries.
+   * Returns the live processes that can take slots and whose latest request matches {@code which}.
+   * Also evicts stale entries.
    */
   private Set<Holder> liveProcesses(Predicate<Request.AskPermit> which) {
     long now = runtime.nanoTime();
@@ -515,7 +612,8 @@ final class LeaseGrantor {
     renewals.forEach(
         (holder, last) -> {
           // Do not evict earlier: without an entry, a process's timeout counts from the election.
-          if (now - last.receivedNanos > Math.max(2 * times.ownerTimeoutMs(), times.graceTimeoutMs()) * NANOS_PER_MS) {
+          if (now - last.receivedNanos
+              > Math.max(2 * times.ownerTimeoutMs(), times.graceTimeoutMs()) * NANOS_PER_MS) {
             forgotten.add(holder);
           } else if (last.grantCount > 0
               && which.test(last.request)
@@ -531,11 +629,15 @@ final class LeaseGrantor {
   }
 
   /**
-   * Proposes a table change for this term only. Both callbacks run with the lock held, and only if the term has not
-   * changed.
+   * Proposes a table change for this term only. Both callbacks run with the lock held, and only if
+   * the term has not changed.
    */
-  private void propose(List<Assignment> parts, List<TypeVersion> types, LongConsumer appended, Runnable refused) {
-    propose(new Command.AssignSlots(clockMs.getAsLong(), owners.version(), parts, types), appended, refused);
+  private void propose(
+      List<Assignment> parts, List<TypeVersion> types, LongConsumer appended, Runnable refused) {
+    propose(
+        new Command.AssignSlots(clockMs.getAsLong(), owners.version(), parts, types),
+        appended,
+        refused);
   }
 
   private void propose(Command.AssignSlots change, LongConsumer appended, Runnable refused) {
@@ -551,7 +653,8 @@ final class LeaseGrantor {
 
           @Override
           public void refused(Reason reason, long leader) {
-            // A stalled apply thread never reports the end of the term. All owners would then appear unresponsive, and
+            // A stalled apply thread never reports the end of the term. All owners would then
+            // appear unresponsive, and
             // every check would propose again.
             told(reason == Reason.NOT_LEADER ? () -> setLeaderTerm(NO_TERM) : refused);
           }

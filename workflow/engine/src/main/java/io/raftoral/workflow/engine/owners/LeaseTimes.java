@@ -18,8 +18,8 @@ public record LeaseTimes(long electionMs) {
   private static final int TOLERATED_PAUSE_TIMEOUTS = 2;
 
   /**
-   * For how long a process must appear gone before the leader ends its grace period. If it is alive, it notices its lost connections and
-   * interrupts its effects in this time.
+   * For how long a process must appear gone before the leader ends its grace period. If it is
+   * alive, it notices its lost connections and interrupts its effects in this time.
    */
   static final long GONE_MS = 250;
 
@@ -30,7 +30,9 @@ public record LeaseTimes(long electionMs) {
     return Math.max(1, electionMs / 5);
   }
 
-  /** How long the leader batches renewal requests, so that one heartbeat round confirms them all. */
+  /**
+   * How long the leader batches renewal requests, so that one heartbeat round confirms them all.
+   */
   long batchWindowMs() {
     return Math.max(1, electionMs / 10);
   }
@@ -51,9 +53,9 @@ public record LeaseTimes(long electionMs) {
   }
 
   /**
-   * How long a lease lasts, from when the request was sent. It covers the failover from a leader whose process has
-   * exited, but not the election timeout needed to replace an unresponsive one. A longer lease would delay the
-   * workflows of a dead owner by as much.
+   * How long a lease lasts, from when the request was sent. It covers the failover from a leader
+   * whose process has exited, but not the election timeout needed to replace an unresponsive one. A
+   * longer lease would delay the workflows of a dead owner by as much.
    */
   long leaseMs() {
     return electionMs * LEASE_PERCENT / 100;
@@ -74,12 +76,18 @@ public record LeaseTimes(long electionMs) {
     return TOLERATED_PAUSE_TIMEOUTS * electionMs;
   }
 
-  /** For how long after a renewal request long-running effects may continue: the pause, and time for a renewal before and after it. */
+  /**
+   * For how long after a renewal request long-running effects may continue: the pause, and time for
+   * a renewal before and after it.
+   */
   public long graceMs() {
     return toleratedPauseMs() + electionMs;
   }
 
-  /** How long an owner must be unresponsive before its slots with long-running effects are reassigned. */
+  /**
+   * How long an owner must be unresponsive before its slots with long-running effects are
+   * reassigned.
+   */
   long graceTimeoutMs() {
     return graceMs() + graceMs() / DRIFT_DIVISOR + INTERRUPT_MS;
   }
@@ -90,8 +98,8 @@ public record LeaseTimes(long electionMs) {
   }
 
   /**
-   * The apply lag at which an owner loses its slots. At least 5 s, because a store can stall for seconds regardless of
-   * the election timeout.
+   * The apply lag at which an owner loses its slots. At least 5 s, because a store can stall for
+   * seconds regardless of the election timeout.
    */
   long maxApplyLagMs() {
     return 5 * Math.max(electionMs, MS_PER_SECOND);
@@ -103,8 +111,8 @@ public record LeaseTimes(long electionMs) {
   }
 
   /**
-   * How long to wait for a leadership transfer before trying another node. Raft aborts a transfer after one election
-   * timeout.
+   * How long to wait for a leadership transfer before trying another node. Raft aborts a transfer
+   * after one election timeout.
    */
   long transferTimeoutMs() {
     return 2 * electionMs;

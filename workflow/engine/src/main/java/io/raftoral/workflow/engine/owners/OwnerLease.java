@@ -15,17 +15,18 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The owner lease: this process's time-limited right to run side effects, which it renews periodically with the
- * leader.
+ * The owner lease: this process's time-limited right to run side effects, which it renews
+ * periodically with the leader.
  *
- * <p>Rule <b>Permit</b>: a lease starts just before the request is sent, and must be valid on both clocks, because the
- * monotonic clock stops while a machine is suspended and the wall clock can be set back. It takes effect only once
- * this process has applied the owner table version named in the response, because that version may have reassigned its
- * slots. See {@code docs/spec}.
+ * <p>Rule <b>Permit</b>: a lease starts just before the request is sent, and must be valid on both
+ * clocks, because the monotonic clock stops while a machine is suspended and the wall clock can be
+ * set back. It takes effect only once this process has applied the owner table version named in the
+ * response, because that version may have reassigned its slots. See {@code docs/spec}.
  *
- * <p>The leader may add a {@linkplain GraceMarks grace period} for some slots, which also counts from the request. It
- * lets running effects continue, but lets none start. Rule <b>Isolated</b>: a process that has lost its connections to
- * {@link LeaseGrantor#WITNESSES} members gives up its grace period, because they may consider it dead.
+ * <p>The leader may add a {@linkplain GraceMarks grace period} for some slots, which also counts
+ * from the request. It lets running effects continue, but lets none start. Rule <b>Isolated</b>: a
+ * process that has lost its connections to {@link LeaseGrantor#WITNESSES} members gives up its
+ * grace period, because they may consider it dead.
  *
  * <p>Thread-safe.
  */
@@ -71,7 +72,8 @@ public final class OwnerLease {
      * @param busy whether its shutdown is waiting for effects
      * @param urgent whether the leader must respond without waiting to batch the request
      */
-    CompletableFuture<Answer> requestRenewal(boolean leaving, boolean closing, boolean busy, boolean urgent);
+    CompletableFuture<Answer> requestRenewal(
+        boolean leaving, boolean closing, boolean busy, boolean urgent);
   }
 
   /** Hands off slots of this process to other processes. */
@@ -89,7 +91,10 @@ public final class OwnerLease {
   /** The reasons why this process wants to hand off its slots; empty if it does not. */
   private final Set<String> drainReasons = new ConcurrentSkipListSet<>();
 
-  /** When shutdown began, or when the leader last reported since then that this process is still needed. */
+  /**
+   * When shutdown began, or when the leader last reported since then that this process is still
+   * needed.
+   */
   private volatile long lastNeededNanos;
 
   private volatile boolean busy;
@@ -101,16 +106,17 @@ public final class OwnerLease {
   private volatile boolean stopped;
 
   /**
-   * The newest grant in effect; {@link #pending} is the newest that had to wait for a table version. Both are written
-   * under the lock and read without it.
+   * The newest grant in effect; {@link #pending} is the newest that had to wait for a table
+   * version. Both are written under the lock and read without it.
    */
   private volatile @Nullable Grant granted;
 
   private volatile @Nullable Grant pending;
 
   /**
-   * The newest response, whatever version it names. Its grace period counts at once, because the leader grants one only in slots that
-   * this process still owns. So an apply backlog interrupts no long-running effect.
+   * The newest response, whatever version it names. Its grace period counts at once, because the
+   * leader grants one only in slots that this process still owns. So an apply backlog interrupts no
+   * long-running effect.
    */
   private volatile @Nullable Grant latest;
 
@@ -160,12 +166,13 @@ public final class OwnerLease {
       return;
     }
     renew(false, answered -> {});
-    runtime.schedulePoll(closing ? times.fastRenewIntervalMs() : times.renewIntervalMs(), this::renewPeriodically);
+    runtime.schedulePoll(
+        closing ? times.fastRenewIntervalMs() : times.renewIntervalMs(), this::renewPeriodically);
   }
 
   /**
-   * Renews immediately with a new leader, which soon treats owners that have not contacted it as dead. Retries,
-   * because the leader may not be ready yet.
+   * Renews immediately with a new leader, which soon treats owners that have not contacted it as
+   * dead. Retries, because the leader may not be ready yet.
    */
   void renewWithNewLeader() {
     renewWithNewLeader(times.newLeaderWaitMs() / times.fastRenewIntervalMs());
@@ -183,7 +190,10 @@ public final class OwnerLease {
     }
   }
 
-  /** Renews immediately. {@code told} is called on any thread with whether a lease was granted and is in effect. */
+  /**
+   * Renews immediately. {@code told} is called on any thread with whether a lease was granted and
+   * is in effect.
+   */
   public void renewNow(Consumer<Boolean> callback) {
     renew(true, callback);
   }
@@ -195,7 +205,9 @@ public final class OwnerLease {
     Futures.whenDone(
         leader.requestRenewal(closes || !drainReasons.isEmpty(), closes, busy, urgent || closes),
         answer -> {
-          boolean inEffect = answer instanceof Answer.Permit permit && recordGrant(new Grant(askedNanos, askedMs, permit.version(), permit.grace()));
+          boolean inEffect =
+              answer instanceof Answer.Permit permit
+                  && recordGrant(new Grant(askedNanos, askedMs, permit.version(), permit.grace()));
           callback.accept(inEffect);
           if (closes && answer instanceof Answer.Permit permit) {
             othersBusy = permit.othersBusy();
@@ -214,7 +226,8 @@ public final class OwnerLease {
   private synchronized boolean recordGrant(Grant now) {
     latest = newer(latest, now);
     boolean inEffect = now.version <= appliedVersion.getAsLong();
-    // Promote the pending grant if it has taken effect; otherwise the next pending one would overwrite it.
+    // Promote the pending grant if it has taken effect; otherwise the next pending one would
+    // overwrite it.
     granted = newestInEffect();
     if (inEffect) {
       granted = newer(granted, now);
@@ -231,12 +244,14 @@ public final class OwnerLease {
 
   private @Nullable Grant newestInEffect() {
     Grant next = pending;
-    return next != null && next.version <= appliedVersion.getAsLong() ? newer(granted, next) : granted;
+    return next != null && next.version <= appliedVersion.getAsLong()
+        ? newer(granted, next)
+        : granted;
   }
 
   /**
-   * Returns when the lease expires, on the monotonic clock; {@link #NONE} if none is in effect or it has expired on
-   * the wall clock.
+   * Returns when the lease expires, on the monotonic clock; {@link #NONE} if none is in effect or
+   * it has expired on the wall clock.
    */
   public long expiryNanos() {
     Grant now = newestInEffect();
@@ -245,7 +260,10 @@ public final class OwnerLease {
         : now.requestedNanos + times.leaseMs() * NANOS_PER_MS;
   }
 
-  /** Returns the current grace period, which may have expired. While effects run, call this often enough to notice isolation. */
+  /**
+   * Returns the current grace period, which may have expired. While effects run, call this often
+   * enough to notice isolation.
+   */
   public Grace grace() {
     Grant now = latest;
     if (isIsolated()) {
@@ -255,7 +273,11 @@ public final class OwnerLease {
     if (now == null || isolated != null && isolated - now.requestedNanos >= 0) {
       return Grace.EMPTY;
     }
-    return new Grace(now.grace, runtime.nowMs() >= now.requestedMs + times.graceMs() ? NONE : now.requestedNanos + times.graceMs() * NANOS_PER_MS);
+    return new Grace(
+        now.grace,
+        runtime.nowMs() >= now.requestedMs + times.graceMs()
+            ? NONE
+            : now.requestedNanos + times.graceMs() * NANOS_PER_MS);
   }
 
   private boolean isIsolated() {
@@ -263,8 +285,8 @@ public final class OwnerLease {
   }
 
   /**
-   * Tells the leader that this process is shutting down, so that it assigns recipients for the slots. May be called
-   * repeatedly.
+   * Tells the leader that this process is shutting down, so that it assigns recipients for the
+   * slots. May be called repeatedly.
    *
    * @param waitingForEffects whether the shutdown is currently waiting for effects
    */
@@ -278,18 +300,19 @@ public final class OwnerLease {
   }
 
   /**
-   * Whether this closing process can exit: it has no slots or no process is taking them, and no other process needs it
-   * for a quorum.
+   * Whether this closing process can exit: it has no slots or no process is taking them, and no
+   * other process needs it for a quorum.
    *
    * @param ownsSlots whether it still owns slots
    */
   public boolean canExit(boolean ownsSlots) {
-    return !ownsSlots && !othersBusy || runtime.nanoTime() - lastNeededNanos > times.livenessWindowMs() * NANOS_PER_MS;
+    return !ownsSlots && !othersBusy
+        || runtime.nanoTime() - lastNeededNanos > times.livenessWindowMs() * NANOS_PER_MS;
   }
 
   /**
-   * Sets or clears a reason to hand off all slots. While any reason is set, the slots move to other processes that can
-   * take them.
+   * Sets or clears a reason to hand off all slots. While any reason is set, the slots move to other
+   * processes that can take them.
    *
    * @param reason identifies the reason
    */

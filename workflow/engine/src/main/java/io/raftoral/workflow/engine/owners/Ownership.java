@@ -20,10 +20,11 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks which workflows this process executes, and connects the components of the ownership protocol.
+ * Tracks which workflows this process executes, and connects the components of the ownership
+ * protocol.
  *
- * <p>Rule <b>Active</b>: ownership follows from the locally applied state. If the owner table is in force, it names
- * the owners. Otherwise the leader executes all workflows.
+ * <p>Rule <b>Active</b>: ownership follows from the locally applied state. If the owner table is in
+ * force, it names the owners. Otherwise the leader executes all workflows.
  *
  * <p>Written by the apply thread, read by any thread.
  */
@@ -48,7 +49,10 @@ public final class Ownership {
   /** The slots with long-running effects, as last reported. */
   private volatile BitSet longRunning = new BitSet();
 
-  /** Whether followers were asked to tolerate a pause of this node. Written by the thread that reports long-running effects. */
+  /**
+   * Whether followers were asked to tolerate a pause of this node. Written by the thread that
+   * reports long-running effects.
+   */
   private volatile boolean electionGrace;
 
   private volatile OwnerTable owners;
@@ -56,12 +60,18 @@ public final class Ownership {
   /** How many slots this process has received from other owners. */
   private final AtomicLong receivedSlots = new AtomicLong();
 
-  /** How many slots this process owns; {@link #ownedIdSlotCount} counts only the workflow ID slots. Both are 0 at startup. */
+  /**
+   * How many slots this process owns; {@link #ownedIdSlotCount} counts only the workflow ID slots.
+   * Both are 0 at startup.
+   */
   private volatile int ownedSlotCount;
 
   private volatile int ownedIdSlotCount;
 
-  /** The term in which this node is the leader and has applied an entry; {@link #PASSIVE} if there is none. */
+  /**
+   * The term in which this node is the leader and has applied an entry; {@link #PASSIVE} if there
+   * is none.
+   */
   private volatile long leaderTerm = PASSIVE;
 
   private volatile long leader = Message.NOBODY;
@@ -70,7 +80,10 @@ public final class Ownership {
   /** Whether the replay check keeps work away from this process. */
   private volatile boolean gated;
 
-  /** The term in which this node became leader while gated, until it is ungated. Confined to the apply thread. */
+  /**
+   * The term in which this node became leader while gated, until it is ungated. Confined to the
+   * apply thread.
+   */
   private long heldTerm = PASSIVE;
 
   /** The capabilities and ownership settings that the members have announced. */
@@ -83,7 +96,10 @@ public final class Ownership {
 
     boolean isMember(long node);
 
-    /** Whether a member has announced its capabilities and settings. A newly added member may not be running yet. */
+    /**
+     * Whether a member has announced its capabilities and settings. A newly added member may not be
+     * running yet.
+     */
     boolean hasAnnounced(long node);
 
     /** The types that only some nodes need to be able to run. */
@@ -123,20 +139,37 @@ public final class Ownership {
     this.times = times;
     this.owners = owners;
     appliedIndex = applied.index();
-    relay = new CommandRelay(runtime, times, group, channel, self, applied.term(), () -> this.owners.isInEffect());
+    relay =
+        new CommandRelay(
+            runtime, times, group, channel, self, applied.term(), () -> this.owners.isInEffect());
     lease =
         new OwnerLease(
-            runtime.isolatedTimers(), times, () -> this.owners.version(), this::requestRenewal, handoffHandler, () -> this.owners.isInEffect() || policy.isEveryNodeEnabled(),
+            runtime.isolatedTimers(),
+            times,
+            () -> this.owners.version(),
+            this::requestRenewal,
+            handoffHandler,
+            () -> this.owners.isInEffect() || policy.isEveryNodeEnabled(),
             () -> connections.disconnectedPeers());
     relayReceiver = new RelayReceiver(group, holder -> this.owners.owners().contains(holder));
-    grantor = new LeaseGrantor(runtime.isolatedTimers(), times, group, self, owners, clockMs, policy, node -> connections.isGone(node));
+    grantor =
+        new LeaseGrantor(
+            runtime.isolatedTimers(),
+            times,
+            group,
+            self,
+            owners,
+            clockMs,
+            policy,
+            node -> connections.isGone(node));
     applyWatch = new ApplyWatch(runtime.isolatedTimers(), times, group);
     this.group = group;
     waiveLeaderLease(owners);
   }
 
   /**
-   * With owners, nothing depends on the leader lease, so a failed leader's successor need not wait for it to expire.
+   * With owners, nothing depends on the leader lease, so a failed leader's successor need not wait
+   * for it to expire.
    */
   private void waiveLeaderLease(OwnerTable table) {
     if (table.isInEffect()) {
@@ -155,17 +188,19 @@ public final class Ownership {
   }
 
   /**
-   * Returns the epoch under which this process executes a slot's runs, or the leader's term if there are no owners.
-   * Returns {@link #PASSIVE} if this process does not execute them.
+   * Returns the epoch under which this process executes a slot's runs, or the leader's term if
+   * there are no owners. Returns {@link #PASSIVE} if this process does not execute them.
    */
   public long epoch(int slot) {
     OwnerTable now = owners;
-    return !now.isInEffect() ? leaderTerm : self.equals(now.owner(slot)) && canRun(now.type(slot)) ? now.epoch(slot) : PASSIVE;
+    return !now.isInEffect()
+        ? leaderTerm
+        : self.equals(now.owner(slot)) && canRun(now.type(slot)) ? now.epoch(slot) : PASSIVE;
   }
 
   /**
-   * A node that restarted without a label, or with an older release, may be assigned slots before the leader learns of
-   * that.
+   * A node that restarted without a label, or with an older release, may be assigned slots before
+   * the leader learns of that.
    */
   private boolean canRun(@Nullable TypeVersion type) {
     return type == null || policy.canRunHere(type);
@@ -177,8 +212,8 @@ public final class Ownership {
   }
 
   /**
-   * Whether slots are spread over all nodes: the owner table is in force, and no member asks for leader-only
-   * execution.
+   * Whether slots are spread over all nodes: the owner table is in force, and no member asks for
+   * leader-only execution.
    */
   public boolean isShared() {
     return owners.isInEffect() && policy.isEveryNodeEnabled();
@@ -186,7 +221,9 @@ public final class Ownership {
 
   /** The fraction of all workflows that this process executes, from 0 to 1. */
   public double share() {
-    return owners.isInEffect() ? (double) ownedIdSlotCount / OwnerTable.SLOTS : leaderTerm != PASSIVE ? 1 : 0;
+    return owners.isInEffect()
+        ? (double) ownedIdSlotCount / OwnerTable.SLOTS
+        : leaderTerm != PASSIVE ? 1 : 0;
   }
 
   /** How many slots this process has received from other owners since it started. */
@@ -195,8 +232,8 @@ public final class Ownership {
   }
 
   /**
-   * Returns the fencing token for a side effect that starts now under {@code epoch}. A workflow's token never
-   * decreases, and increases with each new owner.
+   * Returns the fencing token for a side effect that starts now under {@code epoch}. A workflow's
+   * token never decreases, and increases with each new owner.
    */
   public long fencingToken(long epoch) {
     return Math.max(epoch, owners.version());
@@ -217,7 +254,10 @@ public final class Ownership {
     return lease;
   }
 
-  /** From now on, closed connections end grace periods early. Call this before the process receives messages. */
+  /**
+   * From now on, closed connections end grace periods early. Call this before the process receives
+   * messages.
+   */
   public void observeConnections(PeerConnections observed) {
     connections = observed;
   }
@@ -228,9 +268,10 @@ public final class Ownership {
   }
 
   /**
-   * Reports the slots in which this process has long-running effects. An owner requests a grace period for them with its next renewal.
-   * Without owners, the effects end with this node's leadership, so its followers are asked to tolerate a pause instead. Called by one
-   * thread at a time.
+   * Reports the slots in which this process has long-running effects. An owner requests a grace
+   * period for them with its next renewal. Without owners, the effects end with this node's
+   * leadership, so its followers are asked to tolerate a pause instead. Called by one thread at a
+   * time.
    */
   public void reportLongRunning(BitSet slots) {
     longRunning = slots;
@@ -241,15 +282,20 @@ public final class Ownership {
     }
   }
 
-  private CompletableFuture<Answer> requestRenewal(boolean leaving, boolean closing, boolean busy, boolean urgent) {
-    List<Long> gone = owners.owners().stream().map(Holder::node).distinct().filter(connections::isGone).toList();
-    Request.AskPermit request = new Request.AskPermit(self, leaving, closing, busy, urgent, appliedIndex, longRunning, gone);
+  private CompletableFuture<Answer> requestRenewal(
+      boolean leaving, boolean closing, boolean busy, boolean urgent) {
+    List<Long> gone =
+        owners.owners().stream().map(Holder::node).distinct().filter(connections::isGone).toList();
+    Request.AskPermit request =
+        new Request.AskPermit(
+            self, leaving, closing, busy, urgent, appliedIndex, longRunning, gone);
     long currentLeader = leader;
     if (currentLeader == self.node()) {
       return grantor.handleRenewal(request);
     }
     return currentLeader == Message.NOBODY
-        ? CompletableFuture.completedFuture(new Answer.Refused(Refusal.NO_LEADER, "no leader is known"))
+        ? CompletableFuture.completedFuture(
+            new Answer.Refused(Refusal.NO_LEADER, "no leader is known"))
         : channel.send(currentLeader, request);
   }
 
@@ -262,12 +308,14 @@ public final class Ownership {
         }
         yield grantor.handleRenewal(question);
       }
-      case Request.ReplayRuns _ -> throw new IllegalArgumentException("the replay check serves this request");
+      case Request.ReplayRuns _ ->
+          throw new IllegalArgumentException("the replay check serves this request");
       case Request.Bundle bundle -> relayReceiver.receive(bundle);
     };
   }
 
-  // ------------------------------------------------------------------------------------------ the apply thread
+  // ------------------------------------------------------------------------------------------ the
+  // apply thread
 
   /** Handles a change of this node's role or of the leader. */
   public void onRoleChange(RoleChange change) {
@@ -281,7 +329,10 @@ public final class Ownership {
     }
   }
 
-  /** Sets the term in which this node is the leader and has applied an entry; {@link #PASSIVE} if there is none. */
+  /**
+   * Sets the term in which this node is the leader and has applied an entry; {@link #PASSIVE} if
+   * there is none.
+   */
   public void setLeaderTerm(long term) {
     heldTerm = gated ? term : PASSIVE;
     leaderTerm = heldTerm == PASSIVE ? term : PASSIVE;
@@ -290,16 +341,20 @@ public final class Ownership {
   }
 
   /**
-   * Starts or stops keeping work away from this process. Its slots move to other processes that can take them. Without
-   * owners, it executes nothing in a term that begins while it is gated. A term in which it has executed workflows
-   * must end by a transfer instead, because an epoch cannot be resumed. Any thread.
+   * Starts or stops keeping work away from this process. Its slots move to other processes that can
+   * take them. Without owners, it executes nothing in a term that begins while it is gated. A term
+   * in which it has executed workflows must end by a transfer instead, because an epoch cannot be
+   * resumed. Any thread.
    */
   public void setGated(boolean closed) {
     gated = closed;
     lease.setDrainReason("replay check", closed);
   }
 
-  /** Lets a leader that is no longer gated execute workflows. Returns whether that changed its ownership. */
+  /**
+   * Lets a leader that is no longer gated execute workflows. Returns whether that changed its
+   * ownership.
+   */
   public boolean releaseHoldIfUngated() {
     if (heldTerm == PASSIVE || gated) {
       return false;
@@ -327,8 +382,8 @@ public final class Ownership {
   }
 
   /**
-   * Starts renewing and granting leases if that is now needed. Call this when the members or their announcements may
-   * have changed.
+   * Starts renewing and granting leases if that is now needed. Call this when the members or their
+   * announcements may have changed.
    */
   public void onMembersChanged() {
     lease.startRenewingIfNeeded();

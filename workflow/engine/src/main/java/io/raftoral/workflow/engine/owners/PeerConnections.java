@@ -1,8 +1,8 @@
 package io.raftoral.workflow.engine.owners;
 
 /**
- * The state of this process's connections to the other members. A seam, like {@link PeerChannel}. Thread-safe; never
- * blocks.
+ * The state of this process's connections to the other members. A seam, like {@link PeerChannel}.
+ * Thread-safe; never blocks.
  */
 public interface PeerConnections {
   /** Never reports a closed connection. */
@@ -19,12 +19,15 @@ public interface PeerConnections {
         }
       };
 
-  /** Whether a node's process appears to have ended: its connections closed, and its port refuses new ones. This may be wrong. */
+  /**
+   * Whether a node's process appears to have ended: its connections closed, and its port refuses
+   * new ones. This may be wrong.
+   */
   boolean isGone(long node);
 
   /**
-   * How many members this process has lost its connection to. A member that wrongly takes this process for {@linkplain #isGone gone}
-   * must be among them.
+   * How many members this process has lost its connection to. A member that wrongly takes this
+   * process for {@linkplain #isGone gone} must be among them.
    */
   int disconnectedPeers();
 }

@@ -15,14 +15,15 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Computes how to distribute slots among owners. Workflow IDs are hashed to slots, so equal slot counts mean equal
- * shares of workflows.
+ * Computes how to distribute slots among owners. Workflow IDs are hashed to slots, so equal slot
+ * counts mean equal shares of workflows.
  */
 final class Placement {
   /** An owner may exceed its fair share by one part in this many before slots move. */
   private static final int TOLERANCE_DIVISOR = 20;
 
-  static final Comparator<Holder> BY_NODE = Comparator.comparingLong(Holder::node).thenComparingLong(Holder::life);
+  static final Comparator<Holder> BY_NODE =
+      Comparator.comparingLong(Holder::node).thenComparingLong(Holder::life);
 
   /**
    * A request to hand off a number of slots to another process.
@@ -33,19 +34,23 @@ final class Placement {
 
   /** Finds the candidates for owning a type that only some nodes can run. */
   interface TypeCandidates {
-    /** Returns the live processes that can run the type; only {@link Holder#NOBODY} if there are none. */
+    /**
+     * Returns the live processes that can run the type; only {@link Holder#NOBODY} if there are
+     * none.
+     */
     Collection<Holder> forType(TypeVersion type);
   }
 
   private Placement() {}
 
   /**
-   * Distributes the slots of {@code gone} so that the recipients end up with roughly equal shares. The slots of a type
-   * that none of them can run become unowned.
+   * Distributes the slots of {@code gone} so that the recipients end up with roughly equal shares.
+   * The slots of a type that none of them can run become unowned.
    *
    * @param recipients the candidates for the workflow ID slots; if empty, those slots do not move
    */
-  static List<Assignment> reassign(OwnerTable owners, Holder gone, Collection<Holder> recipients, TypeCandidates candidates) {
+  static List<Assignment> reassign(
+      OwnerTable owners, Holder gone, Collection<Holder> recipients, TypeCandidates candidates) {
     Map<Holder, BitSet> parts = new LinkedHashMap<>();
     BitSet slots = owners.slots(gone);
     if (!recipients.isEmpty()) {
@@ -99,12 +104,13 @@ final class Placement {
   }
 
   /**
-   * Returns the next handoff of an owner's type-specific slots; null if there is none. The owner keeps a fair share of
-   * each type that it can run.
+   * Returns the next handoff of an owner's type-specific slots; null if there is none. The owner
+   * keeps a fair share of each type that it can run.
    *
    * @param firstType the index of the type to check first, modulo the number of types
    */
-  static @Nullable Handoff typeHandoff(OwnerTable owners, Holder owner, TypeCandidates candidates, long firstType) {
+  static @Nullable Handoff typeHandoff(
+      OwnerTable owners, Holder owner, TypeCandidates candidates, long firstType) {
     BitSet all = owners.slots(owner);
     if (all.length() <= OwnerTable.SLOTS) {
       return null;
@@ -122,13 +128,17 @@ final class Placement {
       int surplus = own.cardinality() - (shares.containsKey(owner) ? fair : 0);
       if (surplus > 0) {
         Holder leastLoaded = leastLoaded(shares);
-        return new Handoff(leastLoaded, Math.min(surplus, Math.max(1, fair - shares.getOrDefault(leastLoaded, 0))), own);
+        return new Handoff(
+            leastLoaded,
+            Math.min(surplus, Math.max(1, fair - shares.getOrDefault(leastLoaded, 0))),
+            own);
       }
     }
     return null;
   }
 
-  private static Map<Holder, Integer> shares(OwnerTable owners, TypeVersion type, Collection<Holder> of) {
+  private static Map<Holder, Integer> shares(
+      OwnerTable owners, TypeVersion type, Collection<Holder> of) {
     Map<Holder, Integer> shares = new TreeMap<>(BY_NODE);
     of.forEach(holder -> shares.put(holder, owners.share(type, holder)));
     return shares;

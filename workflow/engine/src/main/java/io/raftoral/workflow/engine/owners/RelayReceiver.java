@@ -17,9 +17,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The leader's side of each {@link CommandRelay}: accepts the bundles of a process in order, once each, and proposes
- * their commands. Messages may be delayed, lost or duplicated; a duplicate bundle gets the original response.
- * Thread-safe.
+ * The leader's side of each {@link CommandRelay}: accepts the bundles of a process in order, once
+ * each, and proposes their commands. Messages may be delayed, lost or duplicated; a duplicate
+ * bundle gets the original response. Thread-safe.
  */
 final class RelayReceiver {
   private final Group group;
@@ -43,7 +43,9 @@ final class RelayReceiver {
     this.isOwner = isOwner;
   }
 
-  /** Sets the term in which this node is the leader and has applied an entry; 0 if there is none. */
+  /**
+   * Sets the term in which this node is the leader and has applied an entry; 0 if there is none.
+   */
   synchronized void setLeaderTerm(long leaderTerm) {
     if (term != leaderTerm) {
       term = leaderTerm;
@@ -66,7 +68,8 @@ final class RelayReceiver {
         return last.answer.copy();
       }
       if (bundle.number() != (last == null ? 0 : last.number) + 1) {
-        return refused("bundle " + bundle.number() + " of node " + holder.node() + " is out of sequence");
+        return refused(
+            "bundle " + bundle.number() + " of node " + holder.node() + " is out of sequence");
       }
       results = new BundleResults(holder.node(), bundle.commands().size());
       remember(holder, new LastBundle(bundle.number(), results.answer));
@@ -78,8 +81,8 @@ final class RelayReceiver {
   }
 
   /**
-   * Whether a newer process of the same node has sent a bundle. The owner table takes precedence, because a node that
-   * has lost its disk may return with a lower generation.
+   * Whether a newer process of the same node has sent a bundle. The owner table takes precedence,
+   * because a node that has lost its disk may return with a lower generation.
    */
   @GuardedBy("this")
   private boolean isSuperseded(Holder holder) {
@@ -94,7 +97,13 @@ final class RelayReceiver {
   @GuardedBy("this")
   private void remember(Holder holder, LastBundle bundle) {
     if (latest.put(holder, bundle) == null) {
-      latest.keySet().removeIf(other -> other.node() == holder.node() && other.life() < holder.life() && !isOwner.test(other));
+      latest
+          .keySet()
+          .removeIf(
+              other ->
+                  other.node() == holder.node()
+                      && other.life() < holder.life()
+                      && !isOwner.test(other));
     }
   }
 
@@ -102,7 +111,10 @@ final class RelayReceiver {
     return CompletableFuture.completedFuture(new Answer.Refused(Refusal.NO_LEADER, why));
   }
 
-  /** Collects the proposal results of a bundle. Once a command is refused, all later ones are refused too. */
+  /**
+   * Collects the proposal results of a bundle. Once a command is refused, all later ones are
+   * refused too.
+   */
   private static final class BundleResults implements ProposalListener {
     final CompletableFuture<Answer> answer = new CompletableFuture<>();
 
@@ -149,7 +161,8 @@ final class RelayReceiver {
           return;
         }
       }
-      answer.complete(new Answer.Taken(List.copyOf(indexes), refusal == null ? "" : refusal.name()));
+      answer.complete(
+          new Answer.Taken(List.copyOf(indexes), refusal == null ? "" : refusal.name()));
     }
   }
 }

@@ -21,15 +21,19 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Decides whether a run's code may execute on this node, so that code which kills the JVM does not cause a crash loop. All of its
- * state is local to the node; see decision 0045.
+ * Decides whether a run's code may execute on this node, so that code which kills the JVM does not
+ * cause a crash loop. All of its state is local to the node; see decision 0045.
  *
  * <ul>
  *   <li>In <em>safe mode</em> no run executes.
- *   <li>During <em>recovery</em> no shadow executes, because the rest of the log may show that its run has finished.
- *   <li>A run that was executing at a crash, according to the {@link ExecutionTable}, is a {@link Suspect} until it gets further.
- *   <li>After a second crash it is on {@link Probation}: it has no shadow here, and its owner starts it apart from other suspects.
- *   <li>If the process dies again, it is <em>quarantined</em>: its replica is blocked until an operator releases it.
+ *   <li>During <em>recovery</em> no shadow executes, because the rest of the log may show that its
+ *       run has finished.
+ *   <li>A run that was executing at a crash, according to the {@link ExecutionTable}, is a {@link
+ *       Suspect} until it gets further.
+ *   <li>After a second crash it is on {@link Probation}: it has no shadow here, and its owner
+ *       starts it apart from other suspects.
+ *   <li>If the process dies again, it is <em>quarantined</em>: its replica is blocked until an
+ *       operator releases it.
  * </ul>
  */
 public final class CrashGuard {
@@ -60,16 +64,19 @@ public final class CrashGuard {
    *
    * @param store null for a guard that neither records crashes nor waits for recovery
    */
-  public CrashGuard(EngineConfig config, EngineRuntime runtime, @Nullable CrashStore store, boolean safeMode) {
+  public CrashGuard(
+      EngineConfig config, EngineRuntime runtime, @Nullable CrashStore store, boolean safeMode) {
     node = config.node();
     this.runtime = runtime;
     this.store = store;
     this.safeMode = safeMode;
     recovering = store != null;
-    List<Location> executing = store == null ? List.of() : ExecutionTable.read(store.previousTable());
+    List<Location> executing =
+        store == null ? List.of() : ExecutionTable.read(store.previousTable());
     // Cleared before the suspects are saved, so that no crash is counted twice.
     table = new ExecutionTable(store == null ? LongBuffer.allocate(0) : store.newTable());
-    probation = new Probation(runtime, table, TRIAL_ELECTION_TIMEOUTS * config.sharing().electionMs());
+    probation =
+        new Probation(runtime, table, TRIAL_ELECTION_TIMEOUTS * config.sharing().electionMs());
     for (Suspect suspect : Suspect.afterCrash(load(), executing)) {
       ranks.put(suspect.run(), ranks.size());
       suspects.put(suspect.run(), suspect);
@@ -77,9 +84,15 @@ public final class CrashGuard {
     }
     unsaved.set(!executing.isEmpty());
     save();
-    long onProbation = suspects.values().stream().filter(suspect -> suspect.isOnProbation() && !suspect.isQuarantined()).count();
+    long onProbation =
+        suspects.values().stream()
+            .filter(suspect -> suspect.isOnProbation() && !suspect.isQuarantined())
+            .count();
     if (onProbation > 0) {
-      LOG.warn("Node {} died repeatedly while {} runs were executing. They have no shadows here, and resume after a delay", node, onProbation);
+      LOG.warn(
+          "Node {} died repeatedly while {} runs were executing. They have no shadows here, and resume after a delay",
+          node,
+          onProbation);
     }
     if (safeMode) {
       LOG.warn("Node {} is in safe mode and executes no workflow code", node);
@@ -95,9 +108,13 @@ public final class CrashGuard {
     }
   }
 
-  // ------------------------------------------------------------------------------------------ admission
+  // ------------------------------------------------------------------------------------------
+  // admission
 
-  /** Whether a run may get threads now. If not, it is blocked, or is loaded when it may. Needs the run's lock. */
+  /**
+   * Whether a run may get threads now. If not, it is blocked, or is loaded when it may. Needs the
+   * run's lock.
+   */
   public boolean tryAdmit(GuardedRun host) {
     Suspect suspect = suspects.get(host.info().run());
     if (suspect != null && suspect.isQuarantined()) {
@@ -123,10 +140,15 @@ public final class CrashGuard {
     return !safeMode && (suspect == null || !suspect.isOnProbation());
   }
 
-  /** Whether a run without threads lacks them because of this guard, and another node or a later request may find some. */
+  /**
+   * Whether a run without threads lacks them because of this guard, and another node or a later
+   * request may find some.
+   */
   public boolean withholds(long run) {
     Suspect suspect = suspects.get(run);
-    return safeMode || recovering || suspect != null && suspect.isOnProbation() && !suspect.isQuarantined();
+    return safeMode
+        || recovering
+        || suspect != null && suspect.isOnProbation() && !suspect.isQuarantined();
   }
 
   private int rank(Suspect suspect) {
@@ -136,12 +158,18 @@ public final class CrashGuard {
   private RunProblem quarantineProblem(RunInfo info, Suspect suspect) {
     return RunProblem.of(
         RunProblem.Kind.ENGINE_FAILURE,
-        "quarantined on node " + node + ": the process died " + suspect.crashes() + " times while this run's workflow code or side effect"
-            + " was executing. Fix the cause and release the run with \"raftoral workflow retry " + info.workflowId()
+        "quarantined on node "
+            + node
+            + ": the process died "
+            + suspect.crashes()
+            + " times while this run's workflow code or side effect"
+            + " was executing. Fix the cause and release the run with \"raftoral workflow retry "
+            + info.workflowId()
             + "\", or terminate it");
   }
 
-  // ------------------------------------------------------------------------------------------ changes
+  // ------------------------------------------------------------------------------------------
+  // changes
 
   /** Ends recovery. The caller loads the shadows afterwards. */
   public void recovered() {
@@ -180,7 +208,9 @@ public final class CrashGuard {
   /** Puts a quarantined run back on probation. */
   public void release(long run) {
     Suspect suspect = suspects.get(run);
-    if (suspect != null && suspect.isQuarantined() && suspects.replace(run, suspect, suspect.released())) {
+    if (suspect != null
+        && suspect.isQuarantined()
+        && suspects.replace(run, suspect, suspect.released())) {
       quarantined.decrementAndGet();
       saveLater();
     }
@@ -224,7 +254,8 @@ public final class CrashGuard {
     return suspects.values().stream().sorted(Comparator.comparingInt(this::rank)).toList();
   }
 
-  // ------------------------------------------------------------------------------------------ status
+  // ------------------------------------------------------------------------------------------
+  // status
 
   /** Whether this node executes no workflow code. */
   public boolean isSafeMode() {
@@ -246,11 +277,13 @@ public final class CrashGuard {
     int runs = quarantinedRuns();
     return runs == 0
         ? null
-        : runs + " runs are quarantined because the process died repeatedly while they were executing: the node's log names them."
+        : runs
+            + " runs are quarantined because the process died repeatedly while they were executing: the node's log names them."
             + " Release them with raftoral workflow retry, or terminate them";
   }
 
-  // ------------------------------------------------------------------------------------------ tracking
+  // ------------------------------------------------------------------------------------------
+  // tracking
 
   /** Records when one thread of a run executes. Confined to that thread. */
   public final class Tracker {
@@ -278,7 +311,8 @@ public final class CrashGuard {
     /** The thread has passed {@code position}. */
     public void advance(long position) {
       table.advance(row, position);
-      if (crashedAt != null && new Location(info.run(), info.slot(), branch, position).isBeyond(crashedAt)) {
+      if (crashedAt != null
+          && new Location(info.run(), info.slot(), branch, position).isBeyond(crashedAt)) {
         crashedAt = null;
         forget(info.run());
       }

@@ -2,12 +2,21 @@ package io.raftoral.workflow.engine.quarantine;
 
 import java.nio.LongBuffer;
 
-/** Where a node keeps what its next process needs to know after a crash. Production uses files, and the simulator uses memory. */
+/**
+ * Where a node keeps what its next process needs to know after a crash. Production uses files, and
+ * the simulator uses memory.
+ */
 public interface CrashStore {
-  /** Returns what the previous process left in its {@linkplain #newTable table}; empty if there was none. */
+  /**
+   * Returns what the previous process left in its {@linkplain #newTable table}; empty if there was
+   * none.
+   */
   long[] previousTable();
 
-  /** Replaces that table with a zeroed one. Writes to it cost no system call and survive the process, but not a power failure. */
+  /**
+   * Replaces that table with a zeroed one. Writes to it cost no system call and survive the
+   * process, but not a power failure.
+   */
   LongBuffer newTable();
 
   /** Returns the string that was saved last; empty if there is none. */

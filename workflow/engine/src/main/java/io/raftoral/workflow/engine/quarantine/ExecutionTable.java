@@ -9,8 +9,9 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 
 /**
- * The threads that execute workflow code or side effects now, in memory that outlives the process. A thread claims a row with one
- * compare-and-set and is its only writer until it leaves. A thread that finds no free row is not recorded.
+ * The threads that execute workflow code or side effects now, in memory that outlives the process.
+ * A thread claims a row with one compare-and-set and is its only writer until it leaves. A thread
+ * that finds no free row is not recorded.
  */
 final class ExecutionTable {
   static final int NO_ROW = -1;
@@ -54,10 +55,20 @@ final class ExecutionTable {
     for (int at = 0; at + WORDS <= table.length; at += WORDS) {
       if (table[at + RUN] != 0) {
         long both = table[at + SLOT_AND_BRANCH];
-        rows.add(new Row(new Location(table[at + RUN], (int) (both >> Integer.SIZE), (int) both, table[at + POSITION]), table[at + SINCE_NANOS]));
+        rows.add(
+            new Row(
+                new Location(
+                    table[at + RUN],
+                    (int) (both >> Integer.SIZE),
+                    (int) both,
+                    table[at + POSITION]),
+                table[at + SINCE_NANOS]));
       }
     }
-    rows.sort(Comparator.comparingLong(Row::sinceNanos).thenComparingLong(row -> row.location.run()).reversed());
+    rows.sort(
+        Comparator.comparingLong(Row::sinceNanos)
+            .thenComparingLong(row -> row.location.run())
+            .reversed());
     return rows.stream().map(Row::location).toList();
   }
 
@@ -65,11 +76,15 @@ final class ExecutionTable {
   int enter(long run, int slot, int branch, long position, long nowNanos) {
     int rows = threads.length();
     // Multiplied, so that runs with consecutive numbers do not share cache lines.
-    int first = (int) ((run + ((long) branch << Integer.SIZE)) * 0x9E37_79B9_7F4A_7C15L >>> Integer.SIZE + 2);
+    int first =
+        (int)
+            ((run + ((long) branch << Integer.SIZE)) * 0x9E37_79B9_7F4A_7C15L >>> Integer.SIZE + 2);
     for (int probe = 0; probe < MAX_PROBES && !frozen; probe++) {
       int row = (first + probe) % rows;
       if (threads.get(row) == null && threads.compareAndSet(row, null, Thread.currentThread())) {
-        words.put(row * WORDS + SLOT_AND_BRANCH, (long) slot << Integer.SIZE | Integer.toUnsignedLong(branch));
+        words.put(
+            row * WORDS + SLOT_AND_BRANCH,
+            (long) slot << Integer.SIZE | Integer.toUnsignedLong(branch));
         words.put(row * WORDS + POSITION, position);
         words.put(row * WORDS + SINCE_NANOS, nowNanos);
         words.put(row * WORDS + RUN, run);
@@ -108,7 +123,10 @@ final class ExecutionTable {
     frozen = true;
   }
 
-  /** Clears the rows for an orderly shutdown, except that of a thread that has caused the shutdown with {@link System#exit}. */
+  /**
+   * Clears the rows for an orderly shutdown, except that of a thread that has caused the shutdown
+   * with {@link System#exit}.
+   */
   void close() {
     freeze();
     for (int row = 0; row < threads.length(); row++) {
@@ -121,6 +139,9 @@ final class ExecutionTable {
 
   private static boolean isExiting(Thread thread) {
     return Arrays.stream(thread.getStackTrace())
-        .anyMatch(frame -> frame.getClassName().equals(Runtime.class.getName()) && frame.getMethodName().equals("exit"));
+        .anyMatch(
+            frame ->
+                frame.getClassName().equals(Runtime.class.getName())
+                    && frame.getMethodName().equals("exit"));
   }
 }

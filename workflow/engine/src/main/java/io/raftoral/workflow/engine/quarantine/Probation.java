@@ -12,10 +12,12 @@ import java.util.TreeMap;
 /**
  * Starts runs on probation in separate trials, so that the next crash identifies its cause.
  *
- * <p>The first trial starts after one interval in which only other runs execute; a crash in that time is not blamed on a suspect. The
- * most likely suspect is tried first and alone. Each further trial takes as many runs as all earlier ones together, so a thousand
- * innocent suspects need eleven trials. A trial lasts one interval. While its runs still execute, it is extended to twice as long for
- * every crash that was inconclusive, which finds code that needs minutes to kill the process.
+ * <p>The first trial starts after one interval in which only other runs execute; a crash in that
+ * time is not blamed on a suspect. The most likely suspect is tried first and alone. Each further
+ * trial takes as many runs as all earlier ones together, so a thousand innocent suspects need
+ * eleven trials. A trial lasts one interval. While its runs still execute, it is extended to twice
+ * as long for every crash that was inconclusive, which finds code that needs minutes to kill the
+ * process.
  */
 final class Probation {
   private static final int MAX_DOUBLINGS = 8;
@@ -94,7 +96,10 @@ final class Probation {
       Map.Entry<Integer, Candidate> next = waiting.pollFirstEntry();
       Suspect suspect = next.getValue().suspect;
       onTrial.add(suspect.run());
-      intervalsLeft = Math.max(intervalsLeft, 1 << Math.min(suspect.crashes() - Suspect.PROBATION_CRASHES, MAX_DOUBLINGS));
+      intervalsLeft =
+          Math.max(
+              intervalsLeft,
+              1 << Math.min(suspect.crashes() - Suspect.PROBATION_CRASHES, MAX_DOUBLINGS));
       hosts.add(next.getValue().host);
     }
     admitted.addAll(onTrial);

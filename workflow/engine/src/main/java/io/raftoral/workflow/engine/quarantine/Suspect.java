@@ -18,7 +18,10 @@ record Suspect(Location location, int crashes, int evidence) {
   /** One crash has no consequences, so that recovery from an ordinary failure is not delayed. */
   static final int PROBATION_CRASHES = 2;
 
-  /** A crash counts twice if the suspect was the last run to resume. Otherwise a newer run may have caused it. */
+  /**
+   * A crash counts twice if the suspect was the last run to resume. Otherwise a newer run may have
+   * caused it.
+   */
   private static final int QUARANTINE_EVIDENCE = 2;
 
   private static final int FIELDS = 6;
@@ -52,7 +55,8 @@ record Suspect(Location location, int crashes, int evidence) {
     for (Location location : executing) {
       involved.computeIfAbsent(location.run(), run -> crashedAt(location, earlier.get(run)));
     }
-    List<Suspect> tried = involved.values().stream().filter(suspect -> suspect.crashes > PROBATION_CRASHES).toList();
+    List<Suspect> tried =
+        involved.values().stream().filter(suspect -> suspect.crashes > PROBATION_CRASHES).toList();
     if (tried.size() == 1) {
       Suspect only = tried.getFirst();
       int added = executing.getFirst().run() == only.run() ? QUARANTINE_EVIDENCE : 1;
@@ -67,7 +71,10 @@ record Suspect(Location location, int crashes, int evidence) {
       return new Suspect(location, 1, 0);
     }
     // A replay that dies earlier each time must not lower the mark for progress.
-    return new Suspect(earlier.location.isBeyond(location) ? earlier.location : location, earlier.crashes + 1, earlier.evidence);
+    return new Suspect(
+        earlier.location.isBeyond(location) ? earlier.location : location,
+        earlier.crashes + 1,
+        earlier.evidence);
   }
 
   /** Returns one line of numbers for each suspect. */
@@ -76,7 +83,18 @@ record Suspect(Location location, int crashes, int evidence) {
   }
 
   private String line() {
-    return run() + " " + location.slot() + " " + location.branch() + " " + location.position() + " " + crashes + " " + evidence + "\n";
+    return run()
+        + " "
+        + location.slot()
+        + " "
+        + location.branch()
+        + " "
+        + location.position()
+        + " "
+        + crashes
+        + " "
+        + evidence
+        + "\n";
   }
 
   /**
@@ -92,7 +110,11 @@ record Suspect(Location location, int crashes, int evidence) {
         throw new IllegalArgumentException("malformed line: " + line);
       }
       Location location =
-          new Location(Long.parseLong(fields[0]), Integer.parseInt(fields[1]), Integer.parseInt(fields[2]), Long.parseLong(fields[3]));
+          new Location(
+              Long.parseLong(fields[0]),
+              Integer.parseInt(fields[1]),
+              Integer.parseInt(fields[2]),
+              Long.parseLong(fields[3]));
       suspects.add(new Suspect(location, Integer.parseInt(fields[4]), Integer.parseInt(fields[5])));
     }
     return suspects;

@@ -1,6 +1,4 @@
-/**
- * Finds runs that crash the process, and stops executing them on this node (decision 0045).
- */
+/** Finds runs that crash the process, and stops executing them on this node (decision 0045). */
 @ApiStatus.Internal
 @NullMarked
 package io.raftoral.workflow.engine.quarantine;

@@ -18,21 +18,21 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One branch of an incarnation, with the thread that executes its operations. Its {@link BranchJournal} decides
- * whether an outcome is read from the journal or produced here. Its {@link BranchScope} holds the variables, handlers
- * and cancellation state.
+ * One branch of an incarnation, with the thread that executes its operations. Its {@link
+ * BranchJournal} decides whether an outcome is read from the journal or produced here. Its {@link
+ * BranchScope} holds the variables, handlers and cancellation state.
  *
- * <p>The thread always waits in the same way: it evaluates a condition under the run's lock, and again whenever it is
- * woken. Code that changes anything a condition depends on marks the thread as woken under the same lock, so no wakeup
- * is lost.
+ * <p>The thread always waits in the same way: it evaluates a condition under the run's lock, and
+ * again whenever it is woken. Code that changes anything a condition depends on marks the thread as
+ * woken under the same lock, so no wakeup is lost.
  */
 public final class Branch implements LingerBuffer.Sender {
   /** The idle deadline of a thread that is not waiting for an external event. */
   public static final long NOT_IDLE = -1;
 
   /**
-   * A discarded thread that starts this many operations is catching the errors that should unwind it. The value
-   * exceeds the default journal limit.
+   * A discarded thread that starts this many operations is catching the errors that should unwind
+   * it. The value exceeds the default journal limit.
    */
   private static final int MAX_OPERATIONS_AFTER_DISCARD = 100_000;
 
@@ -71,7 +71,10 @@ public final class Branch implements LingerBuffer.Sender {
   /** Whether a deferred wakeup is pending in {@link ShadowWakeups}. */
   private boolean wakeupDeferred;
 
-  /** The deadline of the current wait, on the group's clock; {@link #NOT_IDLE} for a wait on this node's own work. */
+  /**
+   * The deadline of the current wait, on the group's clock; {@link #NOT_IDLE} for a wait on this
+   * node's own work.
+   */
   private long idleUntilMs = NOT_IDLE;
 
   /** When the branch's effect last reported progress, on the group's clock; 0 if it never has. */
@@ -87,14 +90,14 @@ public final class Branch implements LingerBuffer.Sender {
   @FunctionalInterface
   public interface AwaitedEvent {
     /**
-     * Returns the event's outcome, or null if it has not occurred. Reads applied state, and is called again whenever
-     * something is applied to the run.
+     * Returns the event's outcome, or null if it has not occurred. Reads applied state, and is
+     * called again whenever something is applied to the run.
      */
     @Nullable Outcome poll();
 
     /**
-     * Like {@link #poll}, but called while earlier outcomes of the run may be uncommitted. Returns only an outcome
-     * that is valid whether or not they commit, and otherwise null.
+     * Like {@link #poll}, but called while earlier outcomes of the run may be uncommitted. Returns
+     * only an outcome that is valid whether or not they commit, and otherwise null.
      */
     default @Nullable Outcome pollBeforeCommit() {
       return null;
@@ -105,12 +108,17 @@ public final class Branch implements LingerBuffer.Sender {
       return RunHead.NEVER;
     }
 
-    /** The workflow ID of the awaited child, or empty. A child's end wakes only the threads that name it here. */
+    /**
+     * The workflow ID of the awaited child, or empty. A child's end wakes only the threads that
+     * name it here.
+     */
     default String awaitedChildId() {
       return "";
     }
 
-    /** The type that the signal's payload will be decoded as, or null if the signal is not awaited. */
+    /**
+     * The type that the signal's payload will be decoded as, or null if the signal is not awaited.
+     */
     default @Nullable Type signalType(String signal) {
       return null;
     }
@@ -140,7 +148,11 @@ public final class Branch implements LingerBuffer.Sender {
     journal = new BranchJournal(this, host, services, head, emptyBase, begunMs);
     scope =
         new BranchScope(
-            this, host, services, parent == null ? null : parent.scope, parent == null ? startedMs : parent.scope.latestMs);
+            this,
+            host,
+            services,
+            parent == null ? null : parent.scope,
+            parent == null ? startedMs : parent.scope.latestMs);
     effects = new BranchEffects(host, services, this);
     tracker = newTracker();
   }
@@ -185,7 +197,8 @@ public final class Branch implements LingerBuffer.Sender {
     thread = services.runtime().spawn(name, () -> run(body));
   }
 
-  // -------------------------------------------------------------------------------- on the branch's thread
+  // -------------------------------------------------------------------------------- on the
+  // branch's thread
 
   private void run(Runnable body) {
     markProgress();
@@ -201,7 +214,10 @@ public final class Branch implements LingerBuffer.Sender {
     }
   }
 
-  /** Runs {@code body} on the calling thread, which is not the branch's own, with this branch's context bound. */
+  /**
+   * Runs {@code body} on the calling thread, which is not the branch's own, with this branch's
+   * context bound.
+   */
   void runInContext(Runnable body) {
     CrashGuard.Tracker lent = newTracker();
     lent.enter(journal.position());
@@ -213,14 +229,17 @@ public final class Branch implements LingerBuffer.Sender {
   }
 
   /**
-   * The scoped values that workflow code sees. They are bound in one call, because each nested call would add frames
-   * to the stack of every waiting thread.
+   * The scoped values that workflow code sees. They are bound in one call, because each nested call
+   * would add frames to the stack of every waiting thread.
    */
   private ScopedValue.Carrier scopedBindings() {
     return ScopedValue.where(CURRENT, this).where(Current.CONTEXT, incarnation.context());
   }
 
-  /** Performs an operation: reads its outcome from the journal, or calls {@code action} to produce it. */
+  /**
+   * Performs an operation: reads its outcome from the journal, or calls {@code action} to produce
+   * it.
+   */
   public Outcome perform(Operation operation, Supplier<Outcome> action) {
     return perform(operation, action, null);
   }
@@ -228,10 +247,13 @@ public final class Branch implements LingerBuffer.Sender {
   /**
    * Performs an operation during which signals and updates may be handled.
    *
-   * @param signalHandler handles the signals and updates that precede the outcome in the journal; null if there can be
-   *     none
+   * @param signalHandler handles the signals and updates that precede the outcome in the journal;
+   *     null if there can be none
    */
-  public Outcome perform(Operation operation, Supplier<Outcome> action, @Nullable Consumer<Outcome.Received> signalHandler) {
+  public Outcome perform(
+      Operation operation,
+      Supplier<Outcome> action,
+      @Nullable Consumer<Outcome.Received> signalHandler) {
     parkIfIgnoringDiscard();
     scope.checkAllowed(operation);
     if (!operation.isLongRunning()) {
@@ -247,7 +269,10 @@ public final class Branch implements LingerBuffer.Sender {
     }
   }
 
-  /** A retry loop that catches {@link Throwable} would spin forever once it is discarded. Parked, it at least uses no CPU. */
+  /**
+   * A retry loop that catches {@link Throwable} would spin forever once it is discarded. Parked, it
+   * at least uses no CPU.
+   */
   private void parkIfIgnoringDiscard() {
     if (!incarnation.isAlive() && ++operationsAfterDiscard > MAX_OPERATIONS_AFTER_DISCARD) {
       tracker.leave();
@@ -258,7 +283,9 @@ public final class Branch implements LingerBuffer.Sender {
   }
 
   private Outcome replayOrExecute(
-      Operation operation, Supplier<Outcome> action, @Nullable Consumer<Outcome.Received> signalHandler) {
+      Operation operation,
+      Supplier<Outcome> action,
+      @Nullable Consumer<Outcome.Received> signalHandler) {
     Outcome outcome = journal.replayNext(operation);
     while (signalHandler != null && outcome instanceof Outcome.Received received) {
       signalHandler.accept(received);
@@ -266,7 +293,8 @@ public final class Branch implements LingerBuffer.Sender {
     }
     if (outcome == null) {
       // An effect with a recorded intent may already have run. Record that before the cancellation.
-      String cancel = operation.isCancellable() && !journal.hasIntent() ? scope.pendingCancel() : null;
+      String cancel =
+          operation.isCancellable() && !journal.hasIntent() ? scope.pendingCancel() : null;
       outcome = cancel != null ? new Outcome.Cancelled(cancel) : scope.execute(operation, action);
       journal.produce(outcome);
     }
@@ -286,11 +314,13 @@ public final class Branch implements LingerBuffer.Sender {
   }
 
   /**
-   * Runs {@code work}, which encrypts or decrypts values. A codec failure never reaches the workflow's code.
+   * Runs {@code work}, which encrypts or decrypts values. A codec failure never reaches the
+   * workflow's code.
    *
-   * <p>An incarnation that only follows the journal is discarded, and rebuilt when the codec works again. One that has
-   * been active waits in place: it may hold the only copy of a side effect's outcome, or have side effects in flight
-   * in other branches, and a rebuilt incarnation would run them again.
+   * <p>An incarnation that only follows the journal is discarded, and rebuilt when the codec works
+   * again. One that has been active waits in place: it may hold the only copy of a side effect's
+   * outcome, or have side effects in flight in other branches, and a rebuilt incarnation would run
+   * them again.
    */
   public <T> T withCodec(Supplier<T> work) {
     try {
@@ -333,8 +363,9 @@ public final class Branch implements LingerBuffer.Sender {
   }
 
   /**
-   * On a branch's thread, blocks the replica after a failed state read and unwinds the thread; elsewhere does nothing.
-   * If the exception reached workflow code, it would be recorded as the workflow's failure.
+   * On a branch's thread, blocks the replica after a failed state read and unwinds the thread;
+   * elsewhere does nothing. If the exception reached workflow code, it would be recorded as the
+   * workflow's failure.
    */
   public static void abortCurrentOnReadFailure(RuntimeException failure) {
     if (CURRENT.isBound()) {
@@ -342,7 +373,10 @@ public final class Branch implements LingerBuffer.Sender {
     }
   }
 
-  /** Blocks the replica after a failed state read for this branch, and returns the error to throw. Any thread. */
+  /**
+   * Blocks the replica after a failed state read for this branch, and returns the error to throw.
+   * Any thread.
+   */
   public Incarnation.ThreadDiscarded abortOnReadFailure(RuntimeException failure) {
     if (incarnation.isAlive()) {
       incarnation.onEngineFailure(failure);
@@ -366,8 +400,9 @@ public final class Branch implements LingerBuffer.Sender {
    *
    * @param ready evaluated under the run's lock; may modify the state that the lock guards
    * @param untilMs the deadline on the group's clock, or {@link RunHead#NEVER}
-   * @param idle whether the thread waits for an external event, such as a signal or a timer. An idle run may be put to
-   *     sleep, and its activation may be deferred when this node becomes its owner
+   * @param idle whether the thread waits for an external event, such as a signal or a timer. An
+   *     idle run may be put to sleep, and its activation may be deferred when this node becomes its
+   *     owner
    */
   public void parkUntil(BooleanSupplier ready, long untilMs, boolean idle) {
     while (true) {
@@ -375,17 +410,23 @@ public final class Branch implements LingerBuffer.Sender {
       try (ShortLock _ = host.hold()) {
         incarnation.checkAlive();
         boolean holds = ready.getAsBoolean();
-        // The condition may have had a proposal refused, which discards the incarnation. Nothing would wake us then.
+        // The condition may have had a proposal refused, which discards the incarnation. Nothing
+        // would wake us then.
         incarnation.checkAlive();
-        long leftMs = untilMs == RunHead.NEVER ? Long.MAX_VALUE : untilMs - services.clock().nowMs();
+        long leftMs =
+            untilMs == RunHead.NEVER ? Long.MAX_VALUE : untilMs - services.clock().nowMs();
         if (holds || leftMs <= 0) {
           return;
         }
         markParked(idle, untilMs);
         host.discardIfEndedAndCaughtUp();
         if (untilMs != RunHead.NEVER) {
-          // Scheduled under the lock: an alarm that fired before the thread is marked as parked would be lost.
-          alarm = services.runtime().schedule(Math.min(leftMs, services.runtime().longestWaitMs()), this::wakeUp);
+          // Scheduled under the lock: an alarm that fired before the thread is marked as parked
+          // would be lost.
+          alarm =
+              services
+                  .runtime()
+                  .schedule(Math.min(leftMs, services.runtime().longestWaitMs()), this::wakeUp);
         }
       }
       tracker.leave();
@@ -451,7 +492,10 @@ public final class Branch implements LingerBuffer.Sender {
     return hasWaited;
   }
 
-  /** Schedules a deferred wakeup for a shadow that has new entries. Returns false if the caller must wake it now. */
+  /**
+   * Schedules a deferred wakeup for a shadow that has new entries. Returns false if the caller must
+   * wake it now.
+   */
   boolean deferWakeup() {
     if (!wakeupDeferred && services.shadowWakeups().isEnabled()) {
       wakeupDeferred = true;
@@ -486,9 +530,13 @@ public final class Branch implements LingerBuffer.Sender {
     }
   }
 
-  // -------------------------------------------------------------------------------- under the run's lock
+  // -------------------------------------------------------------------------------- under the
+  // run's lock
 
-  /** Marks the thread as woken and returns it for the caller to wake. Returns null if it is not parked. */
+  /**
+   * Marks the thread as woken and returns it for the caller to wake. Returns null if it is not
+   * parked.
+   */
   EngineRuntime.@Nullable EngineThread takeParked() {
     boolean waiting = parked;
     parked = false;
@@ -525,7 +573,10 @@ public final class Branch implements LingerBuffer.Sender {
     wakeUp();
   }
 
-  /** Called when this incarnation's outcomes for positions {@code first} to {@code last} have been applied. */
+  /**
+   * Called when this incarnation's outcomes for positions {@code first} to {@code last} have been
+   * applied.
+   */
   void onConfirmed(long first, long last) {
     journal.onConfirmed(first, last);
     if (finished) {
@@ -533,7 +584,10 @@ public final class Branch implements LingerBuffer.Sender {
     }
   }
 
-  /** Whether the thread waits only for a queue permit, and so need not be woken when its outcomes commit. */
+  /**
+   * Whether the thread waits only for a queue permit, and so need not be woken when its outcomes
+   * commit.
+   */
   boolean isWaitingForPermit() {
     return effects.awaitedPermit() != null && idleUntilMs() != NOT_IDLE;
   }
@@ -568,13 +622,17 @@ public final class Branch implements LingerBuffer.Sender {
     return !parked;
   }
 
-  /** The deadline of the thread's wait; {@link #NOT_IDLE} unless it is parked waiting for an external event. */
+  /**
+   * The deadline of the thread's wait; {@link #NOT_IDLE} unless it is parked waiting for an
+   * external event.
+   */
   public long idleUntilMs() {
     return parked ? idleUntilMs : NOT_IDLE;
   }
 
   /**
-   * The thread that is executing for this branch: the effect's separate thread, else its own unless parked, else null.
+   * The thread that is executing for this branch: the effect's separate thread, else its own unless
+   * parked, else null.
    */
   public EngineRuntime.@Nullable EngineThread workingThread() {
     EngineRuntime.EngineThread beside = effects.effectThread();
@@ -582,17 +640,23 @@ public final class Branch implements LingerBuffer.Sender {
   }
 
   /**
-   * The thread's stack if it has been in workflow code since before {@code sinceNanos}; otherwise null. A thread that is found inside
-   * the engine may have just been woken, so it counts only if it has not parked since the previous call. That catches loops that spend
-   * most of their time in engine methods, such as reading a variable.
+   * The thread's stack if it has been in workflow code since before {@code sinceNanos}; otherwise
+   * null. A thread that is found inside the engine may have just been woken, so it counts only if
+   * it has not parked since the previous call. That catches loops that spend most of their time in
+   * engine methods, such as reading a variable.
    */
   public StackTraceElement @Nullable [] checkStuckSince(long sinceNanos) {
-    if (parked || thread == null || effects.occupiesBranchThread() || lastProgressNanos - sinceNanos > 0) {
+    if (parked
+        || thread == null
+        || effects.occupiesBranchThread()
+        || lastProgressNanos - sinceNanos > 0) {
       seenOverdue = false;
       return null;
     }
     StackTraceElement[] stack = thread.stackTrace();
-    boolean inEngine = !ThreadStacks.isSuspendedInEngine(stack) && ThreadStacks.applicationFrame(stack).isPresent();
+    boolean inEngine =
+        !ThreadStacks.isSuspendedInEngine(stack)
+            && ThreadStacks.applicationFrame(stack).isPresent();
     boolean stuck = ThreadStacks.isInApplicationCode(stack) || seenOverdue && inEngine;
     seenOverdue = !ThreadStacks.isSuspendedInEngine(stack);
     if (stuck) {

@@ -5,17 +5,23 @@ import io.raftoral.workflow.engine.runtime.ShortLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Blocks the replica when a branch's code must not continue, although no operation differs from the journal. Code that
- * cannot replay a run may block it, but must never fail or compensate it (decision 0046). Confined to the branch's
- * thread.
+ * Blocks the replica when a branch's code must not continue, although no operation differs from the
+ * journal. Code that cannot replay a run may block it, but must never fail or compensate it
+ * (decision 0046). Confined to the branch's thread.
  */
 public final class BranchBlocker {
-  /** How often a branch that is about to block checks whether the at-most-once effects of other branches have ended. */
+  /**
+   * How often a branch that is about to block checks whether the at-most-once effects of other
+   * branches have ended.
+   */
   private static final long EFFECT_CHECK_MS = 100;
 
   private final Branch branch;
 
-  /** A problem that blocks the replica unless the journal shows that its writer continued in the same way. */
+  /**
+   * A problem that blocks the replica unless the journal shows that its writer continued in the
+   * same way.
+   */
   private @Nullable RunProblem deferred;
 
   BranchBlocker(Branch branch) {
@@ -23,8 +29,9 @@ public final class BranchBlocker {
   }
 
   /**
-   * Blocks the replica, and returns the error with which the caller must unwind. Outcomes are committed first, so that
-   * completed effects are not repeated. At-most-once effects in flight may finish, since their results would be lost.
+   * Blocks the replica, and returns the error with which the caller must unwind. Outcomes are
+   * committed first, so that completed effects are not repeated. At-most-once effects in flight may
+   * finish, since their results would be lost.
    */
   public Incarnation.ThreadDiscarded block(RunProblem problem) {
     Incarnation incarnation = branch.incarnation();
@@ -42,8 +49,9 @@ public final class BranchBlocker {
   }
 
   /**
-   * Lets the code continue only along recorded steps. The replica blocks before the branch starts an effect or writes
-   * an entry, unless a recorded step matches first. Signal handling does not count, because it matches on any path.
+   * Lets the code continue only along recorded steps. The replica blocks before the branch starts
+   * an effect or writes an entry, unless a recorded step matches first. Signal handling does not
+   * count, because it matches on any path.
    */
   public void blockUnlessRecorded(RunProblem problem) {
     if (branch.journal().hasBeenActive()) {
@@ -67,7 +75,9 @@ public final class BranchBlocker {
     }
   }
 
-  /** Returns the deferred problem, which is what led to a divergence, or else the divergence itself. */
+  /**
+   * Returns the deferred problem, which is what led to a divergence, or else the divergence itself.
+   */
   RunProblem rootCause(RunProblem divergence) {
     return deferred == null ? divergence : deferred;
   }

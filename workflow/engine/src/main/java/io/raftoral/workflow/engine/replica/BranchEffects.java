@@ -13,9 +13,11 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Tracks the side effect that a branch is running, and the branch's right to run an at-most-once effect.
+ * Tracks the side effect that a branch is running, and the branch's right to run an at-most-once
+ * effect.
  *
- * <p>All state is guarded by the run's lock. The methods of the first section are called on the branch's thread.
+ * <p>All state is guarded by the run's lock. The methods of the first section are called on the
+ * branch's thread.
  */
 public final class BranchEffects {
   /** How long an interrupted effect has to return before the workflow abandons it. */
@@ -32,7 +34,9 @@ public final class BranchEffects {
 
   private ExecutionRight executionRight = ExecutionRight.NONE;
 
-  /** The position of the effect to which the execution right applies; 0 if none was ever requested. */
+  /**
+   * The position of the effect to which the execution right applies; 0 if none was ever requested.
+   */
   private long executionRightPosition;
 
   /** The position of the outcome of the most recently started effect. */
@@ -51,7 +55,10 @@ public final class BranchEffects {
     NONE,
     PROPOSED,
     HELD,
-    /** The effect has started and must not run again, even if an error prevented its outcome from being recorded. */
+    /**
+     * The effect has started and must not run again, even if an error prevented its outcome from
+     * being recorded.
+     */
     USED
   }
 
@@ -63,8 +70,8 @@ public final class BranchEffects {
     private final AttemptReporter progress;
 
     /**
-     * Supplies the outcome to record if the effect times out and does not return; null if the next incarnation
-     * determines the outcome.
+     * Supplies the outcome to record if the effect times out and does not return; null if the next
+     * incarnation determines the outcome.
      */
     private final @Nullable Supplier<Outcome> timeoutOutcome;
 
@@ -87,7 +94,10 @@ public final class BranchEffects {
 
     private boolean returned;
 
-    /** By how long an interrupt may be deferred while the body commits a transaction; null if no commit is in flight. */
+    /**
+     * By how long an interrupt may be deferred while the body commits a transaction; null if no
+     * commit is in flight.
+     */
     private @Nullable Long commitGraceMs;
 
     private boolean interruptDeferred;
@@ -118,7 +128,9 @@ public final class BranchEffects {
       return abandoned;
     }
 
-    /** Returns whether the effect's own thread has ended or the effect was abandoned. Any thread. */
+    /**
+     * Returns whether the effect's own thread has ended or the effect was abandoned. Any thread.
+     */
     public boolean isFinished() {
       return finished;
     }
@@ -144,11 +156,13 @@ public final class BranchEffects {
     this.branch = branch;
   }
 
-  // -------------------------------------------------------------------------------- on the branch's thread
+  // -------------------------------------------------------------------------------- on the
+  // branch's thread
 
   /**
-   * Waits for the right to run an at-most-once effect. Rule <b>At most once</b>: only the incarnation that proposed
-   * the intent may run the effect, once, after the intent has been applied. The rule does not depend on clocks.
+   * Waits for the right to run an at-most-once effect. Rule <b>At most once</b>: only the
+   * incarnation that proposed the intent may run the effect, once, after the intent has been
+   * applied. The rule does not depend on clocks.
    *
    * @return false if another incarnation holds the right, so the outcome is unknown
    */
@@ -159,7 +173,9 @@ public final class BranchEffects {
 
   /** Returns the state of the execution right for the branch's next position. */
   private ExecutionRight rightAtNextPosition() {
-    return executionRightPosition == branch.journal().position() + 1 ? executionRight : ExecutionRight.NONE;
+    return executionRightPosition == branch.journal().position() + 1
+        ? executionRight
+        : ExecutionRight.NONE;
   }
 
   private boolean tryResolveRight() {
@@ -169,7 +185,9 @@ public final class BranchEffects {
           yield true;
         }
         long next = branch.journal().position() + 1;
-        if (!services.effectGuard().tryMarkReadyForHandoff(branch) && services.effectGuard().admitsAtMostOnce(branch) && branch.journal().tryProposeIntent(next)) {
+        if (!services.effectGuard().tryMarkReadyForHandoff(branch)
+            && services.effectGuard().admitsAtMostOnce(branch)
+            && branch.journal().tryProposeIntent(next)) {
           executionRight = ExecutionRight.PROPOSED;
           executionRightPosition = next;
         }
@@ -187,8 +205,8 @@ public final class BranchEffects {
    * @param name describes the effect in log messages
    * @param cancellable whether cancelling the branch interrupts the effect
    * @param timeoutMs the timeout, or {@code EffectCall.NO_LIMIT}
-   * @param timeoutOutcome supplies the outcome to record if the effect times out and its body keeps this thread; null if the
-   *     next incarnation determines the outcome
+   * @param timeoutOutcome supplies the outcome to record if the effect times out and its body keeps
+   *     this thread; null if the next incarnation determines the outcome
    * @param permit the queue permit to release when the body returns; null if none is needed
    */
   public RunningEffect begin(
@@ -198,7 +216,8 @@ public final class BranchEffects {
       AttemptReporter progress,
       @Nullable Supplier<Outcome> timeoutOutcome,
       EffectPermits.@Nullable PermitRequest permit) {
-    RunningEffect effect = new RunningEffect(name, cancellable, timeoutMs, progress, timeoutOutcome, permit);
+    RunningEffect effect =
+        new RunningEffect(name, cancellable, timeoutMs, progress, timeoutOutcome, permit);
     branch.parkUntil(() -> tryBegin(effect));
     return effect;
   }
@@ -218,13 +237,17 @@ public final class BranchEffects {
   }
 
   /**
-   * Returns the thread that runs the body of the attempt that owns {@code progress}, or null once that attempt has been
-   * interrupted or has ended. Any thread.
+   * Returns the thread that runs the body of the attempt that owns {@code progress}, or null once
+   * that attempt has been interrupted or has ended. Any thread.
    */
   public EngineRuntime.@Nullable EngineThread bodyThread(AttemptReporter progress) {
     try (ShortLock _ = host.hold()) {
       boolean awaited =
-          running != null && running.progress.equals(progress) && !running.timedOut && !running.cancelled && !running.abandoned;
+          running != null
+              && running.progress.equals(progress)
+              && !running.timedOut
+              && !running.cancelled
+              && !running.abandoned;
       return awaited ? branch.workingThread() : null;
     }
   }
@@ -239,11 +262,14 @@ public final class BranchEffects {
   }
 
   private boolean tryBegin(RunningEffect effect) {
-    // Read on every try, because other tokens grow during the wait. Read before the lease check, because a token read
+    // Read on every try, because other tokens grow during the wait. Read before the lease check,
+    // because a token read
     // afterwards could be the next owner's.
     long token = services.ownership().fencingToken(epoch());
     if (effect.permit != null && !effect.permit.isSafeToStart()
-        || !isInFlight() && (services.effectGuard().isDrainingAll() || services.effectGuard().tryMarkReadyForHandoff(branch))
+        || !isInFlight()
+            && (services.effectGuard().isDrainingAll()
+                || services.effectGuard().tryMarkReadyForHandoff(branch))
         || !services.effectGuard().tryStart(branch, epoch())) {
       return false;
     }
@@ -262,7 +288,8 @@ public final class BranchEffects {
   }
 
   /** Runs a started effect on a separate thread, and wakes the branch when it has finished. */
-  public void runOnSeparateThread(RunningEffect effect, String name, boolean platform, Runnable body) {
+  public void runOnSeparateThread(
+      RunningEffect effect, String name, boolean platform, Runnable body) {
     Runnable task =
         () -> {
           if (isStillAwaited(effect)) {
@@ -276,7 +303,10 @@ public final class BranchEffects {
           }
         };
     try (ShortLock _ = host.hold()) {
-      effect.thread = platform ? services.runtime().spawnPlatform(name, task) : services.runtime().spawn(name, task);
+      effect.thread =
+          platform
+              ? services.runtime().spawnPlatform(name, task)
+              : services.runtime().spawn(name, task);
       if (effect.cancelled || effect.timedOut) {
         effect.thread.interrupt();
         clearInterrupt();
@@ -285,8 +315,8 @@ public final class BranchEffects {
   }
 
   /**
-   * Returns whether the workflow still waits for the effect. A busy machine may take so long to start the thread that
-   * another node owns the run by then.
+   * Returns whether the workflow still waits for the effect. A busy machine may take so long to
+   * start the thread that another node owns the run by then.
    */
   private boolean isStillAwaited(RunningEffect effect) {
     try (ShortLock _ = host.hold()) {
@@ -297,7 +327,8 @@ public final class BranchEffects {
   /**
    * Records that the body has returned, and releases its queue permit. Any thread.
    *
-   * @param failed whether the body threw; after an interrupt, the remote service may still be processing the call
+   * @param failed whether the body threw; after an interrupt, the remote service may still be
+   *     processing the call
    */
   public void onBodyReturned(RunningEffect effect, boolean failed) {
     boolean cutShort;
@@ -322,7 +353,10 @@ public final class BranchEffects {
     }
   }
 
-  /** Ends the running effect. Afterwards this thread receives no more interrupts meant for the effect. */
+  /**
+   * Ends the running effect. Afterwards this thread receives no more interrupts meant for the
+   * effect.
+   */
   public void end() {
     try (ShortLock _ = host.hold()) {
       running = null;
@@ -341,19 +375,25 @@ public final class BranchEffects {
     boolean ignored = Thread.interrupted();
   }
 
-  // -------------------------------------------------------------------------------- under the run's lock
+  // -------------------------------------------------------------------------------- under the
+  // run's lock
 
   /**
-   * Returns whether this node has proposed the intent of an at-most-once effect whose outcome is not confirmed yet. No
-   * other node can know that outcome.
+   * Returns whether this node has proposed the intent of an at-most-once effect whose outcome is
+   * not confirmed yet. No other node can know that outcome.
    */
   boolean hasUnconfirmedAtMostOnce() {
     return !branch.journal().isConfirmed(executionRightPosition);
   }
 
-  /** Returns whether an effect would be lost or repeated if another process resumed from the current journal. */
+  /**
+   * Returns whether an effect would be lost or repeated if another process resumed from the current
+   * journal.
+   */
   boolean isInFlight() {
-    return running != null || hasUnconfirmedAtMostOnce() || !branch.journal().isConfirmed(lastEffectPosition);
+    return running != null
+        || hasUnconfirmedAtMostOnce()
+        || !branch.journal().isConfirmed(lastEffectPosition);
   }
 
   /** Returns the queue permit that the next effect is waiting for, or null. */
@@ -371,7 +411,10 @@ public final class BranchEffects {
     return running == null ? null : running.span;
   }
 
-  /** Returns the effect's own thread, or null if no effect is running or it runs on the branch's thread. */
+  /**
+   * Returns the effect's own thread, or null if no effect is running or it runs on the branch's
+   * thread.
+   */
   EngineRuntime.@Nullable EngineThread effectThread() {
     return running == null ? null : running.thread;
   }
@@ -394,7 +437,10 @@ public final class BranchEffects {
     executionRight = ExecutionRight.HELD;
   }
 
-  /** Called when the lease has ended or leadership is being transferred. Does nothing if no effect is running. */
+  /**
+   * Called when the lease has ended or leadership is being transferred. Does nothing if no effect
+   * is running.
+   */
   void onLeaseLost() {
     try (ShortLock _ = host.hold()) {
       if (running != null) {
@@ -413,10 +459,16 @@ public final class BranchEffects {
     }
   }
 
-  /** Interrupts the running effect if this branch has a cancellation that has not been delivered yet. */
+  /**
+   * Interrupts the running effect if this branch has a cancellation that has not been delivered
+   * yet.
+   */
   void interruptIfCancelled() {
     try (ShortLock _ = host.hold()) {
-      if (running != null && running.cancellable && !running.cancelled && branch.scope().pendingCancel() != null) {
+      if (running != null
+          && running.cancellable
+          && !running.cancelled
+          && branch.scope().pendingCancel() != null) {
         running.cancelled = true;
         stop(running);
       }
@@ -434,7 +486,10 @@ public final class BranchEffects {
     }
   }
 
-  /** Implements {@code CommitGuard.beginCommit} for the attempt that owns {@code progress}. Any thread. */
+  /**
+   * Implements {@code CommitGuard.beginCommit} for the attempt that owns {@code progress}. Any
+   * thread.
+   */
   public boolean beginCommit(AttemptReporter progress, long graceMs) {
     try (ShortLock _ = host.hold()) {
       if (running == null || !running.progress.equals(progress) || running.abandoned) {
@@ -445,7 +500,10 @@ public final class BranchEffects {
     }
   }
 
-  /** Implements {@code CommitGuard.endCommit} for the attempt that owns {@code progress}. Any thread. */
+  /**
+   * Implements {@code CommitGuard.endCommit} for the attempt that owns {@code progress}. Any
+   * thread.
+   */
   public void endCommit(AttemptReporter progress, boolean committed) {
     try (ShortLock _ = host.hold()) {
       RunningEffect effect = running;
@@ -480,14 +538,17 @@ public final class BranchEffects {
       if (!services.effectGuard().canAbandon()) {
         LOG.warn(
             "{} is blocked by {}, which ignores its interrupt: the limit of {} abandoned effects is reached",
-            id, effect.name, EffectGuard.MAX_ABANDONED);
+            id,
+            effect.name,
+            EffectGuard.MAX_ABANDONED);
         scheduleAbandon(effect, ABANDON_RETRY_MS);
         return;
       }
       LOG.warn("{} abandons {}, which has not returned after an interrupt", id, effect.name);
       markAbandoned(effect);
       if (effect.thread == null) {
-        // The body keeps the branch's thread. Rebuild the run on a new thread, which replays the journal.
+        // The body keeps the branch's thread. Rebuild the run on a new thread, which replays the
+        // journal.
         if (effect.timedOut && effect.timeoutOutcome != null) {
           recordTimeoutOutcome(effect.timeoutOutcome.get());
         }
@@ -504,7 +565,8 @@ public final class BranchEffects {
       branch.journal().addToBatch(OutcomeCodec.encode(services.seal(late)));
       branch.journal().flush();
     } catch (PayloadException withoutKey) {
-      LOG.warn("{}; {} resumes as after a failover", withoutKey.getMessage(), host.info().workflowId());
+      LOG.warn(
+          "{}; {} resumes as after a failover", withoutKey.getMessage(), host.info().workflowId());
     }
   }
 

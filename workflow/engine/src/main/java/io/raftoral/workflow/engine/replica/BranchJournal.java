@@ -26,30 +26,38 @@ import org.jspecify.annotations.Nullable;
 /**
  * Replays one branch's journal for its thread, and appends to it once the thread reaches the end.
  *
- * <p>At the end of the journal, the thread waits until there are more entries or this node is active. In the latter
- * case the branch <em>becomes active</em>: its base is fixed, and it stops reading the journal. Every entry that is
- * applied from then on either confirms one of its outcomes or discards the incarnation.
+ * <p>At the end of the journal, the thread waits until there are more entries or this node is
+ * active. In the latter case the branch <em>becomes active</em>: its base is fixed, and it stops
+ * reading the journal. Every entry that is applied from then on either confirms one of its outcomes
+ * or discards the incarnation.
  *
- * <p><b>Reading.</b> Recently applied entries are passed to the thread in memory. A thread that is further behind
- * reads the store.
+ * <p><b>Reading.</b> Recently applied entries are passed to the thread in memory. A thread that is
+ * further behind reads the store.
  *
- * <p><b>Appending.</b> Batching follows Nagle's algorithm. An outcome is sent immediately if no proposal is in flight.
- * Otherwise outcomes are batched until that proposal is applied, the batch is full, or the thread has to wait. A
- * single assignment is therefore not delayed, and a busy workflow fills its entries, without a timer. Only the outcome
- * of an effect lingers briefly, because the next outcome usually follows immediately.
+ * <p><b>Appending.</b> Batching follows Nagle's algorithm. An outcome is sent immediately if no
+ * proposal is in flight. Otherwise outcomes are batched until that proposal is applied, the batch
+ * is full, or the thread has to wait. A single assignment is therefore not delayed, and a busy
+ * workflow fills its entries, without a timer. Only the outcome of an effect lingers briefly,
+ * because the next outcome usually follows immediately.
  *
- * <p><b>Retries.</b> A proposal that is refused because the leader is overloaded or transferring leadership is resent
- * after a backoff, provided it is the only one in flight. For the journal, this is equivalent to waiting in a queue.
- * Any other refusal discards the incarnation.
+ * <p><b>Retries.</b> A proposal that is refused because the leader is overloaded or transferring
+ * leadership is resent after a backoff, provided it is the only one in flight. For the journal,
+ * this is equivalent to waiting in a queue. Any other refusal discards the incarnation.
  */
 public final class BranchJournal {
   /** Indicates that no version marker is recorded. */
   public static final int NO_VERSION = -1;
 
-  /** The maximum number of applied entries buffered for a lagging thread. Beyond it, the thread reads the store. */
+  /**
+   * The maximum number of applied entries buffered for a lagging thread. Beyond it, the thread
+   * reads the store.
+   */
   static final int MAX_TAIL = 1024;
 
-  /** The maximum size of the buffered entries. A single entry can be as large as the largest payload. */
+  /**
+   * The maximum size of the buffered entries. A single entry can be as large as the largest
+   * payload.
+   */
   static final int MAX_TAIL_BYTES = 256 << 10;
 
   /** The number of entries per read from the store. */
@@ -64,12 +72,15 @@ public final class BranchJournal {
   /** The maximum number of unconfirmed outcomes before the thread has to wait. */
   static final int MAX_UNCONFIRMED = 4 * MAX_BATCH;
 
-  /** The maximum size of unconfirmed outcomes before the thread has to wait. A single outcome may exceed it. */
+  /**
+   * The maximum size of unconfirmed outcomes before the thread has to wait. A single outcome may
+   * exceed it.
+   */
   static final int MAX_UNCONFIRMED_BYTES = 4 * MAX_BATCH_BYTES;
 
   /**
-   * The maximum backoff before a refused proposal is resent. An overloaded leader clears its backlog in a few hundred
-   * milliseconds, and would be idle if all runs waited longer.
+   * The maximum backoff before a refused proposal is resent. An overloaded leader clears its
+   * backlog in a few hundred milliseconds, and would be idle if all runs waited longer.
    */
   private static final long MAX_BACKOFF_MS = 160;
 
@@ -82,8 +93,8 @@ public final class BranchJournal {
   private final BranchBlocker blocker;
 
   /**
-   * The base if no entry was read. It is passed in because the fork of a branch that this incarnation forked may not
-   * be in the journal yet.
+   * The base if no entry was read. It is passed in because the fork of a branch that this
+   * incarnation forked may not be in the journal yet.
    */
   private final long emptyBase;
 
@@ -91,7 +102,10 @@ public final class BranchJournal {
 
   private BranchHead head;
 
-  /** The most recently applied entries, up to {@code head.next() - 1}, that the thread has not taken yet. */
+  /**
+   * The most recently applied entries, up to {@code head.next() - 1}, that the thread has not taken
+   * yet.
+   */
   private List<JournalEntry> tail = List.of();
 
   private long tailBytes;
@@ -129,7 +143,8 @@ public final class BranchJournal {
   private boolean lingering;
 
   /**
-   * Whether the only proposal in flight was refused and is waiting to be resent. No other proposal may overtake it.
+   * Whether the only proposal in flight was refused and is waiting to be resent. No other proposal
+   * may overtake it.
    */
   private boolean awaitingResend;
 
@@ -159,7 +174,13 @@ public final class BranchJournal {
    * @param head the branch's applied head
    * @param startedMs when the branch started, on the group's clock
    */
-  BranchJournal(Branch branch, RunHost host, RunServices services, BranchHead head, long emptyBase, long startedMs) {
+  BranchJournal(
+      Branch branch,
+      RunHost host,
+      RunServices services,
+      BranchHead head,
+      long emptyBase,
+      long startedMs) {
     this.branch = branch;
     this.host = host;
     this.services = services;
@@ -169,14 +190,18 @@ public final class BranchJournal {
     lastOutcomeMs = startedMs;
   }
 
-  // -------------------------------------------------------------------------------- on the branch's thread
+  // -------------------------------------------------------------------------------- on the
+  // branch's thread
 
   /** The last position that the thread has replayed or produced. */
   public long position() {
     return position;
   }
 
-  /** The timestamp of the last outcome, on the group's clock; {@link #JUST_NOW} if this thread produced it. */
+  /**
+   * The timestamp of the last outcome, on the group's clock; {@link #JUST_NOW} if this thread
+   * produced it.
+   */
   long lastOutcomeMs() {
     return lastOutcomeMs;
   }
@@ -187,9 +212,11 @@ public final class BranchJournal {
   }
 
   /**
-   * Replays the next position if it is recorded. While this node is passive, waits for it to be recorded.
+   * Replays the next position if it is recorded. While this node is passive, waits for it to be
+   * recorded.
    *
-   * @return its outcome, or null if the caller must perform the operation and {@link #produce} its outcome
+   * @return its outcome, or null if the caller must perform the operation and {@link #produce} its
+   *     outcome
    */
   public @Nullable Outcome replayNext(Operation operation) {
     return awaitEntryOrActive(true) ? replayEntry(operation) : null;
@@ -198,8 +225,9 @@ public final class BranchJournal {
   /**
    * Replays the next position if it is the version marker that {@code operation} asks for.
    *
-   * @return the version; 0 if another outcome is recorded, because the run passed this point before the code changed;
-   *     {@link #NO_VERSION} if nothing is recorded, and the caller must {@link #chooseVersion}
+   * @return the version; 0 if another outcome is recorded, because the run passed this point before
+   *     the code changed; {@link #NO_VERSION} if nothing is recorded, and the caller must {@link
+   *     #chooseVersion}
    */
   public int replayVersion(Operation.MarkVersion operation) {
     if (host.isProbe() && isPastMarkerAtEnd(operation)) {
@@ -209,45 +237,59 @@ public final class BranchJournal {
       return NO_VERSION;
     }
     boolean isMarker =
-        readAhead.getFirst().outcome() instanceof Outcome.VersionMarked next && next.changeId().equals(operation.changeId());
-    return isMarker && replayEntry(operation) instanceof Outcome.VersionMarked marked ? marked.version() : 0;
+        readAhead.getFirst().outcome() instanceof Outcome.VersionMarked next
+            && next.changeId().equals(operation.changeId());
+    return isMarker && replayEntry(operation) instanceof Outcome.VersionMarked marked
+        ? marked.version()
+        : 0;
   }
 
   /**
-   * Chooses the version of a change at the end of the journal; see {@link Deployments#activeVersion}.
+   * Chooses the version of a change at the end of the journal; see {@link
+   * Deployments#activeVersion}.
    *
-   * <p>The answer 0 is not recorded, so that code without the marker can follow the run. Replay arrives at it again,
-   * because the previous outcome is applied before the answer is given, and so before any later rollout completes.
+   * <p>The answer 0 is not recorded, so that code without the marker can follow the run. Replay
+   * arrives at it again, because the previous outcome is applied before the answer is given, and so
+   * before any later rollout completes.
    */
   public int chooseVersion(Operation.MarkVersion operation) {
-    int version = activeVersion(operation, lastOutcomeMs == JUST_NOW ? Deployments.NOW : lastOutcomeMs);
+    int version =
+        activeVersion(operation, lastOutcomeMs == JUST_NOW ? Deployments.NOW : lastOutcomeMs);
     if (version < operation.newest() && lastOutcomeMs == JUST_NOW) {
       awaitOutputCommit();
       return activeVersion(operation, Deployments.NOW);
     }
     if (version < operation.newest() && host.info().origin().queued() != null) {
-      return activeVersion(operation, Math.max(lastOutcomeMs, services.reader().dispatchedMs(host.info())));
+      return activeVersion(
+          operation, Math.max(lastOutcomeMs, services.reader().dispatchedMs(host.info())));
     }
     return version;
   }
 
   /**
-   * Whether the journal ends here and the owner skips the marker. A probe must see that such a run needs the old code.
-   * A shadow waits for the next entry instead, because its head may lag behind the rollouts that it compares with.
+   * Whether the journal ends here and the owner skips the marker. A probe must see that such a run
+   * needs the old code. A shadow waits for the next entry instead, because its head may lag behind
+   * the rollouts that it compares with.
    */
   private boolean isPastMarkerAtEnd(Operation.MarkVersion operation) {
     return nextPosition() <= position + 1
         && !services.reader().isQueued(host.info())
-        && activeVersion(operation, Math.max(lastOutcomeMs, services.reader().dispatchedMs(host.info()))) == 0;
+        && activeVersion(
+                operation, Math.max(lastOutcomeMs, services.reader().dispatchedMs(host.info())))
+            == 0;
   }
 
   private int activeVersion(Operation.MarkVersion operation, long lastEventMs) {
-    return services.capabilities().deployments().activeVersion(host.info(), operation.changeId(), operation.newest(), lastEventMs);
+    return services
+        .capabilities()
+        .deployments()
+        .activeVersion(host.info(), operation.changeId(), operation.newest(), lastEventMs);
   }
 
   /**
-   * Replays the next position, or produces its outcome once the awaited event has occurred. The branch does not become
-   * active while it waits, so a waiting run need not be rebuilt when its owner changes.
+   * Replays the next position, or produces its outcome once the awaited event has occurred. The
+   * branch does not become active while it waits, so a waiting run need not be rebuilt when its
+   * owner changes.
    */
   Outcome await(Operation operation, Branch.AwaitedEvent waiting) {
     while (true) {
@@ -271,9 +313,13 @@ public final class BranchJournal {
     }
   }
 
-  /** Claims a signal for this branch, since only one branch may receive it. Returns true for any other outcome. */
+  /**
+   * Claims a signal for this branch, since only one branch may receive it. Returns true for any
+   * other outcome.
+   */
   private boolean tryClaim(Outcome arrived) {
-    return !(arrived instanceof Outcome.Received received) || branch.incarnation().tryClaimSignal(received.entry().sequence());
+    return !(arrived instanceof Outcome.Received received)
+        || branch.incarnation().tryClaimSignal(received.entry().sequence());
   }
 
   private void parkForEvent(Branch.AwaitedEvent waiting, long seen) {
@@ -288,7 +334,8 @@ public final class BranchJournal {
   }
 
   /**
-   * Whether the run has changed since {@code seen}, or the branch may no longer produce outcomes. Requires the lock.
+   * Whether the run has changed since {@code seen}, or the branch may no longer produce outcomes.
+   * Requires the lock.
    */
   private boolean shouldPollAgain(long seen) {
     return host.changeCount() != seen || !canProduce();
@@ -305,10 +352,11 @@ public final class BranchJournal {
   }
 
   /**
-   * Waits until the next position is recorded or this node is active. Implements the rule <b>Active</b>: both facts
-   * are read from the same applied state.
+   * Waits until the next position is recorded or this node is active. Implements the rule
+   * <b>Active</b>: both facts are read from the same applied state.
    *
-   * @param activate whether the branch becomes active if it can; false if the caller only polls for an event
+   * @param activate whether the branch becomes active if it can; false if the caller only polls for
+   *     an event
    * @return whether the position is recorded; if so, its entry has been loaded
    */
   private boolean awaitEntryOrActive(boolean activate) {
@@ -318,7 +366,8 @@ public final class BranchJournal {
       return false;
     }
     if (readAhead.isEmpty()) {
-      branch.parkUntil(() -> takeTail() || (activate ? tryActivate() : canProduce()), RunHead.NEVER, !activate);
+      branch.parkUntil(
+          () -> takeTail() || (activate ? tryActivate() : canProduce()), RunHead.NEVER, !activate);
       if (!readFromStore()) {
         // The run finished so long ago that its journal was deleted before this thread replayed it.
         host.closeAndDiscard();
@@ -332,12 +381,16 @@ public final class BranchJournal {
   }
 
   /**
-   * Reads from the store the entries that {@link #takeTail} did not find in the tail. Returns false if they are gone.
+   * Reads from the store the entries that {@link #takeTail} did not find in the tail. Returns false
+   * if they are gone.
    */
   private boolean readFromStore() {
     return !readAhead.isEmpty()
         || appliedEnd <= position + 1
-        || readAhead.addAll(services.reader().journal(host.info(), branch.path(), position + 1, appliedEnd, READ_AHEAD));
+        || readAhead.addAll(
+            services
+                .reader()
+                .journal(host.info(), branch.path(), position + 1, appliedEnd, READ_AHEAD));
   }
 
   private Outcome unseal(Outcome outcome) {
@@ -346,7 +399,13 @@ public final class BranchJournal {
 
   private Outcome replayEntry(Operation operation) {
     JournalEntry stored = readAhead.getFirst();
-    JournalEntry entry = new JournalEntry(stored.position(), stored.author(), stored.timeMs(), unseal(stored.outcome()), stored.sizeBytes());
+    JournalEntry entry =
+        new JournalEntry(
+            stored.position(),
+            stored.author(),
+            stored.timeMs(),
+            unseal(stored.outcome()),
+            stored.sizeBytes());
     replayedEntryMs = entry.timeMs();
     compare(operation, entry);
     if (!(entry.outcome() instanceof Outcome.Received) && branch.scope().runningHandler == null) {
@@ -360,7 +419,10 @@ public final class BranchJournal {
     return entry.outcome();
   }
 
-  /** Blocks the replica if the operation is incompatible with the entry, and reports a difference that is not. */
+  /**
+   * Blocks the replica if the operation is incompatible with the entry, and reports a difference
+   * that is not.
+   */
   private void compare(Operation operation, JournalEntry entry) {
     if (operation.matches(entry.outcome())) {
       RunProblem arguments = operation.argumentDivergence(entry, services::sealOrRedact);
@@ -376,13 +438,15 @@ public final class BranchJournal {
                   operation.describe(services::sealOrRedact)));
     } else {
       throw blocker.block(
-          blocker.rootCause(operation.divergence(entry, id -> branch.scope().version(id) != null, services::sealOrRedact)));
+          blocker.rootCause(
+              operation.divergence(
+                  entry, id -> branch.scope().version(id) != null, services::sealOrRedact)));
     }
   }
 
   /**
-   * Accounts for a tolerated difference from the entry that was replayed last. It is a divergence if the same code
-   * wrote the entry; otherwise a deployment explains it.
+   * Accounts for a tolerated difference from the entry that was replayed last. It is a divergence
+   * if the same code wrote the entry; otherwise a deployment explains it.
    */
   public void onToleratedDifference(Supplier<RunProblem> divergence) {
     if (mayBeWrittenByThisCode()) {
@@ -412,15 +476,20 @@ public final class BranchJournal {
     return blocker;
   }
 
-  /** Appends the outcome of the next position. Waits for it to commit only if too many outcomes are unconfirmed. */
+  /**
+   * Appends the outcome of the next position. Waits for it to commit only if too many outcomes are
+   * unconfirmed.
+   */
   public void produce(Outcome outcome) {
     byte[] encoded = OutcomeCodec.encode(branch.withCodec(() -> services.seal(outcome)));
     boolean full;
     try (ShortLock _ = host.hold()) {
       branch.incarnation().checkAlive();
-      // The outcome of an at-most-once effect must not linger: if it is lost, the effect's result is unknown.
+      // The outcome of an at-most-once effect must not linger: if it is lost, the effect's result
+      // is unknown.
       boolean hasIntent = head.intent() != null && head.next() == position + 1;
-      // Keep this order, so that a stack overflow anywhere below leaves the thread's state consistent.
+      // Keep this order, so that a stack overflow anywhere below leaves the thread's state
+      // consistent.
       addToBatch(encoded);
       lastOutcomeMs = JUST_NOW;
       position++;
@@ -439,9 +508,9 @@ public final class BranchJournal {
   }
 
   /**
-   * Waits until every outcome that this incarnation has produced so far, in any branch, has been applied. Implements
-   * the rule <b>Output commit</b>. It is not enough that the positions are filled: another author could have filled
-   * them.
+   * Waits until every outcome that this incarnation has produced so far, in any branch, has been
+   * applied. Implements the rule <b>Output commit</b>. It is not enough that the positions are
+   * filled: another author could have filled them.
    */
   public void awaitOutputCommit() {
     OutcomeOrder order;
@@ -474,21 +543,25 @@ public final class BranchJournal {
     }
   }
 
-  /** The type that the signal's payload will be decoded as, or null if the thread is not waiting for that signal. */
+  /**
+   * The type that the signal's payload will be decoded as, or null if the thread is not waiting for
+   * that signal.
+   */
   public @Nullable Type awaitedSignalType(String signal) {
     Branch.AwaitedEvent present = awaited;
     return present == null ? null : present.signalType(signal);
   }
 
-  // ---------------------------------------------------------------- under the run's lock: applied state
+  // ---------------------------------------------------------------- under the run's lock: applied
+  // state
 
   BranchHead head() {
     return head;
   }
 
   /**
-   * Advances the head, but never moves it back: a head that was read from the store may be ahead of the apply thread's
-   * notifications.
+   * Advances the head, but never moves it back: a head that was read from the store may be ahead of
+   * the apply thread's notifications.
    */
   void advanceHead(BranchHead changed) {
     if (changed.next() >= head.next()) {
@@ -502,7 +575,9 @@ public final class BranchJournal {
     clearTail();
   }
 
-  /** Buffers applied entries for the thread, or clears the buffer if they would exceed its limits. */
+  /**
+   * Buffers applied entries for the thread, or clears the buffer if they would exceed its limits.
+   */
   void publish(List<JournalEntry> entries) {
     long bytes = tailBytes;
     for (JournalEntry entry : entries) {
@@ -525,8 +600,8 @@ public final class BranchJournal {
   }
 
   /**
-   * Moves the buffered entries to the thread. Returns whether the journal has new entries; {@link #readFromStore} loads those
-   * that were not buffered.
+   * Moves the buffered entries to the thread. Returns whether the journal has new entries; {@link
+   * #readFromStore} loads those that were not buffered.
    */
   private boolean takeTail() {
     appliedEnd = head.next();
@@ -548,11 +623,15 @@ public final class BranchJournal {
 
   /** Like {@link #isAtEnd}, for callers on other threads. */
   boolean hasReplayedAll() {
-    // The position is confined to the branch's thread. Reading the atomic counter first makes it visible.
+    // The position is confined to the branch's thread. Reading the atomic counter first makes it
+    // visible.
     return branch.incarnation().positionCount() >= 0 && isAtEnd();
   }
 
-  /** Whether the branch is active, or can become so: it is at the end of its journal and this node is active. */
+  /**
+   * Whether the branch is active, or can become so: it is at the end of its journal and this node
+   * is active.
+   */
   private boolean canProduce() {
     return hasBeenActive() || host.isActive() && isAtEnd();
   }
@@ -581,7 +660,8 @@ public final class BranchJournal {
     return author != null;
   }
 
-  // ---------------------------------------------------------------- under the run's lock: appending
+  // ---------------------------------------------------------------- under the run's lock:
+  // appending
 
   /** The author of this branch's outcomes. The branch must be active. */
   Author author() {
@@ -596,8 +676,8 @@ public final class BranchJournal {
   }
 
   /**
-   * Whether this incarnation produced the outcome before {@code position}. If so, once that outcome has committed, no
-   * other incarnation can have reached {@code position} earlier.
+   * Whether this incarnation produced the outcome before {@code position}. If so, once that outcome
+   * has committed, no other incarnation can have reached {@code position} earlier.
    */
   public boolean followsOwnOutcome(long position) {
     return base < position - 1;
@@ -623,7 +703,10 @@ public final class BranchJournal {
     updateOutcomeOrder();
   }
 
-  /** Holds a single outcome back until the next one is produced, the thread waits, or the linger time expires. */
+  /**
+   * Holds a single outcome back until the next one is produced, the thread waits, or the linger
+   * time expires.
+   */
   private void linger() {
     if (inFlight.isEmpty() && batch.size() == 1) {
       lingering = true;
@@ -679,7 +762,13 @@ public final class BranchJournal {
         new Proposal(
             CommandCodec.encode(
                 new Command.Intent(
-                    services.clock().nowMs(), host.info().run(), host.info().slot(), branch.path(), author(), base, position)),
+                    services.clock().nowMs(),
+                    host.info().run(),
+                    host.info().slot(),
+                    branch.path(),
+                    author(),
+                    base,
+                    position)),
             position,
             0,
             OutcomeOrder.NONE));
@@ -699,10 +788,14 @@ public final class BranchJournal {
 
   /** Whether the unconfirmed outcomes have reached their limit, so that the thread has to wait. */
   private boolean isWindowFull() {
-    return lastProduced - lastConfirmed >= MAX_UNCONFIRMED || inFlightBytes + batchBytes >= MAX_UNCONFIRMED_BYTES;
+    return lastProduced - lastConfirmed >= MAX_UNCONFIRMED
+        || inFlightBytes + batchBytes >= MAX_UNCONFIRMED_BYTES;
   }
 
-  /** Returns whether another outcome may be produced. If not, sends the batch so that capacity is freed. */
+  /**
+   * Returns whether another outcome may be produced. If not, sends the batch so that capacity is
+   * freed.
+   */
   private boolean flushUnlessWindowOpen() {
     if (!isWindowFull()) {
       return true;
@@ -711,9 +804,13 @@ public final class BranchJournal {
     return false;
   }
 
-  // ---------------------------------------------------------------- under the run's lock: proposals in flight
+  // ---------------------------------------------------------------- under the run's lock:
+  // proposals in flight
 
-  /** Called when this incarnation's outcomes for these positions have been applied. Sends the next batch. */
+  /**
+   * Called when this incarnation's outcomes for these positions have been applied. Sends the next
+   * batch.
+   */
   void onConfirmed(long first, long last) {
     lastConfirmed = last;
     onProposalApplied(first);
@@ -739,7 +836,10 @@ public final class BranchJournal {
     return lastProduced == lastConfirmed;
   }
 
-  /** Called when the proposal that starts at {@code position} has been applied, whether accepted or rejected. */
+  /**
+   * Called when the proposal that starts at {@code position} has been applied, whether accepted or
+   * rejected.
+   */
   void onProposalApplied(long position) {
     for (Proposal proposal : inFlight) {
       if (proposal.position == position) {
@@ -843,12 +943,14 @@ public final class BranchJournal {
 
     @Override
     public void appended(long term, long index) {
-      // The result is learned when the entry is applied. Fencing rejects it if another owner has taken over.
+      // The result is learned when the entry is applied. Fencing rejects it if another owner has
+      // taken over.
     }
 
     @Override
     public boolean isWanted() {
-      return branch.incarnation().isAlive() && services.ownership().epoch(host.info().ownerSlot()) == author().epoch();
+      return branch.incarnation().isAlive()
+          && services.ownership().epoch(host.info().ownerSlot()) == author().epoch();
     }
 
     @Override

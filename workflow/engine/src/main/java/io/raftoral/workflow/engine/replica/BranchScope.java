@@ -25,10 +25,12 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The workflow-level state of one branch: its variables, handlers, versions, sagas and cancellation status.
+ * The workflow-level state of one branch: its variables, handlers, versions, sagas and cancellation
+ * status.
  *
- * <p>It also decides which operations are allowed: none inside another operation, none that waits inside a handler,
- * and none beyond the journal limit. Confined to the branch's thread unless noted otherwise.
+ * <p>It also decides which operations are allowed: none inside another operation, none that waits
+ * inside a handler, and none beyond the journal limit. Confined to the branch's thread unless noted
+ * otherwise.
  */
 public final class BranchScope {
   private final Branch branch;
@@ -36,18 +38,24 @@ public final class BranchScope {
   private final RunLimits limits;
   private final @Nullable BranchScope parent;
 
-  /** Also read by an effect that runs on a separate thread, and by queries. Allocated on first use. */
+  /**
+   * Also read by an effect that runs on a separate thread, and by queries. Allocated on first use.
+   */
   private volatile Map<String, ReplicatedVar<?>> variables = Map.of();
 
   /** Keyed by signal or update name. Copied on write, read by any thread. */
   private volatile Map<String, Handler> handlers = Map.of();
 
   /**
-   * The versions that the branch has looked up, by change ID. Allocated on first use, since few workflows have any.
+   * The versions that the branch has looked up, by change ID. Allocated on first use, since few
+   * workflows have any.
    */
   private Map<String, Integer> versions = Map.of();
 
-  /** The signals and updates that an ancestor handles. It continues to do so while it waits for this branch. */
+  /**
+   * The signals and updates that an ancestor handles. It continues to do so while it waits for this
+   * branch.
+   */
   private final Set<String> handledByAncestors;
 
   /** The latest time that this branch has observed, so that its clock never goes backwards. */
@@ -65,16 +73,24 @@ public final class BranchScope {
   /** The error message, set once the journal is full. */
   private @Nullable String limitReached;
 
-  /** The error message, set once the extra journal capacity for saga compensation is exhausted too. */
+  /**
+   * The error message, set once the extra journal capacity for saga compensation is exhausted too.
+   */
   private @Nullable String compensationLimitReached;
 
-  /** Whether the cancellation of the run or an ancestor has been delivered. It does not interrupt later operations. */
+  /**
+   * Whether the cancellation of the run or an ancestor has been delivered. It does not interrupt
+   * later operations.
+   */
   private boolean outerCancelDelivered;
 
   /** Whether this branch's own cancellation has been delivered. */
   private boolean ownCancelDelivered;
 
-  /** The number of nested sagas that are compensating. No cancellation is delivered until it is zero. */
+  /**
+   * The number of nested sagas that are compensating. No cancellation is delivered until it is
+   * zero.
+   */
   private int compensationDepth;
 
   /** Whether this branch was forked by a compensation in an ancestor. */
@@ -97,7 +113,12 @@ public final class BranchScope {
       Consumer<@Nullable Object> validator,
       Function<@Nullable Object, @Nullable Object> code) {}
 
-  BranchScope(Branch branch, RunHost host, RunServices services, @Nullable BranchScope parent, long latestMs) {
+  BranchScope(
+      Branch branch,
+      RunHost host,
+      RunServices services,
+      @Nullable BranchScope parent,
+      long latestMs) {
     this.branch = branch;
     this.host = host;
     limits = services.config().limits();
@@ -110,10 +131,15 @@ public final class BranchScope {
       handledByAncestors.addAll(parent.handledNames());
     }
     forkedByCompensation = parent != null && parent.isCompensating();
-    outerCancelDelivered = parent != null && (parent.outerCancelDelivered || parent.ownCancelDelivered || parent.compensationDepth > 0);
+    outerCancelDelivered =
+        parent != null
+            && (parent.outerCancelDelivered
+                || parent.ownCancelDelivered
+                || parent.compensationDepth > 0);
   }
 
-  // -------------------------------------------------------------------------------- allowed operations
+  // -------------------------------------------------------------------------------- allowed
+  // operations
 
   /** Throws if {@code operation} is not allowed now. */
   void checkAllowed(Operation operation) {
@@ -124,7 +150,12 @@ public final class BranchScope {
     }
     if (runningHandler != null && operation.isCancellable()) {
       throw new IllegalStateException(
-          "\"" + operation.describe() + "\" in the handler of \"" + runningHandler + "\" of " + host.info().workflowId()
+          "\""
+              + operation.describe()
+              + "\" in the handler of \""
+              + runningHandler
+              + "\" of "
+              + host.info().workflowId()
               + ": a handler may change variables but must not wait; move this call to the workflow's main code");
     }
   }
@@ -134,7 +165,10 @@ public final class BranchScope {
     String inside = describeEnclosingCall();
     if (inside != null) {
       throw new IllegalStateException(
-          "a durable operation was called inside \"" + inside + "\" of " + host.info().workflowId()
+          "a durable operation was called inside \""
+              + inside
+              + "\" of "
+              + host.info().workflowId()
               + "; effects, computations and interceptors may not use the workflow's context");
     }
   }
@@ -145,14 +179,22 @@ public final class BranchScope {
       EffectContext effect = Current.EFFECT.get();
       return Operation.Effect.describe(effect.effect(), effect.attempt());
     }
-    return executingOperation != null ? executingOperation.describe() : inInterceptor ? "an interceptor" : null;
+    return executingOperation != null
+        ? executingOperation.describe()
+        : inInterceptor ? "an interceptor" : null;
   }
 
-  /** Executes an operation on this node and returns its outcome. No other operation may start meanwhile. */
+  /**
+   * Executes an operation on this node and returns its outcome. No other operation may start
+   * meanwhile.
+   */
   Outcome execute(Operation operation, Supplier<Outcome> action) {
     if (isJournalFull()) {
       return new Outcome.LimitReached(
-          "the journal of " + host.info().workflowId() + " has reached its limit of " + maxJournal()
+          "the journal of "
+              + host.info().workflowId()
+              + " has reached its limit of "
+              + maxJournal()
               + " positions; split the work into several runs");
     }
     executingOperation = operation;
@@ -176,7 +218,8 @@ public final class BranchScope {
 
   /** Whether the journal has no capacity for another operation. */
   public boolean isJournalFull() {
-    // Two positions are reserved, for LimitReached and the run's end. A timer that fires may use one more.
+    // Two positions are reserved, for LimitReached and the run's end. A timer that fires may use
+    // one more.
     return branch.incarnation().positionCount() + 2 >= maxJournal();
   }
 
@@ -185,12 +228,18 @@ public final class BranchScope {
     return hasCompensationCapacity() ? 2L * limits.maxJournal() : limits.maxJournal();
   }
 
-  /** Whether the branch is compensating and gets extra journal capacity. Runs of the first format get none. */
+  /**
+   * Whether the branch is compensating and gets extra journal capacity. Runs of the first format
+   * get none.
+   */
   private boolean hasCompensationCapacity() {
     return isCompensating() && host.info().format() != Format.FIRST;
   }
 
-  /** Delivers an outcome to the workflow code: returns it, or throws if it is a cancellation or a reached limit. */
+  /**
+   * Delivers an outcome to the workflow code: returns it, or throws if it is a cancellation or a
+   * reached limit.
+   */
   Outcome deliver(Outcome outcome) {
     switch (outcome) {
       case Outcome.LimitReached reached -> {
@@ -211,20 +260,26 @@ public final class BranchScope {
     return outcome;
   }
 
-  // -------------------------------------------------------------------------------- cancellation and sagas
+  // -------------------------------------------------------------------------------- cancellation
+  // and sagas
 
   /** The reason of a cancellation that has not been delivered and can be now, or null. */
   public @Nullable String pendingCancel() {
     if (compensationDepth > 0) {
       return null;
     }
-    String outer = outerCancelDelivered ? null : parent == null ? host.cancelReason() : parent.requestedCancelReason();
+    String outer =
+        outerCancelDelivered
+            ? null
+            : parent == null ? host.cancelReason() : parent.requestedCancelReason();
     return outer != null ? outer : ownCancelDelivered ? null : ownCancelReason;
   }
 
   private @Nullable String requestedCancelReason() {
     String own = ownCancelReason;
-    return own != null ? own : parent == null ? host.cancelReason() : parent.requestedCancelReason();
+    return own != null
+        ? own
+        : parent == null ? host.cancelReason() : parent.requestedCancelReason();
   }
 
   /** Records that the cancellation has been delivered to the workflow code. */
@@ -234,10 +289,12 @@ public final class BranchScope {
   }
 
   /**
-   * Runs the steps of a saga, and its compensations if they fail. The saga needs no journal entry of its own: replay
-   * registers the compensations again, and they perform operations like any other code.
+   * Runs the steps of a saga, and its compensations if they fail. The saga needs no journal entry
+   * of its own: replay registers the compensations again, and they perform operations like any
+   * other code.
    */
-  public <T extends @Nullable Object, E extends Exception> T runSaga(Saga.Steps<T, E> steps) throws E {
+  public <T extends @Nullable Object, E extends Exception> T runSaga(Saga.Steps<T, E> steps)
+      throws E {
     ArrayDeque<Saga.Compensation> compensations = new ArrayDeque<>();
     branch.incarnation().openSaga(branch);
     try {
@@ -274,7 +331,10 @@ public final class BranchScope {
         }
         if (branch.journal().isLive()) {
           // Code that catches the original failure may never inspect its suppressed exceptions.
-          branch.services().logFailure("a compensation of " + host.info().workflowId(), Result.Failure.of(failed));
+          branch
+              .services()
+              .logFailure(
+                  "a compensation of " + host.info().workflowId(), Result.Failure.of(failed));
         }
       }
     }
@@ -292,12 +352,16 @@ public final class BranchScope {
     return outerCancelDelivered || ownCancelDelivered;
   }
 
-  /** Requests the cancellation of this branch, because another branch has decided the join. Any thread. */
+  /**
+   * Requests the cancellation of this branch, because another branch has decided the join. Any
+   * thread.
+   */
   public void cancel(String reason) {
     ownCancelReason = reason;
   }
 
-  // ---------------------------------------------------------------- handlers, versions and variables
+  // ---------------------------------------------------------------- handlers, versions and
+  // variables
 
   public void registerHandler(String name, Handler handler) {
     Map<String, Handler> more = new TreeMap<>(handlers);
@@ -310,7 +374,10 @@ public final class BranchScope {
     return handlers.get(name);
   }
 
-  /** The sorted names of the signals and updates that this branch handles. The returned set never changes. */
+  /**
+   * The sorted names of the signals and updates that this branch handles. The returned set never
+   * changes.
+   */
   public Set<String> handledNames() {
     return handlers.keySet();
   }
@@ -321,8 +388,8 @@ public final class BranchScope {
   }
 
   /**
-   * The values that a branch or effect started now inherits from this branch and its ancestors. Called on the branch's
-   * thread.
+   * The values that a branch or effect started now inherits from this branch and its ancestors.
+   * Called on the branch's thread.
    */
   public InheritedVariables captureInheritedVariables() {
     InheritedVariables above = InheritedVariables.current();
@@ -330,7 +397,9 @@ public final class BranchScope {
       return above;
     }
     Map<String, InheritedVariables.Inherited> own = new TreeMap<>();
-    variables.forEach((name, variable) -> own.put(name, new InheritedVariables.Inherited(variable, variable.get())));
+    variables.forEach(
+        (name, variable) ->
+            own.put(name, new InheritedVariables.Inherited(variable, variable.get())));
     return above.with(own);
   }
 

@@ -2,7 +2,10 @@ package io.raftoral.workflow.engine.replica;
 
 import io.raftoral.workflow.payload.TypedValue;
 
-/** Unwinds workflow code that continues as a new run. It is an error, so that ordinary catch blocks let it pass. */
+/**
+ * Unwinds workflow code that continues as a new run. It is an error, so that ordinary catch blocks
+ * let it pass.
+ */
 public final class ContinueAsNew extends Error {
   private static final long serialVersionUID = 1L;
 

@@ -15,23 +15,26 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets side effects run only while this process holds its {@link ExecutionLease}: the owner lease or, if the cluster has no
- * owners, the leader lease. Also enforces the rule <b>Transfer</b>, and counts running and abandoned effects.
+ * Lets side effects run only while this process holds its {@link ExecutionLease}: the owner lease
+ * or, if the cluster has no owners, the leader lease. Also enforces the rule <b>Transfer</b>, and
+ * counts running and abandoned effects.
  *
- * <p>The lease limits in time what the journal's rules cannot prevent: two nodes running a workflow's effects
- * concurrently. An effect starts only while enough of the lease remains, and effects in flight are interrupted when it
- * ends. One timer serves all effects.
+ * <p>The lease limits in time what the journal's rules cannot prevent: two nodes running a
+ * workflow's effects concurrently. An effect starts only while enough of the lease remains, and
+ * effects in flight are interrupted when it ends. One timer serves all effects.
  *
- * <p><b>Look again.</b> A process that was paused finds its lease expired, although usually no other node has taken
- * over. The guard therefore tries to renew the lease ({@link ExecutionLease#renewNow}) before it interrupts effects. A node that
- * was not paused does so early enough to interrupt them before the lease ends. After a pause, its effects may overlap
- * with another node's until the renewal fails.
+ * <p><b>Look again.</b> A process that was paused finds its lease expired, although usually no
+ * other node has taken over. The guard therefore tries to renew the lease ({@link
+ * ExecutionLease#renewNow}) before it interrupts effects. A node that was not paused does so early
+ * enough to interrupt them before the lease ends. After a pause, its effects may overlap with
+ * another node's until the renewal fails.
  *
- * <p><b>Grace period.</b> The guard reports the slots with long-running effects. Where the lease grants a
- * grace period, a lapsed lease only keeps new effects from starting; running ones are
+ * <p><b>Grace period.</b> The guard reports the slots with long-running effects. Where the lease
+ * grants a grace period, a lapsed lease only keeps new effects from starting; running ones are
  * interrupted when the grace period ends.
  *
- * <p>Locking: callers may hold a run's lock. The guard releases its own lock before it calls into runs.
+ * <p>Locking: callers may hold a run's lock. The guard releases its own lock before it calls into
+ * runs.
  */
 public final class EffectGuard {
   /** The interval at which a missing or expiring lease is checked. */
@@ -40,20 +43,26 @@ public final class EffectGuard {
   /** How long slots that are ready for handoff are collected into one batch. */
   private static final long HANDOFF_BATCH_MS = 2;
 
-  /** The longest interval between lease checks while effects run. A lease can be revoked before it expires. */
+  /**
+   * The longest interval between lease checks while effects run. A lease can be revoked before it
+   * expires.
+   */
   static final long MAX_RECHECK_MS = 50;
 
   /** How long before its expiry the guard tries to renew the lease. */
   private static final long RENEW_BEFORE_EXPIRY_NANOS = 30_000_000;
 
   /**
-   * After a pause, how many checks, {@link #RECHECK_MS} apart, wait for the renewal response. This is a count and not
-   * a duration because the process may be paused again. A busy machine responds slowly, and a newly elected leader
-   * usually makes itself known first.
+   * After a pause, how many checks, {@link #RECHECK_MS} apart, wait for the renewal response. This
+   * is a count and not a duration because the process may be paused again. A busy machine responds
+   * slowly, and a newly elected leader usually makes itself known first.
    */
   static final int MAX_RENEWAL_CHECKS = 20;
 
-  /** The maximum number of abandoned bodies. Beyond it, workflows keep waiting for bodies that ignore interrupts. */
+  /**
+   * The maximum number of abandoned bodies. Beyond it, workflows keep waiting for bodies that
+   * ignore interrupts.
+   */
   static final int MAX_ABANDONED = 100;
 
   private static final long NANOS_PER_MS = 1_000_000;
@@ -69,6 +78,7 @@ public final class EffectGuard {
 
   /** Branches waiting to start an effect, in arrival order. */
   private final Set<Branch> waiting = new LinkedHashSet<>();
+
   private long transferredTerm = NO_TERM;
 
   /** Branches waiting to start an effect in a term whose leadership was transferred. */
@@ -93,6 +103,7 @@ public final class EffectGuard {
 
   /** Whether this node is shutting down and leaves at-most-once effects to its successor. */
   private volatile boolean draining;
+
   private volatile boolean drainingAll;
 
   /** The term or epoch of the most recent try to start an effect. */
@@ -111,7 +122,10 @@ public final class EffectGuard {
     /** The renewal requested since the deadline came near, or null. */
     private @Nullable Renewal renewal;
 
-    /** Requests a renewal if the deadline is near, and adds {@code effects} to {@code lost} if the renewal failed. */
+    /**
+     * Requests a renewal if the deadline is near, and adds {@code effects} to {@code lost} if the
+     * renewal failed.
+     */
     void check(long leftNanos, List<Branch> effects, List<Renewal> renewals, List<Branch> lost) {
       if (leftNanos > RENEW_BEFORE_EXPIRY_NANOS || effects.isEmpty()) {
         renewal = null;
@@ -127,7 +141,10 @@ public final class EffectGuard {
 
   /** A pending request to renew the lease. */
   private static final class Renewal {
-    /** Whether the request was sent before the lease expired. If so, the response must also arrive before then. */
+    /**
+     * Whether the request was sent before the lease expired. If so, the response must also arrive
+     * before then.
+     */
     final boolean sentBeforeExpiry;
 
     int checks;
@@ -145,8 +162,8 @@ public final class EffectGuard {
   }
 
   /**
-   * The number of abandoned bodies: they ignored the interrupt after a timeout, a cancellation or the loss of the
-   * lease, and are still running.
+   * The number of abandoned bodies: they ignored the interrupt after a timeout, a cancellation or
+   * the loss of the lease, and are still running.
    */
   private final AtomicInteger abandonedCount = new AtomicInteger();
 
@@ -159,8 +176,8 @@ public final class EffectGuard {
   }
 
   /**
-   * Registers an effect as running if it may start. Otherwise returns false, and the branch is woken when it should
-   * retry. No effect starts in a term whose leadership was transferred.
+   * Registers an effect as running if it may start. Otherwise returns false, and the branch is
+   * woken when it should retry. No effect starts in a term whose leadership was transferred.
    *
    * @param term the term or epoch in which the effect would run
    */
@@ -181,7 +198,8 @@ public final class EffectGuard {
       }
       activeTerm = term;
       if (leaseLeftNanos() > 0) {
-        // Checked after the lease: a change of the owner table can make a lease valid before this run has learned that
+        // Checked after the lease: a change of the owner table can make a lease valid before this
+        // run has learned that
         // it belongs to another process.
         if (!lease.covers(slot(branch), term)) {
           return false;
@@ -196,7 +214,10 @@ public final class EffectGuard {
     }
   }
 
-  /** Wakes the branches blocked by a leadership transfer. That block does not apply once workflows have owners. */
+  /**
+   * Wakes the branches blocked by a leadership transfer. That block does not apply once workflows
+   * have owners.
+   */
   public void onOwnershipChanged() {
     List<Branch> again;
     try (ShortLock _ = lock.hold()) {
@@ -219,7 +240,8 @@ public final class EffectGuard {
   /**
    * Stops starting at-most-once effects, because they might not finish before the node shuts down.
    *
-   * @param all whether to stop starting all other effects too, because other processes take over the workflows
+   * @param all whether to stop starting all other effects too, because other processes take over
+   *     the workflows
    */
   public void drain(boolean all) {
     draining = true;
@@ -249,7 +271,8 @@ public final class EffectGuard {
   }
 
   /**
-   * Prevents effects from starting in those of the {@code wanted} slots that have no running effect.
+   * Prevents effects from starting in those of the {@code wanted} slots that have no running
+   * effect.
    *
    * @return the slots that were newly blocked
    */
@@ -263,7 +286,10 @@ public final class EffectGuard {
     }
   }
 
-  /** Replaces the set of slots to hand off once no effect runs in them. The request expires at {@code untilNanos}. */
+  /**
+   * Replaces the set of slots to hand off once no effect runs in them. The request expires at
+   * {@code untilNanos}.
+   */
   public void setPendingHandoff(BitSet slots, long untilNanos) {
     try (ShortLock _ = lock.hold()) {
       pendingHandoffSlots = (BitSet) slots.clone();
@@ -309,8 +335,8 @@ public final class EffectGuard {
   }
 
   /**
-   * Marks the branch's slot as ready if its handoff is pending and no effect runs in it. The branch must have no
-   * effect in flight.
+   * Marks the branch's slot as ready if its handoff is pending and no effect runs in it. The branch
+   * must have no effect in flight.
    *
    * @return true if the slot was marked, so the branch must not start its effect
    */
@@ -387,9 +413,9 @@ public final class EffectGuard {
   }
 
   /**
-   * Interrupts all effects before a leadership transfer. Rule <b>Transfer</b>: no effect starts again in that term,
-   * because the message that makes the successor campaign bypasses the lease and may arrive after the transfer was
-   * aborted.
+   * Interrupts all effects before a leadership transfer. Rule <b>Transfer</b>: no effect starts
+   * again in that term, because the message that makes the successor campaign bypasses the lease
+   * and may arrive after the transfer was aborted.
    */
   public void stopForLeadershipTransfer(long term) {
     List<Branch> stopped;
@@ -401,21 +427,25 @@ public final class EffectGuard {
   }
 
   /**
-   * Returns the remaining lease for the term in which this node is active. It may lead a later term by now, with
-   * another leader in between.
+   * Returns the remaining lease for the term in which this node is active. It may lead a later term
+   * by now, with another leader in between.
    */
   private long leaseLeftNanos() {
     return leftNanos(lease.expiryNanos(activeTerm));
   }
 
   private long leftNanos(long until) {
-    // Instants of a monotonic clock are compared by their difference; the value for "no lease" is not an instant.
+    // Instants of a monotonic clock are compared by their difference; the value for "no lease" is
+    // not an instant.
     return until == Long.MIN_VALUE ? -1 : until - runtime.nanoTime() - marginNanos;
   }
 
   private void scheduleLeaseCheck() {
     if (timer == null && !(running.isEmpty() && waiting.isEmpty())) {
-      long leftMs = running.isEmpty() || !waiting.isEmpty() ? 0 : (leaseLeftNanos() - RENEW_BEFORE_EXPIRY_NANOS) / NANOS_PER_MS;
+      long leftMs =
+          running.isEmpty() || !waiting.isEmpty()
+              ? 0
+              : (leaseLeftNanos() - RENEW_BEFORE_EXPIRY_NANOS) / NANOS_PER_MS;
       timer = runtime.schedule(Math.clamp(leftMs, RECHECK_MS, MAX_RECHECK_MS), this::checkLease);
     }
   }
@@ -438,7 +468,9 @@ public final class EffectGuard {
       List<Branch> withGrace = new ArrayList<>();
       List<Branch> withoutGrace = new ArrayList<>();
       if (leftNanos <= RENEW_BEFORE_EXPIRY_NANOS) {
-        running.keySet().forEach(who -> (grace.slots().get(slot(who)) ? withGrace : withoutGrace).add(who));
+        running
+            .keySet()
+            .forEach(who -> (grace.slots().get(slot(who)) ? withGrace : withoutGrace).add(who));
       }
       leaseExpiry.check(leftNanos, withoutGrace, renewals, lost);
       graceExpiry.check(leftNanos(grace.untilNanos()), withGrace, renewals, lost);
@@ -453,7 +485,10 @@ public final class EffectGuard {
     ready.forEach(branch -> branch.wakeUp());
   }
 
-  /** Returns null if they were reported a moment ago. The last check, after all effects have ended, always reports. */
+  /**
+   * Returns null if they were reported a moment ago. The last check, after all effects have ended,
+   * always reports.
+   */
   private @Nullable BitSet longRunningSlotsIfDue() {
     long nowNanos = runtime.nanoTime();
     if (!running.isEmpty() && nowNanos - reportedNanos < MAX_RECHECK_MS * NANOS_PER_MS) {

@@ -9,7 +9,10 @@ import io.raftoral.workflow.engine.state.model.RunHead.BranchHead;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Implements one call of {@code nextEffectIs}: searches a branch's journal ahead of its thread, and records nothing. */
+/**
+ * Implements one call of {@code nextEffectIs}: searches a branch's journal ahead of its thread, and
+ * records nothing.
+ */
 public final class EffectLookahead {
   private final Branch branch;
   private final RunHost host;
@@ -19,8 +22,8 @@ public final class EffectLookahead {
   private long next;
 
   /**
-   * The only branch of the last fork, or null. An at-most-once effect runs in such a branch if the workflow has
-   * handlers.
+   * The only branch of the last fork, or null. An at-most-once effect runs in such a branch if the
+   * workflow has handlers.
    */
   private @Nullable BranchPath forked;
 
@@ -37,7 +40,10 @@ public final class EffectLookahead {
     }
   }
 
-  /** Returns whether the next recorded effect has this name. A shadow waits until the journal decides it. */
+  /**
+   * Returns whether the next recorded effect has this name. A shadow waits until the journal
+   * decides it.
+   */
   public static boolean nextEffectIs(Branch branch, String name) {
     branch.incarnation().checkAlive();
     return !branch.journal().hasBeenActive() && new EffectLookahead(branch, name).search();
@@ -89,7 +95,8 @@ public final class EffectLookahead {
   private @Nullable Boolean answerFor(Outcome outcome) {
     return switch (outcome) {
       case Outcome.EffectDone effect -> effect.name().equals(name);
-      case Outcome.Cancelled _, Outcome.LimitReached _, Outcome.Ended _, Outcome.BranchEnded _ -> Boolean.FALSE;
+      case Outcome.Cancelled _, Outcome.LimitReached _, Outcome.Ended _, Outcome.BranchEnded _ ->
+          Boolean.FALSE;
       default -> null;
     };
   }
@@ -111,8 +118,8 @@ public final class EffectLookahead {
   }
 
   /**
-   * An intent does not name its effect. It counts as the named one: if another effect took its position, an
-   * at-most-once effect could run twice.
+   * An intent does not name its effect. It counts as the named one: if another effect took its
+   * position, an at-most-once effect could run twice.
    */
   private boolean answerAtEndOfJournal() {
     Boolean inFork = searchFork();
@@ -122,7 +129,8 @@ public final class EffectLookahead {
   }
 
   private List<JournalEntry> read(BranchPath path, long from, long end) {
-    List<JournalEntry> entries = branch.services().reader().journal(host.info(), path, from, end, BranchJournal.READ_AHEAD);
+    List<JournalEntry> entries =
+        branch.services().reader().journal(host.info(), path, from, end, BranchJournal.READ_AHEAD);
     if (entries.isEmpty()) {
       host.closeAndDiscard();
       throw new Incarnation.ThreadDiscarded("the run was removed");

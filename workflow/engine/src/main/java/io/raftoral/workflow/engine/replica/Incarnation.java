@@ -25,11 +25,13 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * The threads of a run's branches on this node, from their creation until they are discarded together.
+ * The threads of a run's branches on this node, from their creation until they are discarded
+ * together.
  *
- * <p>An incarnation starts passive: its branches read outcomes from their journals. When the first branch becomes
- * active, the incarnation gets an {@code Author}, which consists of the epoch and its number. It never becomes passive
- * again: it finishes the run, or is discarded and replaced by another incarnation.
+ * <p>An incarnation starts passive: its branches read outcomes from their journals. When the first
+ * branch becomes active, the incarnation gets an {@code Author}, which consists of the epoch and
+ * its number. It never becomes passive again: it finishes the run, or is discarded and replaced by
+ * another incarnation.
  */
 public final class Incarnation {
   private static final Logger LOG = QueuedLog.of(Incarnation.class);
@@ -43,8 +45,9 @@ public final class Incarnation {
   private final RunProgram.Execution execution;
 
   /**
-   * Unwinds a thread whose incarnation was discarded. It is an {@link Error}, so that ordinary catch blocks let it
-   * pass. Swallowing it has no effect: every later operation throws it again, and the code's result is ignored.
+   * Unwinds a thread whose incarnation was discarded. It is an {@link Error}, so that ordinary
+   * catch blocks let it pass. Swallowing it has no effect: every later operation throws it again,
+   * and the code's result is ignored.
    */
   public static final class ThreadDiscarded extends Error {
     private static final long serialVersionUID = 1L;
@@ -66,22 +69,27 @@ public final class Incarnation {
   /** Null until the incarnation is started. */
   private @Nullable Branch main;
 
-  /** All branches, including the main one. Null until the first fork, since most runs never fork. */
+  /**
+   * All branches, including the main one. Null until the first fork, since most runs never fork.
+   */
   private @Nullable TreeMap<BranchPath, Branch> forked;
 
   private @Nullable Author author;
 
   /**
-   * The sequence numbers of the signals that this incarnation has received. They may still be in the applied inbox.
+   * The sequence numbers of the signals that this incarnation has received. They may still be in
+   * the applied inbox.
    */
   private Set<Long> claimedSignals = Set.of();
 
-  /** The branches that wait for a child, by the child's workflow ID. Some may have stopped waiting. */
+  /**
+   * The branches that wait for a child, by the child's workflow ID. Some may have stopped waiting.
+   */
   private Map<String, Set<Branch>> waitingForChild = Map.of();
 
   /**
-   * The branches that are about to be forked. Each function updates a head that was read from the store with what has
-   * been applied since the branch was registered here.
+   * The branches that are about to be forked. Each function updates a head that was read from the
+   * store with what has been applied since the branch was registered here.
    */
   private Map<BranchPath, UnaryOperator<BranchHead>> pendingForks = Map.of();
 
@@ -91,7 +99,10 @@ public final class Incarnation {
   /** Growth of its estimated size that the memory budget has not been charged yet. */
   private final AtomicLong unchargedBytes = new AtomicLong();
 
-  /** Why this incarnation was discarded, or null. Written under the lock; also read without it, to stop early. */
+  /**
+   * Why this incarnation was discarded, or null. Written under the lock; also read without it, to
+   * stop early.
+   */
   private volatile @Nullable String discardReason;
 
   /** Whether the code has run to its end. */
@@ -138,7 +149,10 @@ public final class Incarnation {
     positionCount.incrementAndGet();
   }
 
-  /** Adjusts the memory estimate by a change, positive or negative, in the JSON size of the workflow's values. */
+  /**
+   * Adjusts the memory estimate by a change, positive or negative, in the JSON size of the
+   * workflow's values.
+   */
   public void chargeJsonBytes(long bytes) {
     chargeBytes(Residency.DECODED_FACTOR * bytes);
   }
@@ -154,7 +168,10 @@ public final class Incarnation {
     }
   }
 
-  /** Registers a saga that a branch opens. Does not return if the run is about to be ended by its timeout. */
+  /**
+   * Registers a saga that a branch opens. Does not return if the run is about to be ended by its
+   * timeout.
+   */
   void openSaga(Branch branch) {
     branch.parkUntil(
         () -> {
@@ -171,7 +188,10 @@ public final class Incarnation {
     }
   }
 
-  /** Claims a signal for the calling branch. Returns false if a branch of this incarnation has already received it. */
+  /**
+   * Claims a signal for the calling branch. Returns false if a branch of this incarnation has
+   * already received it.
+   */
   public boolean tryClaimSignal(long sequence) {
     try (ShortLock _ = host.hold()) {
       if (claimedSignals.isEmpty()) {
@@ -188,20 +208,29 @@ public final class Incarnation {
     }
   }
 
-  /** Blocks the replica after an engine failure. Failures of workflow code are results and do not come here. */
+  /**
+   * Blocks the replica after an engine failure. Failures of workflow code are results and do not
+   * come here.
+   */
   void onEngineFailure(Throwable unexpected) {
-    LOG.error("the engine failed while it ran {} on node {}", host.info(), services.config().node(), unexpected);
+    LOG.error(
+        "the engine failed while it ran {} on node {}",
+        host.info(),
+        services.config().node(),
+        unexpected);
     try (ShortLock _ = host.hold()) {
       if (retainIfNeeded()) {
         host.block(
             RunProblem.of(
-                RunProblem.Kind.ENGINE_FAILURE, "the engine failed while it ran this replica: " + unexpected));
+                RunProblem.Kind.ENGINE_FAILURE,
+                "the engine failed while it ran this replica: " + unexpected));
       }
     }
   }
 
   /**
-   * Blocks the replica because a value cannot be decrypted or encrypted, and rebuilds it once {@code again} succeeds.
+   * Blocks the replica because a value cannot be decrypted or encrypted, and rebuilds it once
+   * {@code again} succeeds.
    */
   void blockOnMissingKey(PayloadException why, Supplier<?> probe) {
     try (ShortLock _ = host.hold()) {
@@ -215,8 +244,8 @@ public final class Incarnation {
   }
 
   /**
-   * Returns whether this incarnation is still needed, and so should be reported as blocked. The shadow of a finished
-   * run is discarded instead. Requires the lock.
+   * Returns whether this incarnation is still needed, and so should be reported as blocked. The
+   * shadow of a finished run is discarded instead. Requires the lock.
    */
   private boolean retainIfNeeded() {
     if (host.isCurrent(this) && host.isClosed()) {
@@ -227,24 +256,26 @@ public final class Incarnation {
 
   private void scheduleKeyCheck(Supplier<?> probe) {
     var _ =
-        services.runtime().schedule(
-            KEY_CHECK_MS,
-            () -> {
-              if (host.isBlockedAndOpen()) {
-                try {
-                  var _ = probe.get();
-                  host.unblock(true);
-                } catch (PayloadException still) {
-                  scheduleKeyCheck(probe);
-                }
-              }
-            });
+        services
+            .runtime()
+            .schedule(
+                KEY_CHECK_MS,
+                () -> {
+                  if (host.isBlockedAndOpen()) {
+                    try {
+                      var _ = probe.get();
+                      host.unblock(true);
+                    } catch (PayloadException still) {
+                      scheduleKeyCheck(probe);
+                    }
+                  }
+                });
   }
 
   /**
-   * Registers branches that are about to be {@linkplain #fork forked}, and reads their heads. The read happens outside
-   * the run's lock: a reader may have to wait for the store and then for a carrier thread, which would stall the apply
-   * thread.
+   * Registers branches that are about to be {@linkplain #fork forked}, and reads their heads. The
+   * read happens outside the run's lock: a reader may have to wait for the store and then for a
+   * carrier thread, which would stall the apply thread.
    */
   public List<BranchHead> prepareForks(List<BranchPath> paths) {
     try (ShortLock _ = host.hold()) {
@@ -258,7 +289,8 @@ public final class Incarnation {
   }
 
   /** Handles the refusal of a proposal. Called on the driver's thread. */
-  void onProposalRefused(Branch branch, BranchJournal.Proposal proposal, ProposalResult.Reason reason) {
+  void onProposalRefused(
+      Branch branch, BranchJournal.Proposal proposal, ProposalResult.Reason reason) {
     try (ShortLock _ = host.hold()) {
       if (branch.journal().handleRefusal(proposal, reason, discardReason == null)) {
         return;
@@ -281,22 +313,28 @@ public final class Incarnation {
     }
   }
 
-  // -------------------------------------------------------------------------------- under the run's lock
+  // -------------------------------------------------------------------------------- under the
+  // run's lock
 
   /** Starts the main branch. */
   void start() {
     main = new Branch(this, host, services, BranchPath.MAIN, host.head(BranchPath.MAIN), null, 0);
-    main.start(host.info().workflowId(), () -> {
-      execution.run(host::isTimedOut);
-      mainEnded = true;
-    });
+    main.start(
+        host.info().workflowId(),
+        () -> {
+          execution.run(host::isTimedOut);
+          mainEnded = true;
+        });
   }
 
   /** Whether every branch has ended, or is parked at the end of its journal. */
   boolean hasReplayedAll() {
     return mainEnded
         || branches().stream()
-            .allMatch(branch -> branch.isFinished() || !branch.isRunning() && branch.journal().hasReplayedAll());
+            .allMatch(
+                branch ->
+                    branch.isFinished()
+                        || !branch.isRunning() && branch.journal().hasReplayedAll());
   }
 
   /** Creates a branch that was {@linkplain #prepareForks registered} before. */
@@ -313,14 +351,20 @@ public final class Incarnation {
     return branch;
   }
 
-  /** Called when outcomes have been applied to a branch that has not been created here, or has been removed. */
+  /**
+   * Called when outcomes have been applied to a branch that has not been created here, or has been
+   * removed.
+   */
   void onUnknownBranchAdvanced(BranchPath path, BranchHead head) {
     if (pendingForks.containsKey(path)) {
       pendingForks.put(path, read -> read.next() > head.next() ? read : head);
     }
   }
 
-  /** Called when an intent has been applied to a branch that has not been created here, or has been removed. */
+  /**
+   * Called when an intent has been applied to a branch that has not been created here, or has been
+   * removed.
+   */
   void onUnknownBranchIntent(BranchPath path, Author by, long position) {
     UnaryOperator<BranchHead> before = pendingForks.get(path);
     if (before != null) {
@@ -336,7 +380,10 @@ public final class Incarnation {
     }
   }
 
-  /** The order of this incarnation's outcomes. Created on first use, since a passive incarnation needs none. */
+  /**
+   * The order of this incarnation's outcomes. Created on first use, since a passive incarnation
+   * needs none.
+   */
   OutcomeOrder order() {
     OutcomeOrder present = order;
     if (present == null) {
@@ -391,14 +438,20 @@ public final class Incarnation {
     }
   }
 
-  /** Called when the run or some of its branches are cancelled. Interrupts their effects and wakes all threads. */
+  /**
+   * Called when the run or some of its branches are cancelled. Interrupts their effects and wakes
+   * all threads.
+   */
   public void onCancelRequested() {
     host.countChange();
     branches().forEach(branch -> branch.effects().interruptIfCancelled());
     wakeUp();
   }
 
-  /** Called when this incarnation's outcomes have been applied. {@code branch} is null if it has been removed. */
+  /**
+   * Called when this incarnation's outcomes have been applied. {@code branch} is null if it has
+   * been removed.
+   */
   void onConfirmed(@Nullable Branch branch, long first, long last) {
     if (branch != null) {
       branch.onConfirmed(first, last);
@@ -406,7 +459,10 @@ public final class Incarnation {
     }
   }
 
-  /** Called when the proposal that starts at {@code position} has been applied, whether accepted or rejected. */
+  /**
+   * Called when the proposal that starts at {@code position} has been applied, whether accepted or
+   * rejected.
+   */
   void onProposalApplied(BranchPath path, long position) {
     Branch branch = branch(path);
     if (branch != null) {
@@ -429,14 +485,20 @@ public final class Incarnation {
     branches().forEach(Branch::wakeUp);
   }
 
-  /** Called when the lease ends, or leadership is transferred, while an effect of this incarnation is running. */
+  /**
+   * Called when the lease ends, or leadership is transferred, while an effect of this incarnation
+   * is running.
+   */
   void onLeaseLost() {
     if (host.isCurrent(this)) {
       host.discardAndRebuild("the lease ended while an effect ran");
     }
   }
 
-  /** Discards this incarnation. Its threads unwind at their next operation, and effects in flight are interrupted. */
+  /**
+   * Discards this incarnation. Its threads unwind at their next operation, and effects in flight
+   * are interrupted.
+   */
   void discard(String why) {
     if (discardReason == null) {
       discardReason = why;
@@ -453,9 +515,9 @@ public final class Incarnation {
   }
 
   /**
-   * Registers a starting effect and returns its fencing token: that of the effects in flight, or {@code newest} if
-   * there are none. Concurrent effects reach their target in any order, so with different tokens the target could
-   * reject the older one although the owner has not changed.
+   * Registers a starting effect and returns its fencing token: that of the effects in flight, or
+   * {@code newest} if there are none. Concurrent effects reach their target in any order, so with
+   * different tokens the target could reject the older one although the owner has not changed.
    */
   long beginEffect(long newest) {
     if (runningEffects++ == 0) {
@@ -489,20 +551,26 @@ public final class Incarnation {
     return branches().stream().anyMatch(branch -> branch.effects().hasUnconfirmedAtMostOnce());
   }
 
-  /** Whether an effect would be lost or repeated if another process resumed the run from the current journals. */
+  /**
+   * Whether an effect would be lost or repeated if another process resumed the run from the current
+   * journals.
+   */
   boolean hasEffectInFlight() {
     return branches().stream().anyMatch(branch -> branch.effects().isInFlight());
   }
 
   /**
-   * Whether no thread has entries left to read. Threads usually catch up in path order, so the last is checked first.
+   * Whether no thread has entries left to read. Threads usually catch up in path order, so the last
+   * is checked first.
    */
   boolean isCaughtUp() {
-    return (forked != null ? forked.descendingMap().values() : branches()).stream().allMatch(Branch::isCaughtUp);
+    return (forked != null ? forked.descendingMap().values() : branches())
+        .stream().allMatch(Branch::isCaughtUp);
   }
 
   /** Whether every unfinished branch is waiting for an external event. */
   boolean isIdle() {
-    return branches().stream().allMatch(branch -> branch.isFinished() || branch.idleUntilMs() != Branch.NOT_IDLE);
+    return branches().stream()
+        .allMatch(branch -> branch.isFinished() || branch.idleUntilMs() != Branch.NOT_IDLE);
   }
 }

@@ -20,8 +20,8 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The deterministic part of a call that workflow code makes at a journal position. A replica that requests a different
- * operation than the recorded one has diverged.
+ * The deterministic part of a call that workflow code makes at a journal position. A replica that
+ * requests a different operation than the recorded one has diverged.
  */
 public sealed interface Operation {
 
@@ -45,7 +45,9 @@ public sealed interface Operation {
               && r.variable().equals(a.variable)
               && (!(r.result() instanceof Result.Value v) || Arrays.equals(v.json(), a.json));
       case Effect e ->
-          recorded instanceof Outcome.EffectDone r && r.name().equals(e.name) && r.attempt() == e.attempt
+          recorded instanceof Outcome.EffectDone r
+                  && r.name().equals(e.name)
+                  && r.attempt() == e.attempt
               || isHandledSignal(e.signals, recorded);
       case Compute c -> recorded instanceof Outcome.Computed r && r.name().equals(c.name);
       case SetTimer s -> recorded instanceof Outcome.TimerSet r && r.durationMs() == s.durationMs;
@@ -57,16 +59,23 @@ public sealed interface Operation {
           recorded instanceof Outcome.Answered r
               && r.requestId().equals(a.requestId)
               && isSameResult(a.result, r.result());
-      case Fork f -> recorded instanceof Outcome.Forked r && r.join() == f.join && r.children() == f.children;
-      case AwaitJoin j -> recorded instanceof Outcome.Joined || isHandledSignal(j.signals, recorded);
-      case BranchEnd b -> recorded instanceof Outcome.BranchEnded r && isSameResult(b.result, r.result());
+      case Fork f ->
+          recorded instanceof Outcome.Forked r && r.join() == f.join && r.children() == f.children;
+      case AwaitJoin j ->
+          recorded instanceof Outcome.Joined || isHandledSignal(j.signals, recorded);
+      case BranchEnd b ->
+          recorded instanceof Outcome.BranchEnded r && isSameResult(b.result, r.result());
       case StartChild c ->
           recorded instanceof Outcome.ChildStarted r
                   && r.start().workflowId().equals(c.start.workflowId())
                   && r.start().type().equals(c.start.type())
                   && Arrays.equals(r.start().input(), c.start.input())
-              || recorded instanceof Outcome.ChildEnded refused && refused.workflowId().equals(c.start.workflowId());
-      case MarkVersion v -> recorded instanceof Outcome.VersionMarked r && r.changeId().equals(v.changeId) && r.version() <= v.newest;
+              || recorded instanceof Outcome.ChildEnded refused
+                  && refused.workflowId().equals(c.start.workflowId());
+      case MarkVersion v ->
+          recorded instanceof Outcome.VersionMarked r
+              && r.changeId().equals(v.changeId)
+              && r.version() <= v.newest;
       case ReadTime t -> recorded instanceof Outcome.TimeRead;
       case GenerateUuid d -> recorded instanceof Outcome.UuidDrawn;
       case End e ->
@@ -76,15 +85,16 @@ public sealed interface Operation {
                   || r.status() == e.end.status()
                       && isSameResult(e.end.result(), r.result())
                       && r.transfersChildren() == e.end.transfersChildren()
-                  // The active node failed the run because not all members supported handing over children yet.
+                  // The active node failed the run because not all members supported handing over
+                  // children yet.
                   || e.end.transfersChildren() && r.status() == RunStatus.FAILED);
     };
   }
 
   /**
-   * Whether an outcome that does not {@linkplain #matches match} may be replayed nevertheless: a timer has another
-   * duration, or a value has gained or lost properties. The code keeps the values that it computed, and the timer keeps
-   * its recorded deadline.
+   * Whether an outcome that does not {@linkplain #matches match} may be replayed nevertheless: a
+   * timer has another duration, or a value has gained or lost properties. The code keeps the values
+   * that it computed, and the timer keeps its recorded deadline.
    */
   default boolean tolerates(Outcome recorded) {
     return switch (this) {
@@ -94,7 +104,9 @@ public sealed interface Operation {
               && r.variable().equals(a.variable)
               && isEvolved(a.value, new Result.Value(a.json), r.result());
       case UpdateResponse a ->
-          recorded instanceof Outcome.Answered r && r.requestId().equals(a.requestId) && isEvolved(a.value, a.result, r.result());
+          recorded instanceof Outcome.Answered r
+              && r.requestId().equals(a.requestId)
+              && isEvolved(a.value, a.result, r.result());
       case StartChild c ->
           recorded instanceof Outcome.ChildStarted r
               && r.start().workflowId().equals(c.start.workflowId())
@@ -120,11 +132,18 @@ public sealed interface Operation {
   static RunProblem nonDeterminism(long position, String expected, String actual) {
     String line = ApplicationFrames.line();
     String message =
-        "the replica diverged at position " + position + ": recorded is \"" + expected + "\", but the same code asks for \""
-            + actual + "\" at " + (line.isEmpty() ? "an unknown line" : line)
+        "the replica diverged at position "
+            + position
+            + ": recorded is \""
+            + expected
+            + "\", but the same code asks for \""
+            + actual
+            + "\" at "
+            + (line.isEmpty() ? "an unknown line" : line)
             + "; the run continues as recorded. Either configuration has changed, or the code is not deterministic."
             + " Read such values inside compute(...)";
-    return new RunProblem(RunProblem.Kind.DIVERGED, message, position, expected, actual, line, List.of());
+    return new RunProblem(
+        RunProblem.Kind.DIVERGED, message, position, expected, actual, line, List.of());
   }
 
   private static boolean isHandledSignal(Set<String> signals, Outcome recorded) {
@@ -132,16 +151,21 @@ public sealed interface Operation {
   }
 
   /**
-   * Whether a cancellation may be delivered instead of this operation's outcome. That applies to operations that wait,
-   * or start something that must be awaited. {@link AwaitJoin} is an exception: the cancellation is delivered to the
-   * forked branches, and the parent sees their results.
+   * Whether a cancellation may be delivered instead of this operation's outcome. That applies to
+   * operations that wait, or start something that must be awaited. {@link AwaitJoin} is an
+   * exception: the cancellation is delivered to the forked branches, and the parent sees their
+   * results.
    */
   default boolean isCancellable() {
-    return this instanceof Effect || this instanceof Wait || this instanceof Fork || this instanceof StartChild;
+    return this instanceof Effect
+        || this instanceof Wait
+        || this instanceof Fork
+        || this instanceof StartChild;
   }
 
   /**
-   * Compares values by content, but failures only by type: messages may differ harmlessly, for example in an address.
+   * Compares values by content, but failures only by type: messages may differ harmlessly, for
+   * example in an address.
    */
   private static boolean isSameResult(Result mine, Result theirs) {
     return mine instanceof Result.Failure m && theirs instanceof Result.Failure t
@@ -150,29 +174,49 @@ public sealed interface Operation {
   }
 
   /**
-   * Builds the report for an operation that does not match the recorded outcome, with advice on how to resume the run.
+   * Builds the report for an operation that does not match the recorded outcome, with advice on how
+   * to resume the run.
    *
    * @param isTaken whether the code has already used a change ID
    * @param values formats or redacts values, since the report is stored in the cluster
    */
-  default RunProblem divergence(JournalEntry recorded, Predicate<String> isTaken, UnaryOperator<String> values) {
+  default RunProblem divergence(
+      JournalEntry recorded, Predicate<String> isTaken, UnaryOperator<String> values) {
     String expected = describe(recorded.outcome(), values);
     String known = ApplicationFrames.line();
     String line = this instanceof End ? "its end" : known.isEmpty() ? "an unknown line" : known;
     String message =
-        "the replica diverged at position " + recorded.position() + ": recorded is \"" + expected
-            + "\", but its code asks for \"" + describe(values) + "\" at " + line + "; " + advice(recorded, isTaken);
-    return new RunProblem(RunProblem.Kind.DIVERGED, message, recorded.position(), expected, describe(values), line, List.of());
+        "the replica diverged at position "
+            + recorded.position()
+            + ": recorded is \""
+            + expected
+            + "\", but its code asks for \""
+            + describe(values)
+            + "\" at "
+            + line
+            + "; "
+            + advice(recorded, isTaken);
+    return new RunProblem(
+        RunProblem.Kind.DIVERGED,
+        message,
+        recorded.position(),
+        expected,
+        describe(values),
+        line,
+        List.of());
   }
 
   /**
-   * Builds the report for an effect whose arguments differ from the recorded call. The recorded outcome is still
-   * valid, but this node would have made a different external call. Returns null if the arguments do not differ in
-   * anything that JSON preserves.
+   * Builds the report for an effect whose arguments differ from the recorded call. The recorded
+   * outcome is still valid, but this node would have made a different external call. Returns null
+   * if the arguments do not differ in anything that JSON preserves.
    */
-  default @Nullable RunProblem argumentDivergence(JournalEntry recorded, UnaryOperator<String> values) {
+  default @Nullable RunProblem argumentDivergence(
+      JournalEntry recorded, UnaryOperator<String> values) {
     String argument =
-        this instanceof Effect e && e.arguments != null && recorded.outcome() instanceof Outcome.EffectDone done
+        this instanceof Effect e
+                && e.arguments != null
+                && recorded.outcome() instanceof Outcome.EffectDone done
             ? e.arguments.difference(done.arguments())
             : null;
     if (argument == null) {
@@ -180,21 +224,37 @@ public sealed interface Operation {
     }
     String line = ApplicationFrames.line();
     String message =
-        "the replica diverged at position " + recorded.position() + ": " + argument
+        "the replica diverged at position "
+            + recorded.position()
+            + ": "
+            + argument
             + " differs from the recorded call, at "
             + (line.isEmpty() ? "an unknown line" : line)
             + "; the workflow code and its inputs must be the same on every node."
             + " Read node-specific configuration inside the side effect";
-    return new RunProblem(RunProblem.Kind.DIVERGED, message, recorded.position(), describe(recorded.outcome(), values), describe(values), line, List.of());
+    return new RunProblem(
+        RunProblem.Kind.DIVERGED,
+        message,
+        recorded.position(),
+        describe(recorded.outcome(), values),
+        describe(values),
+        line,
+        List.of());
   }
 
   private String advice(JournalEntry recorded, Predicate<String> isTaken) {
     if (recorded.outcome() instanceof Outcome.VersionMarked marked) {
       if (this instanceof MarkVersion older && older.changeId.equals(marked.changeId())) {
-        return "the run uses version(\"" + marked.changeId() + "\", " + marked.version() + "), but this code has only version "
-            + older.newest + ": deploy the newer code again";
+        return "the run uses version(\""
+            + marked.changeId()
+            + "\", "
+            + marked.version()
+            + "), but this code has only version "
+            + older.newest
+            + ": deploy the newer code again";
       }
-      return "the code has lost changed(\"" + marked.changeId()
+      return "the code has lost changed(\""
+          + marked.changeId()
           + "\"), with which this run began: put it back until all such runs have ended, and start the nodes with that";
     }
     return "if the code was changed since the run began, let such runs go on as they were, and start the nodes with that: if (changed(\""
@@ -205,7 +265,10 @@ public sealed interface Operation {
   /** Suggests an unused change ID that is derived from the operation's name. */
   private String suggestChangeId(JournalEntry recorded, Predicate<String> isTaken) {
     String subject = subject().isEmpty() ? recorded.outcome().name() : subject();
-    String name = Texts.start(subject, MAX_CHANGE_ID_CHARS).replaceAll("[^\\p{L}\\p{N}._]+", "-").replaceAll("^-+|-+$", "");
+    String name =
+        Texts.start(subject, MAX_CHANGE_ID_CHARS)
+            .replaceAll("[^\\p{L}\\p{N}._]+", "-")
+            .replaceAll("^-+|-+$", "");
     String id = name.isEmpty() ? "change-" + recorded.position() : name;
     String free = id;
     for (int i = 2; isTaken.test(free); i++) {
@@ -214,12 +277,20 @@ public sealed interface Operation {
     return free;
   }
 
-  /** Whether the operation may take long, so that operators should see it while it is in progress. */
+  /**
+   * Whether the operation may take long, so that operators should see it while it is in progress.
+   */
   default boolean isLongRunning() {
-    return this instanceof Effect || this instanceof Wait || this instanceof AwaitJoin || this instanceof Compute;
+    return this instanceof Effect
+        || this instanceof Wait
+        || this instanceof AwaitJoin
+        || this instanceof Compute;
   }
 
-  /** The name of the variable, effect, signal or other target of the operation; empty if it has none. */
+  /**
+   * The name of the variable, effect, signal or other target of the operation; empty if it has
+   * none.
+   */
   private String subject() {
     return switch (this) {
       case Assign a -> a.variable;
@@ -299,7 +370,9 @@ public sealed interface Operation {
   record Assign(String variable, byte[] json, TypedValue value) implements Operation {
     @Override
     public boolean equals(@Nullable Object other) {
-      return other instanceof Assign that && variable.equals(that.variable) && Arrays.equals(json, that.json);
+      return other instanceof Assign that
+          && variable.equals(that.variable)
+          && Arrays.equals(json, that.json);
     }
 
     @Override
@@ -308,11 +381,15 @@ public sealed interface Operation {
     }
   }
 
-  /** A start time and a deadline, on the group's clock. The deadline is {@code RunHead.NEVER} if there is no limit. */
+  /**
+   * A start time and a deadline, on the group's clock. The deadline is {@code RunHead.NEVER} if
+   * there is no limit.
+   */
   record Span(long sinceMs, long untilMs) {
     /** Creates a span that lasts {@code limitMs}, saturating on overflow. */
     public static Span of(long sinceMs, long limitMs) {
-      return new Span(sinceMs, limitMs > RunHead.NEVER - sinceMs ? RunHead.NEVER : sinceMs + limitMs);
+      return new Span(
+          sinceMs, limitMs > RunHead.NEVER - sinceMs ? RunHead.NEVER : sinceMs + limitMs);
     }
   }
 
@@ -333,7 +410,12 @@ public sealed interface Operation {
    * @param arguments the fingerprints of its arguments, or null if they are not compared
    */
   record Effect(
-      String name, int attempt, Set<String> signals, Span span, @Nullable FailedAttempts failing, @Nullable ArgumentPrints arguments)
+      String name,
+      int attempt,
+      Set<String> signals,
+      Span span,
+      @Nullable FailedAttempts failing,
+      @Nullable ArgumentPrints arguments)
       implements Operation {
     static String describe(String name, int attempt) {
       return "effect " + name + ", attempt " + attempt;
@@ -374,7 +456,13 @@ public sealed interface Operation {
    * @param span has a deadline if a timer may end the wait
    * @param failing the failed attempts of the effect that is to be retried, otherwise null
    */
-  record Wait(Purpose purpose, String name, Set<String> signals, Span span, @Nullable FailedAttempts failing) implements Operation {
+  record Wait(
+      Purpose purpose,
+      String name,
+      Set<String> signals,
+      Span span,
+      @Nullable FailedAttempts failing)
+      implements Operation {
     private boolean isEndedBy(Outcome recorded) {
       return switch (recorded) {
         case Outcome.TimerFired t -> span.untilMs != RunHead.NEVER;
@@ -388,7 +476,8 @@ public sealed interface Operation {
   record Poll(String signal) implements Operation {}
 
   /** Responds to an update. {@code value} is null if the handler threw. */
-  record UpdateResponse(String requestId, Result result, @Nullable TypedValue value) implements Operation {}
+  record UpdateResponse(String requestId, Result result, @Nullable TypedValue value)
+      implements Operation {}
 
   /** Forks branches. */
   record Fork(Outcome.Join join, int children) implements Operation {}
@@ -415,6 +504,8 @@ public sealed interface Operation {
   /** Generates a random UUID. */
   record GenerateUuid() implements Operation {}
 
-  /** Ends the run. {@code value} is its result or the next run's input, and null if the code threw. */
+  /**
+   * Ends the run. {@code value} is its result or the next run's input, and null if the code threw.
+   */
   record End(Outcome.Ended end, @Nullable TypedValue value) implements Operation {}
 }

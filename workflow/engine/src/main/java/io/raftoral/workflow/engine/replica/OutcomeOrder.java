@@ -5,9 +5,9 @@ import java.util.List;
 import java.util.TreeMap;
 
 /**
- * Orders the unconfirmed outcomes of all branches of one incarnation, for the rule <b>Output commit</b>. It tracks
- * each branch's oldest unconfirmed outcome, and the branches that wait for all earlier outcomes to be confirmed.
- * Guarded by the run's lock.
+ * Orders the unconfirmed outcomes of all branches of one incarnation, for the rule <b>Output
+ * commit</b>. It tracks each branch's oldest unconfirmed outcome, and the branches that wait for
+ * all earlier outcomes to be confirmed. Guarded by the run's lock.
  */
 final class OutcomeOrder {
   /** Indicates the absence of a sequence number. */
@@ -26,7 +26,10 @@ final class OutcomeOrder {
     return ++lastSequence;
   }
 
-  /** Replaces the sequence number of a branch's oldest unconfirmed outcome. Either number may be {@link #NONE}. */
+  /**
+   * Replaces the sequence number of a branch's oldest unconfirmed outcome. Either number may be
+   * {@link #NONE}.
+   */
   void updateOldest(Branch branch, long before, long now) {
     if (before != NONE) {
       unconfirmed.remove(before);
@@ -46,7 +49,8 @@ final class OutcomeOrder {
   }
 
   /**
-   * Returns whether every outcome with a lower sequence number is confirmed. If not, registers the branch as waiting.
+   * Returns whether every outcome with a lower sequence number is confirmed. If not, registers the
+   * branch as waiting.
    */
   boolean checkConfirmedOrRegister(long sequence, Branch branch) {
     boolean committed = isConfirmedBefore(sequence);

@@ -16,10 +16,12 @@ import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
 /**
- * Encrypts stored values with the current key before they are copied to another run. The applier has no keys, so the proposer does this.
+ * Encrypts stored values with the current key before they are copied to another run. The applier
+ * has no keys, so the proposer does this.
  *
- * <p>A value that cannot be decrypted is returned unchanged: the new run may never need it. A failure to encrypt throws {@link
- * PayloadException}, and the caller retries. If new values are not encrypted, nothing changes.
+ * <p>A value that cannot be decrypted is returned unchanged: the new run may never need it. A
+ * failure to encrypt throws {@link PayloadException}, and the caller retries. If new values are not
+ * encrypted, nothing changes.
  */
 public final class Reencryption {
   /** The most bytes of values in the outcome that continues a run; a command may have 4 MiB. */
@@ -48,22 +50,29 @@ public final class Reencryption {
 
   /** Returns an outcome of a journal whose values use the current key. */
   public Outcome outcome(Outcome stored) {
-    return envelopes.seal() ? orElse(() -> SealedOutcomes.seal(envelopes, decrypted(stored)), stored) : stored;
+    return envelopes.seal()
+        ? orElse(() -> SealedOutcomes.seal(envelopes, decrypted(stored)), stored)
+        : stored;
   }
 
   private Outcome decrypted(Outcome stored) {
     return stored instanceof Outcome.Received received
-        ? new Outcome.Received(received.entry(), envelopes.open("why a signal was ignored", received.decodeError()))
+        ? new Outcome.Received(
+            received.entry(), envelopes.open("why a signal was ignored", received.decodeError()))
         : SealedOutcomes.open(envelopes, stored);
   }
 
   /** Returns the result of a child with the current key. */
   Result result(Result stored) {
-    return envelopes.seal() ? SealedResults.seal(envelopes, orElse(() -> SealedResults.open(envelopes, "a result", stored), stored)) : stored;
+    return envelopes.seal()
+        ? SealedResults.seal(
+            envelopes, orElse(() -> SealedResults.open(envelopes, "a result", stored), stored))
+        : stored;
   }
 
   /**
-   * Returns replacements for what a run hands to its continuation. Values that do not fit are left to the next continuation.
+   * Returns replacements for what a run hands to its continuation. Values that do not fit are left
+   * to the next continuation.
    *
    * @param nextInputBytes the size of the continuation's input before encryption
    */
@@ -82,14 +91,19 @@ public final class Reencryption {
     TreeMap<Long, byte[]> signals = new TreeMap<>();
     if (head.requests().pending() > 0) {
       var _ =
-          reader.findSignal(stored, 1, head.requests().signals(), entry -> {
-            byte[] current = signal(entry).value();
-            if (!Arrays.equals(current, entry.value()) && current.length + SIGNAL_OVERHEAD_BYTES <= freeBytes[0]) {
-              freeBytes[0] -= current.length + SIGNAL_OVERHEAD_BYTES;
-              signals.put(entry.sequence(), current);
-            }
-            return false;
-          });
+          reader.findSignal(
+              stored,
+              1,
+              head.requests().signals(),
+              entry -> {
+                byte[] current = signal(entry).value();
+                if (!Arrays.equals(current, entry.value())
+                    && current.length + SIGNAL_OVERHEAD_BYTES <= freeBytes[0]) {
+                  freeBytes[0] -= current.length + SIGNAL_OVERHEAD_BYTES;
+                  signals.put(entry.sequence(), current);
+                }
+                return false;
+              });
     }
     return Reencrypted.of(startInput, signals);
   }

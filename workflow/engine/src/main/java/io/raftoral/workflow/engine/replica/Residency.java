@@ -14,17 +14,21 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps one run within the node's {@link RunMemory}: estimates its size, evicts its threads, and has them rebuilt from the journal when
- * the run can continue. Eviction is local and writes nothing to the log.
+ * Keeps one run within the node's {@link RunMemory}: estimates its size, evicts its threads, and
+ * has them rebuilt from the journal when the run can continue. Eviction is local and writes nothing
+ * to the log.
  *
- * <p>A shadow can be evicted whenever its threads are parked. An owned run can be evicted only when all its branches wait for a timer, a
- * signal or a child and all its outcomes are committed, so no side effect is interrupted or repeated. The run is then <em>suspended</em>
- * until its timer is due or something is applied to it. A run that waits for a queue permit would lose its queue position that way, so
- * it is put to {@linkplain SleepScheduler sleep} early instead. A run that waits for a worker is suspended, and its task
- * stays on the {@link TaskBoard}, which has the run loaded again when a worker wants it.
+ * <p>A shadow can be evicted whenever its threads are parked. An owned run can be evicted only when
+ * all its branches wait for a timer, a signal or a child and all its outcomes are committed, so no
+ * side effect is interrupted or repeated. The run is then <em>suspended</em> until its timer is due
+ * or something is applied to it. A run that waits for a queue permit would lose its queue position
+ * that way, so it is put to {@linkplain SleepScheduler sleep} early instead. A run that waits for a
+ * worker is suspended, and its task stays on the {@link TaskBoard}, which has the run loaded again
+ * when a worker wants it.
  *
- * <p>The size of a loaded run is a constant for each branch, plus twice the JSON of what its code has received: the input, the results
- * of side effects and children, signals, and the present values of variables. The engine cannot see what the code has dropped.
+ * <p>The size of a loaded run is a constant for each branch, plus twice the JSON of what its code
+ * has received: the input, the results of side effects and children, signals, and the present
+ * values of variables. The engine cannot see what the code has dropped.
  *
  * <p>Guarded by the run's lock, unless a method says otherwise.
  */
@@ -56,7 +60,10 @@ public final class Residency {
 
   private @Nullable Suspension suspension;
 
-  /** What the run was waiting for when it was suspended. Kept while it is queued, so that failing effects stay visible. */
+  /**
+   * What the run was waiting for when it was suspended. Kept while it is queued, so that failing
+   * effects stay visible.
+   */
   private List<RunActivity> activities = List.of();
 
   /** The tasks that the evicted run still offers to workers. */
@@ -71,7 +78,8 @@ public final class Residency {
   /**
    * What an evicted run waits for.
    *
-   * @param untilMs when its first timer is due, on the group's clock; {@link RunHead#NEVER} if it has none
+   * @param untilMs when its first timer is due, on the group's clock; {@link RunHead#NEVER} if it
+   *     has none
    * @param sinceNanos since when all its branches have waited
    */
   public record Suspension(long untilMs, long sinceNanos) {}
@@ -82,14 +90,18 @@ public final class Residency {
     this.sleeping = sleeping;
   }
 
-  // ---------------------------------------------------------------------------------------- accounting
+  // ----------------------------------------------------------------------------------------
+  // accounting
 
   /** Starts accounting for the run. */
   void open(RunMemory memory) {
     account = memory.open(this, host.info().type(), descriptorBytes(), initialBytes());
   }
 
-  /** Stops accounting. The threads of a shadow that still replays a finished run are no longer counted. */
+  /**
+   * Stops accounting. The threads of a shadow that still replays a finished run are no longer
+   * counted.
+   */
   void close() {
     dropEvictedTasks();
     endSuspension();
@@ -101,7 +113,11 @@ public final class Residency {
 
   private long descriptorBytes() {
     RunInfo info = host.info();
-    long bytes = DESCRIPTOR_BYTES + info.workflowId().length() + info.type().length() + info.retainedInputBytes();
+    long bytes =
+        DESCRIPTOR_BYTES
+            + info.workflowId().length()
+            + info.type().length()
+            + info.retainedInputBytes();
     for (Map.Entry<String, String> header : info.origin().headers().entrySet()) {
       bytes += ENTRY_BYTES + header.getKey().length() + header.getValue().length();
     }
@@ -115,12 +131,16 @@ public final class Residency {
     return BRANCH_BYTES + (long) DECODED_FACTOR * host.info().inputBytes();
   }
 
-  /** Reserves memory for a new incarnation. If that fails, {@link #load} is called when there is some. */
+  /**
+   * Reserves memory for a new incarnation. If that fails, {@link #load} is called when there is
+   * some.
+   */
   boolean reserve() {
     endSuspension();
     sizeBytes = initialBytes();
     // A permit that was granted to a sleeping run is idle until the run claims it.
-    boolean reserved = account == null || account.reserve(host.isActive(), host.hasRetainedQueuePositions());
+    boolean reserved =
+        account == null || account.reserve(host.isActive(), host.hasRetainedQueuePositions());
     if (reserved || !host.isActive()) {
       dropEvictedTasks();
       setActivities(List.of());
@@ -148,7 +168,10 @@ public final class Residency {
     }
   }
 
-  /** The present incarnation has grown or shrunk. A replay that turns out not to fit is abandoned, and queued with its real size. */
+  /**
+   * The present incarnation has grown or shrunk. A replay that turns out not to fit is abandoned,
+   * and queued with its real size.
+   */
   void resized(Incarnation incarnation, long growthBytes) {
     sizeBytes += growthBytes;
     RunMemory.Account open = account;
@@ -169,7 +192,18 @@ public final class Residency {
       return activities;
     }
     List<RunActivity> all = new ArrayList<>(activities);
-    all.add(new RunActivity("", "memory", "", 0, Instant.ofEpochMilli(queuedSinceMs), null, services.config().node(), null, "", null));
+    all.add(
+        new RunActivity(
+            "",
+            "memory",
+            "",
+            0,
+            Instant.ofEpochMilli(queuedSinceMs),
+            null,
+            services.config().node(),
+            null,
+            "",
+            null));
     return all;
   }
 
@@ -178,9 +212,13 @@ public final class Residency {
     return suspension;
   }
 
-  // ------------------------------------------------------------------------------------------ eviction
+  // ------------------------------------------------------------------------------------------
+  // eviction
 
-  /** Evicts the run if that is safe now. Returns whether its memory is free, or about to be. Takes the run's lock. */
+  /**
+   * Evicts the run if that is safe now. Returns whether its memory is free, or about to be. Takes
+   * the run's lock.
+   */
   boolean tryEvict() {
     try (ShortLock _ = host.hold()) {
       Incarnation incarnation = host.incarnation();
@@ -193,7 +231,10 @@ public final class Residency {
       if (!isWaiting(incarnation)) {
         return false;
       }
-      return incarnation.branches().stream().anyMatch(branch -> branch.effects().awaitedPermit() != null) ? trySleep() : trySuspend(incarnation);
+      return incarnation.branches().stream()
+              .anyMatch(branch -> branch.effects().awaitedPermit() != null)
+          ? trySleep()
+          : trySuspend(incarnation);
     }
   }
 
@@ -202,8 +243,10 @@ public final class Residency {
   }
 
   private boolean tryEvictShadow(Incarnation incarnation) {
-    // A thread that is stuck in workflow code would keep its memory, and each reload would add another one.
-    if (incarnation.branches().stream().anyMatch(branch -> !branch.isFinished() && branch.isRunning())) {
+    // A thread that is stuck in workflow code would keep its memory, and each reload would add
+    // another one.
+    if (incarnation.branches().stream()
+        .anyMatch(branch -> !branch.isFinished() && branch.isRunning())) {
       return false;
     }
     unload(false);
@@ -236,11 +279,15 @@ public final class Residency {
       return false;
     }
     List<TaskBoard.Offer> tasks =
-        incarnation.branches().stream().map(branch -> branch.effects().awaitedWorker()).filter(Objects::nonNull).toList();
+        incarnation.branches().stream()
+            .map(branch -> branch.effects().awaitedWorker())
+            .filter(Objects::nonNull)
+            .toList();
     if (!tasks.stream().allMatch(TaskBoard.Offer::isEvictable)) {
       return false;
     }
-    List<TaskBoard.Offer> evicted = tasks.stream().filter(task -> task.tryEvict(this::resumeForWorker)).toList();
+    List<TaskBoard.Offer> evicted =
+        tasks.stream().filter(task -> task.tryEvict(this::resumeForWorker)).toList();
     suspend(new Suspension(untilMs, nowNanos - idleNanos), evicted);
     if (evicted.size() < tasks.size()) {
       // A worker has reserved a task in the meantime.
@@ -255,7 +302,10 @@ public final class Residency {
     }
   }
 
-  /** Whether the run is evicted and offers tasks. It must not be put to sleep then: nothing would wake it. */
+  /**
+   * Whether the run is evicted and offers tasks. It must not be put to sleep then: nothing would
+   * wake it.
+   */
   public boolean hasEvictedTasks() {
     return !evictedTasks.isEmpty();
   }
@@ -285,7 +335,9 @@ public final class Residency {
 
   private void setAlarm(Suspension waiting) {
     if (waiting.untilMs != RunHead.NEVER) {
-      long delayMs = Math.clamp(waiting.untilMs - services.clock().nowMs(), 1, services.runtime().longestWaitMs());
+      long delayMs =
+          Math.clamp(
+              waiting.untilMs - services.clock().nowMs(), 1, services.runtime().longestWaitMs());
       alarm = services.runtime().schedule(delayMs, this::checkTimer);
     }
   }
@@ -302,7 +354,8 @@ public final class Residency {
     }
   }
 
-  // ------------------------------------------------------------------------------------------- loading
+  // -------------------------------------------------------------------------------------------
+  // loading
 
   /** Loads the run if it is suspended, because what it waits for may have happened. */
   void resume() {

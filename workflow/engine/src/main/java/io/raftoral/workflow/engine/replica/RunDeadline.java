@@ -8,11 +8,12 @@ import io.raftoral.workflow.wire.Format;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Enforces a run's timeout on the active node. A run that exceeds it is ended, unless it has an open saga: then it is
- * cancelled and gets {@link #COMPENSATION_TIMEOUT_MS} to compensate.
+ * Enforces a run's timeout on the active node. A run that exceeds it is ended, unless it has an
+ * open saga: then it is cancelled and gets {@link #COMPENSATION_TIMEOUT_MS} to compensate.
  *
- * <p>Only the run's threads know whether a saga is open, and only after they have replayed the journal. Once this
- * class has decided that none is open, no saga can be opened. Guarded by the run's lock.
+ * <p>Only the run's threads know whether a saga is open, and only after they have replayed the
+ * journal. Once this class has decided that none is open, no saga can be opened. Guarded by the
+ * run's lock.
  */
 final class RunDeadline {
   /** How long a run may compensate after its timeout: one hour. */
@@ -22,7 +23,8 @@ final class RunDeadline {
   private static final long RETRY_MS = 1_000;
 
   /**
-   * After this many checks (a few seconds), a thread that is still running past its last entry counts as caught up.
+   * After this many checks (a few seconds), a thread that is still running past its last entry
+   * counts as caught up.
    */
   private static final int MAX_REPLAY_CHECKS = 10;
 
@@ -55,7 +57,8 @@ final class RunDeadline {
   }
 
   private void scheduleCheckAt(long untilMs) {
-    scheduleCheckIn(Math.clamp(untilMs - services.clock().nowMs(), 1, services.runtime().longestWaitMs()));
+    scheduleCheckIn(
+        Math.clamp(untilMs - services.clock().nowMs(), 1, services.runtime().longestWaitMs()));
   }
 
   private void scheduleCheckIn(long delayMs) {
@@ -72,7 +75,10 @@ final class RunDeadline {
     }
   }
 
-  /** Whether a saga may be opened. It may not if the run is about to be ended, since it would not be compensated. */
+  /**
+   * Whether a saga may be opened. It may not if the run is about to be ended, since it would not be
+   * compensated.
+   */
   boolean allowsSaga() {
     return expiringEpoch != host.activeEpoch();
   }
@@ -92,7 +98,8 @@ final class RunDeadline {
       scheduleCheckAt(deadlineMs);
       return;
     }
-    boolean skipCompensation = info.format() == Format.FIRST || nowMs - deadlineMs >= COMPENSATION_TIMEOUT_MS;
+    boolean skipCompensation =
+        info.format() == Format.FIRST || nowMs - deadlineMs >= COMPENSATION_TIMEOUT_MS;
     if (!skipCompensation && host.isTimedOut()) {
       scheduleCheckAt(deadlineMs + COMPENSATION_TIMEOUT_MS);
       return;
@@ -111,15 +118,17 @@ final class RunDeadline {
     if (!undo) {
       expiringEpoch = host.activeEpoch();
     }
-    // If the command is refused or lost, the next check proposes it again. Older releases do not support its epoch.
+    // If the command is refused or lost, the next check proposes it again. Older releases do not
+    // support its epoch.
     long epoch = services.capabilities().format() >= Format.THIRD ? host.activeEpoch() : 0;
     services.propose(new Command.Expire(nowMs, info.run(), info.slot(), undo, epoch));
     scheduleCheckIn(RETRY_MS);
   }
 
   /**
-   * Whether all threads have replayed the journal. A thread that is running past its last entry may be about to fork
-   * branches that have journals of their own, so it counts only after {@link #MAX_REPLAY_CHECKS} checks.
+   * Whether all threads have replayed the journal. A thread that is running past its last entry may
+   * be about to fork branches that have journals of their own, so it counts only after {@link
+   * #MAX_REPLAY_CHECKS} checks.
    */
   private boolean isReplayComplete(Incarnation incarnation) {
     boolean computing = replayChecks > MAX_REPLAY_CHECKS;

@@ -21,13 +21,13 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The replica of one open run on this node. It holds the run's applied state, whether this node is active for the run,
- * and the current incarnation.
+ * The replica of one open run on this node. It holds the run's applied state, whether this node is
+ * active for the run, and the current incarnation.
  *
- * <p>Rule <b>Active</b>: "this node is active" and "this position is not recorded" must be read from the same applied
- * state. Both are therefore kept under one lock, the run's lock, which the apply thread takes to publish applied
- * entries and to change the role. The lock guards everything in this class, and the fields of the incarnation and its
- * journals that are marked as guarded.
+ * <p>Rule <b>Active</b>: "this node is active" and "this position is not recorded" must be read
+ * from the same applied state. Both are therefore kept under one lock, the run's lock, which the
+ * apply thread takes to publish applied entries and to change the role. The lock guards everything
+ * in this class, and the fields of the incarnation and its journals that are marked as guarded.
  */
 public final class RunHost implements GuardedRun {
   private static final long RECENT_REPLAY_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -46,20 +46,27 @@ public final class RunHost implements GuardedRun {
   /** Null if the run has no timeout. */
   private final @Nullable RunDeadline deadline;
 
-  /** The main branch's head as of the last notification. Other branches' heads are read when their threads start. */
+  /**
+   * The main branch's head as of the last notification. Other branches' heads are read when their
+   * threads start.
+   */
   private BranchHead head;
 
   /** The run's revision as of the last notification. */
   private long revision;
 
   /**
-   * The epoch under which this process owns the run, or {@link Ownership#PASSIVE}. May lag behind {@link Ownership}.
+   * The epoch under which this process owns the run, or {@link Ownership#PASSIVE}. May lag behind
+   * {@link Ownership}.
    */
   private long activeEpoch;
 
   private @Nullable Incarnation current;
 
-  /** A discarded incarnation of this epoch that may have proposals in flight. The rebuild waits for them. */
+  /**
+   * A discarded incarnation of this epoch that may have proposals in flight. The rebuild waits for
+   * them.
+   */
   private @Nullable Incarnation draining;
 
   /** The number of consecutive rebuilds in this epoch without a checkpoint in between. */
@@ -69,15 +76,18 @@ public final class RunHost implements GuardedRun {
   private volatile RunHead.Requests requests;
 
   /**
-   * Whether {@link #requests} counts all signals that the threads must see. At first it may not, because the batch that
-   * created the replica may contain more.
+   * Whether {@link #requests} counts all signals that the threads must see. At first it may not,
+   * because the batch that created the replica may contain more.
    */
   private volatile boolean signalCountCurrent;
 
   /** A lower bound for the sequence numbers in the inbox. */
   private volatile long firstSignal;
 
-  /** Counts the events, other than journal entries, that a thread may be waiting for. Written under the lock. */
+  /**
+   * Counts the events, other than journal entries, that a thread may be waiting for. Written under
+   * the lock.
+   */
   private volatile long changeCount;
 
   /** Whether effects of the run had retained queue positions when this replica was created. */
@@ -97,11 +107,20 @@ public final class RunHost implements GuardedRun {
   /** Whether an operator has told this node not to shadow the run. */
   private boolean skipped;
 
-  public RunHost(RunServices services, RunInfo info, RunHead head, RunProgram code, long activeEpoch, SleepScheduler sleeping,
+  public RunHost(
+      RunServices services,
+      RunInfo info,
+      RunHead head,
+      RunProgram code,
+      long activeEpoch,
+      SleepScheduler sleeping,
       Watchdog watchdog) {
     this.services = services;
     this.info = info.withoutLargeInput();
-    deadline = info.origin().deadlineMs() == RunInfo.Origin.NO_DEADLINE ? null : new RunDeadline(this, services, this.info);
+    deadline =
+        info.origin().deadlineMs() == RunInfo.Origin.NO_DEADLINE
+            ? null
+            : new RunDeadline(this, services, this.info);
     blockage = watchdog.new Blockage(this.info);
     residency = new Residency(this, services, sleeping);
     createdNanos = services.runtime().nanoTime();
@@ -117,7 +136,10 @@ public final class RunHost implements GuardedRun {
     this.watchdog = watchdog;
   }
 
-  /** Whether the effects at the end of the journal may already have queue positions, which they must claim. */
+  /**
+   * Whether the effects at the end of the journal may already have queue positions, which they must
+   * claim.
+   */
   public boolean hasRetainedQueuePositions() {
     return retainedQueuePositions;
   }
@@ -163,7 +185,8 @@ public final class RunHost implements GuardedRun {
     return residency;
   }
 
-  // -------------------------------------------------------------------------- called by the apply thread
+  // -------------------------------------------------------------------------- called by the apply
+  // thread
 
   /** Starts the replica. It gets a thread unless its code is missing or {@code memory} is full. */
   public void start(RunMemory memory) {
@@ -190,13 +213,14 @@ public final class RunHost implements GuardedRun {
   }
 
   /**
-   * Replays the journal for a version probe, which observes the code's calls. The threads stay at the end of the
-   * journal: such a replica receives no notifications and never becomes active.
+   * Replays the journal for a version probe, which observes the code's calls. The threads stay at
+   * the end of the journal: such a replica receives no notifications and never becomes active.
    */
   public void startProbe() {
     isProbe = true;
     try (ShortLock _ = lock.hold()) {
-      if (code.missingCodeMessage() == null && services.crashGuard().allowsVersionProbe(info.run())) {
+      if (code.missingCodeMessage() == null
+          && services.crashGuard().allowsVersionProbe(info.run())) {
         current = new Incarnation(this, services, services.incarnationCounter().incrementAndGet());
         current.start();
       }
@@ -209,8 +233,8 @@ public final class RunHost implements GuardedRun {
   }
 
   /**
-   * Whether all threads have reached the end of the journal: null while some are still replaying, false if replay
-   * failed.
+   * Whether all threads have reached the end of the journal: null while some are still replaying,
+   * false if replay failed.
    */
   public @Nullable Boolean isReplayComplete() {
     try (ShortLock _ = lock.hold()) {
@@ -221,13 +245,19 @@ public final class RunHost implements GuardedRun {
     }
   }
 
-  /** Reports the run as blocked while no live node can run its type, and clears the report once one can. */
+  /**
+   * Reports the run as blocked while no live node can run its type, and clears the report once one
+   * can.
+   */
   private void updateNoOwnerProblem() {
     boolean nobody = Holder.NOBODY.equals(services.ownership().owners().owner(info.ownerSlot()));
     if (nobody && !blockage.isBlocked() && !closed) {
       noOwnerProblem =
           RunProblem.of(
-              RunProblem.Kind.BLOCKED_ON_VERSION, services.capabilities().noCapableNodeMessage(new TypeVersion(info.type(), info.version())));
+              RunProblem.Kind.BLOCKED_ON_VERSION,
+              services
+                  .capabilities()
+                  .noCapableNodeMessage(new TypeVersion(info.type(), info.version())));
       blockage.block(noOwnerProblem);
     } else if (!nobody && noOwnerProblem != null) {
       boolean still = noOwnerProblem.equals(blockage.problem());
@@ -241,7 +271,10 @@ public final class RunHost implements GuardedRun {
     }
   }
 
-  /** Makes this replica active under {@code epoch}, so that branches at the end of their journals can continue. */
+  /**
+   * Makes this replica active under {@code epoch}, so that branches at the end of their journals
+   * can continue.
+   */
   private void activate(long epoch) {
     activeEpoch = epoch;
     residency.ownerChanged();
@@ -284,8 +317,9 @@ public final class RunHost implements GuardedRun {
   }
 
   /**
-   * Makes this replica passive. Rule <b>Discard when deposed</b>: an incarnation that has been active is not trusted
-   * afterwards, whatever it computed. A new one starts immediately and replays the journal.
+   * Makes this replica passive. Rule <b>Discard when deposed</b>: an incarnation that has been
+   * active is not trusted afterwards, whatever it computed. A new one starts immediately and
+   * replays the journal.
    */
   private void deactivate() {
     activeEpoch = Ownership.PASSIVE;
@@ -300,7 +334,8 @@ public final class RunHost implements GuardedRun {
   }
 
   /** Called when outcomes have been applied to a branch. */
-  public void onOutcomesApplied(BranchPath path, Author by, List<JournalEntry> entries, BranchHead newHead) {
+  public void onOutcomesApplied(
+      BranchPath path, Author by, List<JournalEntry> entries, BranchHead newHead) {
     EngineRuntime.@Nullable EngineThread waiting;
     try (ShortLock _ = lock.hold()) {
       if (path.equals(BranchPath.MAIN)) {
@@ -334,7 +369,10 @@ public final class RunHost implements GuardedRun {
           branch.journal().publish(entries);
         }
       }
-      waiting = branch == null || activeEpoch == Ownership.PASSIVE && branch.deferWakeup() ? null : branch.takeParked();
+      waiting =
+          branch == null || activeEpoch == Ownership.PASSIVE && branch.deferWakeup()
+              ? null
+              : branch.takeParked();
     }
     wake(waiting);
   }
@@ -373,11 +411,15 @@ public final class RunHost implements GuardedRun {
     }
   }
 
-  /** Called when a signal, a cancellation or another event that a thread may be waiting for has been applied. */
+  /**
+   * Called when a signal, a cancellation or another event that a thread may be waiting for has been
+   * applied.
+   */
   public void onRequestsChanged(RunHead.Requests changed) {
     try (ShortLock _ = lock.hold()) {
       boolean cancelled = requests.cancelReason() == null && changed.cancelReason() != null;
-      // Keep this order: a thread that sees the new change count without the lock must also see the change.
+      // Keep this order: a thread that sees the new change count without the lock must also see the
+      // change.
       setRequests(changed);
       countChange();
       residency.resume();
@@ -406,7 +448,8 @@ public final class RunHost implements GuardedRun {
   }
 
   /**
-   * Called when a child has ended. Wakes only its waiters, since thousands of branches may each await their own child.
+   * Called when a child has ended. Wakes only its waiters, since thousands of branches may each
+   * await their own child.
    */
   public void onChildEnded(String child) {
     try (ShortLock _ = lock.hold()) {
@@ -431,8 +474,9 @@ public final class RunHost implements GuardedRun {
   }
 
   /**
-   * Called when the run has finished. A lagging shadow may continue its replay, to verify that it reaches the same
-   * end. An active replica is discarded, because its threads would execute past the end.
+   * Called when the run has finished. A lagging shadow may continue its replay, to verify that it
+   * reaches the same end. An active replica is discarded, because its threads would execute past
+   * the end.
    */
   public void onRunEnded() {
     try (ShortLock _ = lock.hold()) {
@@ -442,15 +486,17 @@ public final class RunHost implements GuardedRun {
       }
       discardIfEndedAndCaughtUp();
       if (current != null) {
-        // The watchdog no longer sees this run, so a shadow that loops would otherwise go unreported.
+        // The watchdog no longer sees this run, so a shadow that loops would otherwise go
+        // unreported.
         current.branches().forEach(Branch::expectThreadExit);
       }
     }
   }
 
   /**
-   * Discards the shadow of a finished run once it has replayed the journal. If the run was ended externally, its
-   * threads would otherwise wait at the end of the journal forever. Requires the lock.
+   * Discards the shadow of a finished run once it has replayed the journal. If the run was ended
+   * externally, its threads would otherwise wait at the end of the journal forever. Requires the
+   * lock.
    */
   void discardIfEndedAndCaughtUp() {
     if (closed && current != null && current.isCaughtUp()) {
@@ -468,7 +514,10 @@ public final class RunHost implements GuardedRun {
     }
   }
 
-  /** Discards the current incarnation without a successor, and releases its memory. Requires the lock. */
+  /**
+   * Discards the current incarnation without a successor, and releases its memory. Requires the
+   * lock.
+   */
   void discardIncarnation(String why) {
     if (current != null) {
       current.discard(why);
@@ -480,12 +529,15 @@ public final class RunHost implements GuardedRun {
   /**
    * Called when the run has been put to sleep. Closes the replica if possible.
    *
-   * @return whether the replica can be dropped. It cannot while it has a problem to report, or if its threads have
-   *     continued in the meantime; their proposals will then wake the run or be refused
+   * @return whether the replica can be dropped. It cannot while it has a problem to report, or if
+   *     its threads have continued in the meantime; their proposals will then wake the run or be
+   *     refused
    */
   public boolean tryCloseForSleep() {
     try (ShortLock _ = lock.hold()) {
-      if (blockage.isBlocked() || draining != null || current != null && current.hasBeenActive() && !current.allConfirmed()) {
+      if (blockage.isBlocked()
+          || draining != null
+          || current != null && current.hasBeenActive() && !current.allConfirmed()) {
         return false;
       }
       markClosed();
@@ -507,7 +559,10 @@ public final class RunHost implements GuardedRun {
     return revision;
   }
 
-  /** Called when the state has been replaced by a snapshot, in which the run's head is {@code newHead}. */
+  /**
+   * Called when the state has been replaced by a snapshot, in which the run's head is {@code
+   * newHead}.
+   */
   public void onSnapshotRestored(RunHead newHead) {
     try (ShortLock _ = lock.hold()) {
       head = newHead.main();
@@ -535,7 +590,8 @@ public final class RunHost implements GuardedRun {
   /**
    * Closes the replica because the node is stopping.
    *
-   * @param abandon whether to leave parked threads as they are, as if the process had died: their code does not unwind
+   * @param abandon whether to leave parked threads as they are, as if the process had died: their
+   *     code does not unwind
    */
   public void stop(boolean abandon) {
     try (ShortLock _ = lock.hold()) {
@@ -549,7 +605,8 @@ public final class RunHost implements GuardedRun {
     }
   }
 
-  // -------------------------------------------------------------- called by the incarnation, under the lock
+  // -------------------------------------------------------------- called by the incarnation, under
+  // the lock
 
   /** Counts an event that a thread may be waiting for. */
   @SuppressWarnings("NonAtomicVolatileUpdate") // written under the lock, read anywhere
@@ -576,7 +633,10 @@ public final class RunHost implements GuardedRun {
     return deadline == null || deadline.allowsSaga();
   }
 
-  /** Discards the current incarnation and builds another one, under the same epoch if this node stays active. */
+  /**
+   * Discards the current incarnation and builds another one, under the same epoch if this node
+   * stays active.
+   */
   void discardAndRebuild(String reason) {
     Incarnation dead = current;
     if (dead == null) {
@@ -596,9 +656,9 @@ public final class RunHost implements GuardedRun {
   }
 
   /**
-   * Rule <b>Rebuild barrier</b>: within one epoch, a run is rebuilt only after every proposal of its discarded
-   * incarnation has been refused or applied. Otherwise the new threads would read journals to which the old outcomes
-   * are still being appended.
+   * Rule <b>Rebuild barrier</b>: within one epoch, a run is rebuilt only after every proposal of
+   * its discarded incarnation has been refused or applied. Otherwise the new threads would read
+   * journals to which the old outcomes are still being appended.
    */
   private void rebuildIfResolved() {
     Incarnation dead = draining;
@@ -617,7 +677,8 @@ public final class RunHost implements GuardedRun {
   }
 
   /**
-   * Called when a proposal of another incarnation than the current one has been applied, whether accepted or rejected.
+   * Called when a proposal of another incarnation than the current one has been applied, whether
+   * accepted or rejected.
    */
   private void onDrainingProposalApplied(Author by, BranchPath path, long position) {
     if (draining != null && draining.hasAuthor(by)) {
@@ -633,7 +694,10 @@ public final class RunHost implements GuardedRun {
     }
   }
 
-  /** Discards the incarnation and reports this replica as blocked. Other runs and other nodes are not affected. */
+  /**
+   * Discards the incarnation and reports this replica as blocked. Other runs and other nodes are
+   * not affected.
+   */
   @Override
   public void block(RunProblem problem) {
     discardIncarnation("this replica is blocked");
@@ -641,15 +705,19 @@ public final class RunHost implements GuardedRun {
   }
 
   /**
-   * Whether the replica was just created or retried, and a thread is still working through its journal. The time limit
-   * keeps callers from waiting for code that loops.
+   * Whether the replica was just created or retried, and a thread is still working through its
+   * journal. The time limit keeps callers from waiting for code that loops.
    */
   public boolean isReplaying() {
     try (ShortLock _ = lock.hold()) {
       return current != null
           && services.runtime().nanoTime() - replayStartNanos < RECENT_REPLAY_NANOS
           && current.branches().stream()
-              .anyMatch(branch -> !branch.isFinished() && branch.isRunning() && !branch.journal().hasBeenActive());
+              .anyMatch(
+                  branch ->
+                      !branch.isFinished()
+                          && branch.isRunning()
+                          && !branch.journal().hasBeenActive());
     }
   }
 
@@ -660,7 +728,10 @@ public final class RunHost implements GuardedRun {
     }
   }
 
-  /** Whether the replica is closed: the run has finished, is sleeping or was deleted, or the node has stopped. */
+  /**
+   * Whether the replica is closed: the run has finished, is sleeping or was deleted, or the node
+   * has stopped.
+   */
   public boolean isClosed() {
     return closed;
   }
@@ -669,7 +740,10 @@ public final class RunHost implements GuardedRun {
     return current == incarnation;
   }
 
-  /** Builds an incarnation if the run has none, immediately or when memory is available. Requires the lock. */
+  /**
+   * Builds an incarnation if the run has none, immediately or when memory is available. Requires
+   * the lock.
+   */
   void load() {
     if (current == null && draining == null) {
       spawn();
@@ -692,7 +766,9 @@ public final class RunHost implements GuardedRun {
 
   private void spawn() {
     blockage.updateStuck(null);
-    boolean cold = activeEpoch == Ownership.PASSIVE && (skipped || code.missingCodeMessage() != null || code.standby() == Standby.COLD);
+    boolean cold =
+        activeEpoch == Ownership.PASSIVE
+            && (skipped || code.missingCodeMessage() != null || code.standby() == Standby.COLD);
     current = null;
     if (closed || blockage.isBlocked() || cold || !services.crashGuard().tryAdmit(this)) {
       residency.release();
@@ -702,7 +778,8 @@ public final class RunHost implements GuardedRun {
     }
   }
 
-  // ------------------------------------------------------------------------------------------- any thread
+  // ------------------------------------------------------------------------------------------- any
+  // thread
 
   /** A counter of the events, other than journal entries, that a thread may be waiting for. */
   public long changeCount() {
@@ -710,9 +787,9 @@ public final class RunHost implements GuardedRun {
   }
 
   /**
-   * Returns the first signal in the inbox that matches {@code wanted}, or null. Code with handlers calls this at every
-   * side effect and wait, so it reads only the sequence numbers that were sent and are not known to be consumed. That
-   * range is usually empty.
+   * Returns the first signal in the inbox that matches {@code wanted}, or null. Code with handlers
+   * calls this at every side effect and wait, so it reads only the sequence numbers that were sent
+   * and are not known to be consumed. That range is usually empty.
    */
   public @Nullable InboxEntry findSignal(Predicate<InboxEntry> wanted) {
     if (!signalCountCurrent) {
@@ -735,7 +812,10 @@ public final class RunHost implements GuardedRun {
     return found;
   }
 
-  /** Like {@link #findSignal}, but also finds stored signals that this replica has not been notified of yet. */
+  /**
+   * Like {@link #findSignal}, but also finds stored signals that this replica has not been notified
+   * of yet.
+   */
   public @Nullable InboxEntry findStoredSignal(Predicate<InboxEntry> wanted) {
     return services.reader().findSignal(info, firstSignal, Long.MAX_VALUE, wanted);
   }
@@ -758,8 +838,8 @@ public final class RunHost implements GuardedRun {
   /**
    * Retries or skips a blocked replica, usually at an operator's request.
    *
-   * @param retry true to rebuild it from the journal; false to stop shadowing the run until this node becomes its
-   *     owner
+   * @param retry true to rebuild it from the journal; false to stop shadowing the run until this
+   *     node becomes its owner
    * @return false if the replica is not blocked, is closed, or lacks its code
    */
   public boolean unblock(boolean retry) {

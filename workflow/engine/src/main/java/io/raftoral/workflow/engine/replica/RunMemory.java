@@ -12,25 +12,32 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The memory budget for the runs of one node. It decides which runs are <em>loaded</em>, that is, have threads and the values that
- * their code holds. Sizes are estimates; see {@link Residency}.
+ * The memory budget for the runs of one node. It decides which runs are <em>loaded</em>, that is,
+ * have threads and the values that their code holds. Sizes are estimates; see {@link Residency}.
  *
- * <p>Every awake run has a small <em>descriptor</em>, its {@link RunHost}, which tracks what is applied to the run. Descriptors cannot be
- * evicted. What they leave of the budget, and at least a quarter of it, is the <em>capacity</em> for loaded runs. As memory fills up:
+ * <p>Every awake run has a small <em>descriptor</em>, its {@link RunHost}, which tracks what is
+ * applied to the run. Descriptors cannot be evicted. What they leave of the budget, and at least a
+ * quarter of it, is the <em>capacity</em> for loaded runs. As memory fills up:
  *
  * <ol>
  *   <li>Above 3/4 of the capacity no shadow is loaded. Evicted shadows are loaded again below 1/2.
- *   <li>Above 7/8 an owned run queues for memory, and shadows and then waiting runs are evicted down to 3/4. The last eighth is reserved
- *       for workflow types that use little, so that the backlog of one type does not delay the others.
- *   <li>When descriptors take 1/2 of the budget, starts are rejected. At 3/4 the leader stops waking runs whose timers are due.
+ *   <li>Above 7/8 an owned run queues for memory, and shadows and then waiting runs are evicted
+ *       down to 3/4. The last eighth is reserved for workflow types that use little, so that the
+ *       backlog of one type does not delay the others.
+ *   <li>When descriptors take 1/2 of the budget, starts are rejected. At 3/4 the leader stops
+ *       waking runs whose timers are due.
  * </ol>
  *
- * <p>A workflow type may always load one run, so a run that is larger than the whole budget still finishes.
+ * <p>A workflow type may always load one run, so a run that is larger than the whole budget still
+ * finishes.
  *
- * <p>Thread-safe. The lock is taken while a run's lock is held, so runs are evicted and loaded without it, on the timer thread.
+ * <p>Thread-safe. The lock is taken while a run's lock is held, so runs are evicted and loaded
+ * without it, on the timer thread.
  */
 public final class RunMemory {
-  /** How many runs one pass examines, and how many it loads, at most: other timers wait meanwhile. */
+  /**
+   * How many runs one pass examines, and how many it loads, at most: other timers wait meanwhile.
+   */
   private static final int MAX_PER_PASS = 256;
 
   private static final long PASS_DELAY_MS = 1;
@@ -69,7 +76,13 @@ public final class RunMemory {
    * @param evictions how many runs were evicted since the node started
    */
   public record Usage(
-      long budgetBytes, long usedBytes, int loadedRuns, int evictedShadows, int suspendedRuns, int queuedRuns, long evictions) {
+      long budgetBytes,
+      long usedBytes,
+      int loadedRuns,
+      int evictedShadows,
+      int suspendedRuns,
+      int queuedRuns,
+      long evictions) {
     /** The usage of an engine that has not started. */
     public static final Usage NONE = new Usage(0, 0, 0, 0, 0, 0, 0);
   }
@@ -117,7 +130,8 @@ public final class RunMemory {
     }
 
     /**
-     * Reserves memory for the run's threads. If there is none, the run is queued and {@link Residency#load} is called later.
+     * Reserves memory for the run's threads. If there is none, the run is queued and {@link
+     * Residency#load} is called later.
      *
      * @param urgent whether the run is queued ahead of the others of its type
      * @return whether the memory is reserved
@@ -125,7 +139,11 @@ public final class RunMemory {
     boolean reserve(boolean owned, boolean urgent) {
       boolean reserved;
       try (ShortLock _ = lock.hold()) {
-        reserved = isLoaded() || (owned ? type.queue.isEmpty() && fits(this) : queuedRuns == 0 && loadedBytes + bytes <= lowWaterBytes());
+        reserved =
+            isLoaded()
+                || (owned
+                    ? type.queue.isEmpty() && fits(this)
+                    : queuedRuns == 0 && loadedBytes + bytes <= lowWaterBytes());
         if (reserved) {
           reservedBytes = bytes;
           moveTo(owned ? Stage.LOADED_OWNED : Stage.LOADED_SHADOW);
@@ -153,10 +171,11 @@ public final class RunMemory {
     }
 
     /**
-     * Charges the run's present size. Growth within the reservation changes nothing: a replay needs the rest of it.
+     * Charges the run's present size. Growth within the reservation changes nothing: a replay needs
+     * the rest of it.
      *
-     * @return whether the run should give its memory up if it is only replaying. It must have doubled for that, which bounds the number
-     *     of replays
+     * @return whether the run should give its memory up if it is only replaying. It must have
+     *     doubled for that, which bounds the number of replays
      */
     boolean resize(long sizeBytes, boolean shrunk) {
       boolean outgrown;
@@ -170,7 +189,8 @@ public final class RunMemory {
         if (loadedBytes <= capacityBytes()) {
           return false;
         }
-        outgrown = stage == Stage.LOADED_SHADOW || bytes > 2 * reservedBytes && type.loadedBytes > bytes;
+        outgrown =
+            stage == Stage.LOADED_SHADOW || bytes > 2 * reservedBytes && type.loadedBytes > bytes;
       }
       schedulePass();
       return outgrown;
@@ -252,7 +272,10 @@ public final class RunMemory {
       }
     }
 
-    /** Adds the run to the totals and the set of its stage, or removes it if {@code sign} is negative. */
+    /**
+     * Adds the run to the totals and the set of its stage, or removes it if {@code sign} is
+     * negative.
+     */
     private void count(int sign) {
       LinkedHashSet<Account> set =
           switch (stage) {
@@ -278,25 +301,36 @@ public final class RunMemory {
    *
    * @param loadedSizeBytes the size of the run when its code begins
    */
-  Account open(Residency residency, String workflowType, long descriptorSizeBytes, long loadedSizeBytes) {
+  Account open(
+      Residency residency, String workflowType, long descriptorSizeBytes, long loadedSizeBytes) {
     try (ShortLock _ = lock.hold()) {
-      Account account = new Account(residency, types.computeIfAbsent(workflowType, _ -> new TypeUsage()), loadedSizeBytes);
+      Account account =
+          new Account(
+              residency,
+              types.computeIfAbsent(workflowType, _ -> new TypeUsage()),
+              loadedSizeBytes);
       account.moveTo(Stage.UNLOADED);
       account.chargeDescriptor(descriptorSizeBytes);
       return account;
     }
   }
 
-  // ------------------------------------------------------------------------------------------- any thread
+  // ------------------------------------------------------------------------------------------- any
+  // thread
 
   /** Returns why starts are rejected, or null if the budget allows them. */
   public @Nullable String startRejection() {
     return descriptorBytes < budgetBytes / 2
         ? null
-        : "the backlog of unfinished runs has filled the memory budget of " + budgetBytes + " bytes (maxRunMemoryBytes)";
+        : "the backlog of unfinished runs has filled the memory budget of "
+            + budgetBytes
+            + " bytes (maxRunMemoryBytes)";
   }
 
-  /** Returns what an operator has to know if the budget delays or rejects work, otherwise null. Evictions alone are no problem. */
+  /**
+   * Returns what an operator has to know if the budget delays or rejects work, otherwise null.
+   * Evictions alone are no problem.
+   */
   public @Nullable String healthProblem() {
     String rejection = startRejection();
     int queued = usage().queuedRuns();
@@ -306,8 +340,12 @@ public final class RunMemory {
     String symptom =
         rejection != null
             ? "starts are rejected: " + rejection
-            : queued + " runs are waiting for memory within the budget of " + budgetBytes + " bytes (maxRunMemoryBytes)";
-    return symptom + "; find what delays the runs with `workflow list --stuck 1m`, or raise the heap or the budget";
+            : queued
+                + " runs are waiting for memory within the budget of "
+                + budgetBytes
+                + " bytes (maxRunMemoryBytes)";
+    return symptom
+        + "; find what delays the runs with `workflow list --stuck 1m`, or raise the heap or the budget";
   }
 
   /** Whether sleeping runs whose timers are due may be woken. */
@@ -315,7 +353,10 @@ public final class RunMemory {
     return descriptorBytes < budgetBytes - budgetBytes / 4;
   }
 
-  /** Returns how many of {@code wanted} runs may be woken at once: at least one, and no more than an eighth of the budget describes. */
+  /**
+   * Returns how many of {@code wanted} runs may be woken at once: at least one, and no more than an
+   * eighth of the budget describes.
+   */
   public int limitWaking(int wanted) {
     return Math.clamp(budgetBytes / 8 / Residency.DESCRIPTOR_BYTES, 1, wanted);
   }
@@ -324,8 +365,13 @@ public final class RunMemory {
   public Usage usage() {
     try (ShortLock _ = lock.hold()) {
       return new Usage(
-          budgetBytes, descriptorBytes + loadedBytes, loadedOwned.size() + loadedShadows.size(), evictedShadows.size(), suspendedRuns,
-          queuedRuns, evictions);
+          budgetBytes,
+          descriptorBytes + loadedBytes,
+          loadedOwned.size() + loadedShadows.size(),
+          evictedShadows.size(),
+          suspendedRuns,
+          queuedRuns,
+          evictions);
     }
   }
 
@@ -333,7 +379,8 @@ public final class RunMemory {
     stopped = true;
   }
 
-  // --------------------------------------------------------------------------- thresholds, under the lock
+  // --------------------------------------------------------------------------- thresholds, under
+  // the lock
 
   private long capacityBytes() {
     return Math.max(budgetBytes - descriptorBytes, budgetBytes / 4);
@@ -350,7 +397,9 @@ public final class RunMemory {
   /** Whether there is memory to load an owned run. */
   private boolean fits(Account account) {
     long ofType = account.type.loadedBytes;
-    return ofType == 0 || loadedBytes + account.bytes <= capacityBytes() - (ofType < reserveBytes() ? 0 : reserveBytes());
+    return ofType == 0
+        || loadedBytes + account.bytes
+            <= capacityBytes() - (ofType < reserveBytes() ? 0 : reserveBytes());
   }
 
   private boolean isMemoryShort() {
@@ -361,7 +410,10 @@ public final class RunMemory {
     return !evictedShadows.isEmpty() && queuedRuns == 0 && loadedBytes < capacityBytes() / 2;
   }
 
-  /** How much has to be evicted to get below the low-water mark, and for the first queued run of each type to fit. */
+  /**
+   * How much has to be evicted to get below the low-water mark, and for the first queued run of
+   * each type to fit.
+   */
   private long shortageBytes() {
     if (!isMemoryShort()) {
       return 0;
@@ -369,13 +421,15 @@ public final class RunMemory {
     long targetBytes = lowWaterBytes();
     for (TypeUsage type : types.values()) {
       if (!type.queue.isEmpty()) {
-        targetBytes = Math.min(targetBytes, capacityBytes() - reserveBytes() - type.queue.getFirst().bytes);
+        targetBytes =
+            Math.min(targetBytes, capacityBytes() - reserveBytes() - type.queue.getFirst().bytes);
       }
     }
     return loadedBytes - targetBytes;
   }
 
-  // ------------------------------------------------------------------------------------- the timer thread
+  // ------------------------------------------------------------------------------------- the timer
+  // thread
 
   private void schedulePass() {
     schedule(passScheduled, PASS_DELAY_MS);
@@ -427,7 +481,10 @@ public final class RunMemory {
     }
   }
 
-  /** Examines up to {@code count} runs in turn until {@code wantedBytes} are evicted. Returns how many bytes were. */
+  /**
+   * Examines up to {@code count} runs in turn until {@code wantedBytes} are evicted. Returns how
+   * many bytes were.
+   */
   private long evict(SequencedSet<Account> candidates, int count, long wantedBytes) {
     long evictedBytes = 0;
     for (int left = Math.min(count, MAX_PER_PASS); left > 0 && evictedBytes < wantedBytes; left--) {

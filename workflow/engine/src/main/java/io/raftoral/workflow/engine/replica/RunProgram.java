@@ -6,7 +6,9 @@ import java.lang.reflect.Type;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** The workflow code of a run, as its replica sees it. The {@code operation} package implements it. */
+/**
+ * The workflow code of a run, as its replica sees it. The {@code operation} package implements it.
+ */
 public interface RunProgram {
   /** Returns an error message if the type is not registered on this node, otherwise null. */
   @Nullable String missingCodeMessage();
@@ -15,8 +17,8 @@ public interface RunProgram {
   int fingerprint();
 
   /**
-   * Whether this node may lack the code without being blocked: other nodes own the run, and it only stores the
-   * journal.
+   * Whether this node may lack the code without being blocked: other nodes own the run, and it only
+   * stores the journal.
    */
   boolean mayBeMissing();
 
@@ -30,7 +32,8 @@ public interface RunProgram {
   Suspension suspension();
 
   /**
-   * The type used to encode the next run's input: the declared type if the value fits it, otherwise the value's class.
+   * The type used to encode the next run's input: the declared type if the value fits it, otherwise
+   * the value's class.
    */
   Type nextInputType(@Nullable Object input);
 

@@ -31,9 +31,10 @@ import java.util.concurrent.atomic.AtomicReference;
 /**
  * The services that the replicas of all runs on a node share.
  *
- * @param incarnationCounter numbers the incarnations on this node. Numbers must be unique within an epoch, even for a run
- *     whose replica is dropped and created again
- * @param clusterId distinguishes this cluster from others with the same name; empty until it is assigned
+ * @param incarnationCounter numbers the incarnations on this node. Numbers must be unique within an
+ *     epoch, even for a run whose replica is dropped and created again
+ * @param clusterId distinguishes this cluster from others with the same name; empty until it is
+ *     assigned
  * @param changeListener is notified of the change IDs that workflow code reaches
  * @param crashGuard decides whether a run's code may execute
  */
@@ -64,14 +65,35 @@ public record RunServices(
   /** Returns a copy for a version probe, which notifies the given listener and no other. */
   public RunServices withOnlyListener(ChangeListener changeListener) {
     return new RunServices(
-        config, runtime, proposer, ownership, effectGuard, permits, tasks, shadowWakeups, lingerBuffer, latencies, reader, NodeListener.NONE, clock, capabilities, incarnationCounter, clusterId, changeListener,
+        config,
+        runtime,
+        proposer,
+        ownership,
+        effectGuard,
+        permits,
+        tasks,
+        shadowWakeups,
+        lingerBuffer,
+        latencies,
+        reader,
+        NodeListener.NONE,
+        clock,
+        capabilities,
+        incarnationCounter,
+        clusterId,
+        changeListener,
         crashGuard);
   }
 
-  /** Seals an outcome for the journal, if the cluster's format allows it: older releases cannot read sealed values. */
+  /**
+   * Seals an outcome for the journal, if the cluster's format allows it: older releases cannot read
+   * sealed values.
+   */
   Outcome seal(Outcome outcome) {
     Envelopes envelopes = config.envelopes();
-    return envelopes.areSecret() && capabilities.format() >= Format.THIRD ? SealedOutcomes.seal(envelopes, outcome) : outcome;
+    return envelopes.areSecret() && capabilities.format() >= Format.THIRD
+        ? SealedOutcomes.seal(envelopes, outcome)
+        : outcome;
   }
 
   /** Seals a value that is stored outside the journal, if the cluster's format allows it. */
@@ -80,15 +102,16 @@ public record RunServices(
   }
 
   /**
-   * Encrypts or redacts a diagnostic string if payloads are encrypted, so that it can be shown to users without the
-   * key. Users with the key can decrypt an encrypted one.
+   * Encrypts or redacts a diagnostic string if payloads are encrypted, so that it can be shown to
+   * users without the key. Users with the key can decrypt an encrypted one.
    */
   public String sealOrRedact(String text) {
     Envelopes envelopes = config.envelopes();
     try {
       return !envelopes.areSecret() ? text : envelopes.seal() ? envelopes.seal(text) : REDACTED;
     } catch (PayloadException withoutKey) {
-      // The string is only a diagnostic. An exception would reach the workflow's code and fail the run.
+      // The string is only a diagnostic. An exception would reach the workflow's code and fail the
+      // run.
       return REDACTED;
     }
   }
@@ -125,13 +148,17 @@ public record RunServices(
 
   /**
    * Returns the key that identifies a side effect, or one of its attempts, to external systems:
-   * {@code CLUSTER-ID/WORKFLOW/RUN/POSITION}. It includes the cluster ID because a new cluster with the same name
-   * reuses workflow IDs and run numbers, and its effects must not be mistaken for the old cluster's. Runs of the first
-   * format omit the ID, since a member on release 0.1.0 may have to run the effect again.
+   * {@code CLUSTER-ID/WORKFLOW/RUN/POSITION}. It includes the cluster ID because a new cluster with
+   * the same name reuses workflow IDs and run numbers, and its effects must not be mistaken for the
+   * old cluster's. Runs of the first format omit the ID, since a member on release 0.1.0 may have
+   * to run the effect again.
    */
   public String operationKey(RunInfo run, BranchPath branch, long position) {
     String id = clusterId.get();
-    String cluster = run.format() == Format.FIRST || id.isEmpty() ? config.cluster() : config.cluster() + "-" + id;
+    String cluster =
+        run.format() == Format.FIRST || id.isEmpty()
+            ? config.cluster()
+            : config.cluster() + "-" + id;
     return cluster + "/" + run.workflowId() + "/" + run.run() + "/" + branch.label() + position;
   }
 }

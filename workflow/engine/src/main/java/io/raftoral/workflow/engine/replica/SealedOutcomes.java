@@ -10,28 +10,39 @@ import io.raftoral.workflow.wire.SealedResults;
 import java.util.function.UnaryOperator;
 
 /**
- * Converts outcomes between their stored form, with values in {@link Envelopes}, and the plaintext form that a run's
- * threads compare with their own outcomes.
+ * Converts outcomes between their stored form, with values in {@link Envelopes}, and the plaintext
+ * form that a run's threads compare with their own outcomes.
  */
 final class SealedOutcomes {
   private SealedOutcomes() {}
 
   /**
-   * Returns the stored form. Signals and child results are re-encrypted, since the state may hold them under an old
-   * key.
+   * Returns the stored form. Signals and child results are re-encrypted, since the state may hold
+   * them under an old key.
    */
   static Outcome seal(Envelopes envelopes, Outcome outcome) {
     return switch (outcome) {
       case Outcome.Received received ->
-          new Outcome.Received(new Reencryption(envelopes).signal(received.entry()), envelopes.seal(received.decodeError()));
-      case Outcome.ChildEnded child -> new Outcome.ChildEnded(child.workflowId(), new Reencryption(envelopes).result(child.result()), child.status());
-      default -> mapValues(outcome, result -> SealedResults.seal(envelopes, result), envelopes::sealInput, envelopes::seal);
+          new Outcome.Received(
+              new Reencryption(envelopes).signal(received.entry()),
+              envelopes.seal(received.decodeError()));
+      case Outcome.ChildEnded child ->
+          new Outcome.ChildEnded(
+              child.workflowId(),
+              new Reencryption(envelopes).result(child.result()),
+              child.status());
+      default ->
+          mapValues(
+              outcome,
+              result -> SealedResults.seal(envelopes, result),
+              envelopes::sealInput,
+              envelopes::seal);
     };
   }
 
   /**
-   * Returns the plaintext form, which is the same instance if nothing is sealed. Signals stay sealed; they are opened
-   * where they are read.
+   * Returns the plaintext form, which is the same instance if nothing is sealed. Signals stay
+   * sealed; they are opened where they are read.
    *
    * @throws PayloadException if this node cannot decrypt a value
    */
@@ -39,15 +50,24 @@ final class SealedOutcomes {
     if (isPlainStep(outcome)) {
       return outcome;
     }
-    UnaryOperator<byte[]> value = stored -> envelopes.open(outcome.kind() + " " + outcome.name(), stored);
-    return mapValues(outcome, result -> SealedResults.open(envelopes, outcome.kind() + " " + outcome.name(), result), value, value);
+    UnaryOperator<byte[]> value =
+        stored -> envelopes.open(outcome.kind() + " " + outcome.name(), stored);
+    return mapValues(
+        outcome,
+        result -> SealedResults.open(envelopes, outcome.kind() + " " + outcome.name(), result),
+        value,
+        value);
   }
 
-  /** The fast path for most outcomes on every shadow: an assignment or effect with nothing to decrypt. */
+  /**
+   * The fast path for most outcomes on every shadow: an assignment or effect with nothing to
+   * decrypt.
+   */
   private static boolean isPlainStep(Outcome outcome) {
     return switch (outcome) {
       case Outcome.Assigned a -> isPlain(a.result());
-      case Outcome.EffectDone e -> isPlain(e.result()) && e.arguments().length + e.input().length == 0;
+      case Outcome.EffectDone e ->
+          isPlain(e.result()) && e.arguments().length + e.input().length == 0;
       default -> false;
     };
   }
@@ -58,7 +78,10 @@ final class SealedOutcomes {
 
   @SuppressWarnings("ReferenceEquality") // what did not change is not copied
   private static Outcome mapValues(
-      Outcome outcome, UnaryOperator<Result> results, UnaryOperator<byte[]> inputs, UnaryOperator<byte[]> plain) {
+      Outcome outcome,
+      UnaryOperator<Result> results,
+      UnaryOperator<byte[]> inputs,
+      UnaryOperator<byte[]> plain) {
     return switch (outcome) {
       case Outcome.Assigned a -> {
         Result result = results.apply(a.result());
@@ -66,11 +89,13 @@ final class SealedOutcomes {
       }
       case Outcome.EffectDone e -> {
         Result result = results.apply(e.result());
-        byte[] arguments = e.arguments().length == 0 ? ArgumentPrints.UNKNOWN : plain.apply(e.arguments());
+        byte[] arguments =
+            e.arguments().length == 0 ? ArgumentPrints.UNKNOWN : plain.apply(e.arguments());
         byte[] input = e.input().length == 0 ? Outcome.EffectDone.NO_INPUT : plain.apply(e.input());
         yield result == e.result() && arguments == e.arguments() && input == e.input()
             ? e
-            : new Outcome.EffectDone(e.name(), e.attempt(), result, arguments, input, e.counts(), e.handling());
+            : new Outcome.EffectDone(
+                e.name(), e.attempt(), result, arguments, input, e.counts(), e.handling());
       }
       case Outcome.Computed c -> {
         Result result = results.apply(c.result());
@@ -80,7 +105,14 @@ final class SealedOutcomes {
         Result result = results.apply(e.result());
         yield result == e.result()
             ? e
-            : new Outcome.Ended(e.status(), result, e.nextVersion(), e.release(), e.transfersChildren(), e.counts(), e.reencrypted());
+            : new Outcome.Ended(
+                e.status(),
+                result,
+                e.nextVersion(),
+                e.release(),
+                e.transfersChildren(),
+                e.counts(),
+                e.reencrypted());
       }
       case Outcome.Answered a -> {
         Result result = results.apply(a.result());
@@ -101,10 +133,27 @@ final class SealedOutcomes {
         yield input == s.input()
             ? c
             : new Outcome.ChildStarted(
-                new ChildStart(s.workflowId(), s.type(), s.version(), input, s.timeoutMs(), s.onParentClose(), s.queue()));
+                new ChildStart(
+                    s.workflowId(),
+                    s.type(),
+                    s.version(),
+                    input,
+                    s.timeoutMs(),
+                    s.onParentClose(),
+                    s.queue()));
       }
-      case Outcome.Received _, Outcome.NothingReceived _, Outcome.TimerSet _, Outcome.TimerFired _, Outcome.TimeRead _, Outcome.UuidDrawn _,
-          Outcome.LimitReached _, Outcome.Cancelled _, Outcome.Forked _, Outcome.Joined _, Outcome.VersionMarked _ -> outcome;
+      case Outcome.Received _,
+          Outcome.NothingReceived _,
+          Outcome.TimerSet _,
+          Outcome.TimerFired _,
+          Outcome.TimeRead _,
+          Outcome.UuidDrawn _,
+          Outcome.LimitReached _,
+          Outcome.Cancelled _,
+          Outcome.Forked _,
+          Outcome.Joined _,
+          Outcome.VersionMarked _ ->
+          outcome;
     };
   }
 }

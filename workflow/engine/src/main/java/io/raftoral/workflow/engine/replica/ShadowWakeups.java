@@ -6,15 +6,19 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Batches the wakeups of shadow threads that have new journal entries. They are woken together a few times per second
- * rather than for each outcome, because a wakeup costs more than replaying an outcome. The delay grows with the number
- * of threads: the more workflows there are, the fewer steps each takes in a given time.
+ * Batches the wakeups of shadow threads that have new journal entries. They are woken together a
+ * few times per second rather than for each outcome, because a wakeup costs more than replaying an
+ * outcome. The delay grows with the number of threads: the more workflows there are, the fewer
+ * steps each takes in a given time.
  */
 public final class ShadowWakeups {
   /** The delay grows by one base delay for every this many threads in the previous batch. */
   private static final int THREADS_PER_DELAY_STEP = 100;
 
-  /** The maximum delay, as a multiple of the base delay. Unread entries stay in memory during the delay. */
+  /**
+   * The maximum delay, as a multiple of the base delay. Unread entries stay in memory during the
+   * delay.
+   */
   private static final int MAX_DELAY_FACTOR = 8;
 
   private final EngineRuntime runtime;

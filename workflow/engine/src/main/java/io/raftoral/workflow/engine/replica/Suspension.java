@@ -10,16 +10,21 @@ import java.util.Set;
 import java.util.WeakHashMap;
 
 /**
- * Implements {@code suspendOn} for one run: a listed exception blocks the replica instead of failing or
- * compensating the run. Nothing is recorded, so fixed code continues from the last step. Thread-safe.
+ * Implements {@code suspendOn} for one run: a listed exception blocks the replica instead of
+ * failing or compensating the run. Nothing is recorded, so fixed code continues from the last step.
+ * Thread-safe.
  */
 public final class Suspension {
   private static final Suspension NONE = new Suspension(List.of());
 
   private final List<Class<? extends Throwable>> types;
 
-  /** Exceptions that the journal explains: failures of effects, and those whose handling is already recorded. */
-  private final Set<Throwable> exempt = Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
+  /**
+   * Exceptions that the journal explains: failures of effects, and those whose handling is already
+   * recorded.
+   */
+  private final Set<Throwable> exempt =
+      Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
 
   private Suspension(List<Class<? extends Throwable>> types) {
     this.types = types;
@@ -30,7 +35,10 @@ public final class Suspension {
     return types.isEmpty() ? NONE : new Suspension(types);
   }
 
-  /** Exempts an exception that was rebuilt from a side effect's recorded failure. No deployment can change it. */
+  /**
+   * Exempts an exception that was rebuilt from a side effect's recorded failure. No deployment can
+   * change it.
+   */
   public void exempt(Throwable recordedFailure) {
     if (!types.isEmpty()) {
       exempt.add(recordedFailure);
@@ -38,8 +46,8 @@ public final class Suspension {
   }
 
   /**
-   * Checks an exception that leaves a saga, a compensation, a branch or the entry method. If its consequences are
-   * already recorded, it propagates like any other exception from then on.
+   * Checks an exception that leaves a saga, a compensation, a branch or the entry method. If its
+   * consequences are already recorded, it propagates like any other exception from then on.
    */
   public void check(Branch branch, Throwable thrown) {
     checkHandler(branch, thrown);
@@ -47,8 +55,9 @@ public final class Suspension {
   }
 
   /**
-   * Checks an exception that leaves a signal handler. It is checked again further up: the outcome of an effect in
-   * flight may follow in the journal, and does not show that the writer's handler failed too.
+   * Checks an exception that leaves a signal handler. It is checked again further up: the outcome
+   * of an effect in flight may follow in the journal, and does not show that the writer's handler
+   * failed too.
    */
   public void checkHandler(Branch branch, Throwable thrown) {
     if (isListed(thrown) && !exempt.contains(thrown)) {
@@ -56,7 +65,9 @@ public final class Suspension {
     }
   }
 
-  /** The engine's own exceptions report recorded outcomes, such as a cancellation or a failed child. */
+  /**
+   * The engine's own exceptions report recorded outcomes, such as a cancellation or a failed child.
+   */
   private boolean isListed(Throwable thrown) {
     if (types.isEmpty() || thrown instanceof RaftoralException) {
       return false;
@@ -75,8 +86,11 @@ public final class Suspension {
     List<String> stack = failure.origin().lines();
     String line = stack.isEmpty() ? "" : stack.getFirst();
     String message =
-        "the workflow code threw " + failure.type()
-            + (failure.message().isEmpty() ? "" : ": " + branch.services().sealOrRedact(failure.message()))
+        "the workflow code threw "
+            + failure.type()
+            + (failure.message().isEmpty()
+                ? ""
+                : ": " + branch.services().sealOrRedact(failure.message()))
             + (line.isEmpty() ? "" : " at " + line)
             + "; suspendOn lists this exception, so the run has not failed. Deploy a fix, or retry the run if the cause"
             + " was temporary";

@@ -28,19 +28,23 @@ import org.slf4j.helpers.NOPLogger;
 /**
  * Tracks the runs that are blocked or stuck on this node.
  *
- * <p>A replica is <em>blocked</em> if, for example, its code is missing or diverges from the journal. A thread is
- * <em>stuck</em> if it has been in workflow code for too long without calling the engine: it is in an endless loop, or
- * in a blocking call outside a side effect. The watchdog reports a stuck thread with its stack in the log, to the
- * listener and in run descriptions. It leaves the thread running, because Java cannot stop it.
+ * <p>A replica is <em>blocked</em> if, for example, its code is missing or diverges from the
+ * journal. A thread is <em>stuck</em> if it has been in workflow code for too long without calling
+ * the engine: it is in an endless loop, or in a blocking call outside a side effect. The watchdog
+ * reports a stuck thread with its stack in the log, to the listener and in run descriptions. It
+ * leaves the thread running, because Java cannot stop it.
  *
- * <p>The stack decides whether a thread is stuck: one that was woken and is waiting for a CPU is in the engine, not in
- * workflow code. The watchdog checks only while some thread is running.
+ * <p>The stack decides whether a thread is stuck: one that was woken and is waiting for a CPU is in
+ * the engine, not in workflow code. The watchdog checks only while some thread is running.
  */
 public final class Watchdog {
   private static final Logger LOG = QueuedLog.of(Watchdog.class);
   private static final long NANOS_PER_MS = 1_000_000;
 
-  /** The maximum number of divergence reports buffered at startup, when runs execute before requests can be sent. */
+  /**
+   * The maximum number of divergence reports buffered at startup, when runs execute before requests
+   * can be sent.
+   */
   private static final int MAX_EARLY_REPORTS = 1_000;
 
   /** The maximum number of stack frames reported. */
@@ -55,7 +59,10 @@ public final class Watchdog {
   /** The number of runs with a stuck thread. */
   private final AtomicLong stuckCount = new AtomicLong();
 
-  /** When each replica became blocked, oldest first. Guarded by itself; may be locked while a run's lock is held. */
+  /**
+   * When each replica became blocked, oldest first. Guarded by itself; may be locked while a run's
+   * lock is held.
+   */
   @GuardedBy("blockedSinceNanos")
   private final Map<Blockage, Long> blockedSinceNanos = new LinkedHashMap<>();
 
@@ -75,14 +82,21 @@ public final class Watchdog {
     this(services, hosts, LOG);
   }
 
-  /** Returns a watchdog for replays that only inspect a run. It keeps their problems, but reports them nowhere. */
+  /**
+   * Returns a watchdog for replays that only inspect a run. It keeps their problems, but reports
+   * them nowhere.
+   */
   public static Watchdog silent(RunServices services) {
-    Watchdog watchdog = new Watchdog(services.withOnlyListener(services.changeListener()), List.of(), NOPLogger.NOP_LOGGER);
+    Watchdog watchdog =
+        new Watchdog(
+            services.withOnlyListener(services.changeListener()), List.of(), NOPLogger.NOP_LOGGER);
     watchdog.setDivergenceReporter(_ -> {});
     return watchdog;
   }
 
-  /** Sets the callback for replicas that become blocked. It must be fast: the run's lock is held. */
+  /**
+   * Sets the callback for replicas that become blocked. It must be fast: the run's lock is held.
+   */
   public void setBlockedObserver(Consumer<RunInfo> observer) {
     blockedObserver = observer;
   }
@@ -98,10 +112,16 @@ public final class Watchdog {
   public final class Blockage {
     private final RunInfo info;
 
-    /** Why the replica is blocked. Only an operator, a new release or the end of the run resolves this. */
+    /**
+     * Why the replica is blocked. Only an operator, a new release or the end of the run resolves
+     * this.
+     */
     private @Nullable RunProblem blocked;
 
-    /** Why branches wait in place for the value codec, null if none does. They resume without an operator. */
+    /**
+     * Why branches wait in place for the value codec, null if none does. They resume without an
+     * operator.
+     */
     private @Nullable RunProblem keyWait;
 
     private int branchesInKeyWait;
@@ -115,7 +135,10 @@ public final class Watchdog {
     /** Whether a divergence that does not block the replica has been reported. */
     private boolean divergenceReported;
 
-    /** Whether the run or this replica has ended. Later problems are not counted, since nothing would uncount them. */
+    /**
+     * Whether the run or this replica has ended. Later problems are not counted, since nothing
+     * would uncount them.
+     */
     private boolean ended;
 
     public Blockage(RunInfo info) {
@@ -127,7 +150,10 @@ public final class Watchdog {
       return blocked != null ? blocked : keyWait != null ? keyWait : stuckAt;
     }
 
-    /** Whether operators see the replica as blocked. Unlike {@link #isBlocked}, it may still have its threads. */
+    /**
+     * Whether operators see the replica as blocked. Unlike {@link #isBlocked}, it may still have
+     * its threads.
+     */
     public boolean isReportedAsBlocked() {
       return blocked != null || keyWait != null;
     }
@@ -135,7 +161,10 @@ public final class Watchdog {
     /** A branch begins to wait for the value codec. Must be followed by {@link #endKeyWait}. */
     public void beginKeyWait(PayloadException cause) {
       if (branchesInKeyWait++ == 0 && !ended) {
-        keyWait = RunProblem.of(RunProblem.Kind.ENGINE_FAILURE, cause.getMessage() + "; the run resumes when the key is available");
+        keyWait =
+            RunProblem.of(
+                RunProblem.Kind.ENGINE_FAILURE,
+                cause.getMessage() + "; the run resumes when the key is available");
         String node = services.config().node();
         log.warn("{} is blocked on node {}: {}", info, node, keyWait.message());
         countAsBlocked();
@@ -169,12 +198,18 @@ public final class Watchdog {
       return blocked != null;
     }
 
-    /** Returns when the replica became blocked, on the group's clock. Meaningful only while it is blocked. */
+    /**
+     * Returns when the replica became blocked, on the group's clock. Meaningful only while it is
+     * blocked.
+     */
     public long sinceMs() {
       return sinceMs;
     }
 
-    /** Marks the replica as blocked. If it has already ended, the problem is reported but not counted. */
+    /**
+     * Marks the replica as blocked. If it has already ended, the problem is reported but not
+     * counted.
+     */
     public void block(RunProblem what) {
       if (what.kind() == RunProblem.Kind.DIVERGED) {
         reportDivergence(info, what);
@@ -195,7 +230,10 @@ public final class Watchdog {
       tolerated.incrementAndGet();
     }
 
-    /** Reports a divergence that does not block the replica. Only the first is reported, since it may recur often. */
+    /**
+     * Reports a divergence that does not block the replica. Only the first is reported, since it
+     * may recur often.
+     */
     public void reportNonBlockingDivergence(RunProblem what) {
       if (!divergenceReported) {
         divergenceReported = true;
@@ -256,11 +294,15 @@ public final class Watchdog {
     synchronized (blockedSinceNanos) {
       return blockedSinceNanos.isEmpty()
           ? 0
-          : (services.runtime().nanoTime() - blockedSinceNanos.values().iterator().next()) / NANOS_PER_MS;
+          : (services.runtime().nanoTime() - blockedSinceNanos.values().iterator().next())
+              / NANOS_PER_MS;
     }
   }
 
-  /** Returns how many harmless differences from other builds' entries were replayed since the node started. */
+  /**
+   * Returns how many harmless differences from other builds' entries were replayed since the node
+   * started.
+   */
   public long toleratedDifferenceCount() {
     return tolerated.get();
   }
@@ -270,7 +312,10 @@ public final class Watchdog {
     return diverged.get();
   }
 
-  /** Sets the callback that sends divergence reports to the leader, and passes it the buffered reports. */
+  /**
+   * Sets the callback that sends divergence reports to the leader, and passes it the buffered
+   * reports.
+   */
   public void setDivergenceReporter(Consumer<Request.Diverged> reporter) {
     synchronized (earlyReports) {
       divergenceReporter = reporter;
@@ -279,7 +324,10 @@ public final class Watchdog {
     }
   }
 
-  /** Has a divergence stored with the run. Otherwise a run that finishes on other nodes would leave no trace of it. */
+  /**
+   * Has a divergence stored with the run. Otherwise a run that finishes on other nodes would leave
+   * no trace of it.
+   */
   private void reportDivergence(RunInfo info, RunProblem problem) {
     diverged.incrementAndGet();
     // Release 0.1.0 does not support this command.
@@ -287,7 +335,8 @@ public final class Watchdog {
       Instant now = Instant.ofEpochMilli(services.clock().nowMs());
       RunDivergence divergence = new RunDivergence(services.config().node(), now, problem);
       UUID requestId = new UUID(services.runtime().randomLong(), services.runtime().randomLong());
-      Request.Diverged report = new Request.Diverged(info.workflowId(), info.run(), divergence, requestId.toString());
+      Request.Diverged report =
+          new Request.Diverged(info.workflowId(), info.run(), divergence, requestId.toString());
       synchronized (earlyReports) {
         if (divergenceReporter != null) {
           divergenceReporter.accept(report);
@@ -324,7 +373,10 @@ public final class Watchdog {
     }
   }
 
-  /** Checks one run for stuck threads. Returns whether one of its threads is running or about to run. */
+  /**
+   * Checks one run for stuck threads. Returns whether one of its threads is running or about to
+   * run.
+   */
   private boolean checkForStuckThreads(RunHost host, long sinceNanos) {
     boolean busy;
     StackTraceElement @Nullable [] stack;
@@ -341,14 +393,20 @@ public final class Watchdog {
     }
     if (problem != null && found) {
       String node = services.config().node();
-      log.warn("{} on node {}: {}\n\tat {}", host.info(), node, problem.message(), String.join("\n\tat ", problem.stack()));
+      log.warn(
+          "{} on node {}: {}\n\tat {}",
+          host.info(),
+          node,
+          problem.message(),
+          String.join("\n\tat ", problem.stack()));
       services.listener().runStuck(node, host.info().workflowId(), problem);
     }
     return busy;
   }
 
   /** Returns the stack of the first thread that has been in workflow code for too long, or null. */
-  private static StackTraceElement @Nullable [] firstStuckStack(Collection<Branch> branches, long sinceNanos) {
+  private static StackTraceElement @Nullable [] firstStuckStack(
+      Collection<Branch> branches, long sinceNanos) {
     StackTraceElement @Nullable [] first = null;
     // Every branch is inspected, so that each stuck thread gets its carrier replaced.
     for (Branch branch : branches) {
@@ -360,11 +418,16 @@ public final class Watchdog {
 
   private RunProblem stuckProblem(RunHost host, StackTraceElement[] stack) {
     String line = ThreadStacks.location(stack);
-    StackTraceElement[] shown = ThreadStacks.isInApplicationCode(stack) ? stack : ThreadStacks.fromApplicationFrame(stack);
+    StackTraceElement[] shown =
+        ThreadStacks.isInApplicationCode(stack) ? stack : ThreadStacks.fromApplicationFrame(stack);
     return new RunProblem(
         RunProblem.Kind.STUCK,
-        "the thread of " + host.info().workflowId() + " has been in workflow code for more than "
-            + stuckAfterMs + " ms, at " + line
+        "the thread of "
+            + host.info().workflowId()
+            + " has been in workflow code for more than "
+            + stuckAfterMs
+            + " ms, at "
+            + line
             + "; it is looping, or blocked in a call that must be a side effect or a context operation",
         0,
         "",

@@ -18,14 +18,17 @@ import org.slf4j.spi.LoggingEventBuilder;
 import org.slf4j.spi.NOPLoggingEventBuilder;
 
 /**
- * Logging for workflows: a replay-aware logger for workflow code, the MDC entries that identify a thread's run, and
- * the failure log.
+ * Logging for workflows: a replay-aware logger for workflow code, the MDC entries that identify a
+ * thread's run, and the failure log.
  */
 public final class WorkflowLog {
   /** A separate logger, so that failures can be routed elsewhere or turned off. */
   private static final Logger FAILURES = QueuedLog.of("io.raftoral.workflow.failures");
 
-  /** Exceptions that wrap a failure that was already logged where it occurred: in an effect or a child. */
+  /**
+   * Exceptions that wrap a failure that was already logged where it occurred: in an effect or a
+   * child.
+   */
   private static final Set<String> ALREADY_LOGGED_TYPES =
       Set.of(SideEffectFailedException.class.getName(), WorkflowFailedException.class.getName());
 
@@ -52,7 +55,9 @@ public final class WorkflowLog {
             });
   }
 
-  /** Logs a failure. Only the active node calls this, so each failure is logged once per cluster. */
+  /**
+   * Logs a failure. Only the active node calls this, so each failure is logged once per cluster.
+   */
   public static void logFailure(String what, Result.Failure failure) {
     FAILURES.warn("{} failed: {}", what, failure.trace(ALREADY_LOGGED_TYPES));
   }
@@ -63,8 +68,9 @@ public final class WorkflowLog {
   }
 
   /**
-   * Identifies the current thread's run in SLF4J's MDC, so that the log lines of the application and its libraries
-   * include it. It is set when a thread starts and around effects, never per checkpoint.
+   * Identifies the current thread's run in SLF4J's MDC, so that the log lines of the application
+   * and its libraries include it. It is set when a thread starts and around effects, never per
+   * checkpoint.
    *
    * @param previous the previous MDC contents, or null if there were none
    */
@@ -86,7 +92,10 @@ public final class WorkflowLog {
       return outer;
     }
 
-    /** Restores the previous MDC contents, dropping all entries added since, including the application's. */
+    /**
+     * Restores the previous MDC contents, dropping all entries added since, including the
+     * application's.
+     */
     @Override
     public void close() {
       if (previous == null) {

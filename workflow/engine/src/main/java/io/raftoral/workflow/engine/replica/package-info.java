@@ -1,6 +1,7 @@
 /**
- * A run's replica on this node: its threads, their journals, and the rules by which a thread may act. A {@code
- * RunHost} has one {@code Incarnation} at a time, which has a {@code Branch} for each sequential part of the run.
+ * A run's replica on this node: its threads, their journals, and the rules by which a thread may
+ * act. A {@code RunHost} has one {@code Incarnation} at a time, which has a {@code Branch} for each
+ * sequential part of the run.
  *
  * <p>An assignment passes through these classes:
  *

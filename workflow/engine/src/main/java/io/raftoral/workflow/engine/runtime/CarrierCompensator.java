@@ -17,12 +17,15 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Keeps virtual threads running while application code holds their carriers. The JVM has one carrier per processor, and a virtual
- * thread keeps its carrier while it computes, reads a file or runs native code: on two processors, two such threads stop all others.
- * This class raises the scheduler's parallelism by one for each carrier that is held for long. {@link CarrierDemand} decides when.
+ * Keeps virtual threads running while application code holds their carriers. The JVM has one
+ * carrier per processor, and a virtual thread keeps its carrier while it computes, reads a file or
+ * runs native code: on two processors, two such threads stop all others. This class raises the
+ * scheduler's parallelism by one for each carrier that is held for long. {@link CarrierDemand}
+ * decides when.
  *
- * <p>Side effects register through {@link #runCompensated}. All other code, whether a workflow's or the host application's, is found by sampling
- * the carriers when a probe thread is late, so it pays nothing. At most one probe thread exists at a time.
+ * <p>Side effects register through {@link #runCompensated}. All other code, whether a workflow's or
+ * the host application's, is found by sampling the carriers when a probe thread is late, so it pays
+ * nothing. At most one probe thread exists at a time.
  *
  * <p>Carriers belong to the process, so there is one instance. Thread-safe.
  */
@@ -37,7 +40,8 @@ final class CarrierCompensator {
   private final AtomicInteger openRuntimes = new AtomicInteger();
   private final AtomicBoolean watching = new AtomicBoolean();
   private final ScheduledThreadPoolExecutor watch =
-      new ScheduledThreadPoolExecutor(1, Thread.ofPlatform().daemon().name("raftoral-carriers").factory());
+      new ScheduledThreadPoolExecutor(
+          1, Thread.ofPlatform().daemon().name("raftoral-carriers").factory());
 
   private volatile boolean probeRan = true;
 
@@ -117,7 +121,8 @@ final class CarrierCompensator {
   }
 
   private void scheduleSample() {
-    var _ = watch.schedule(this::sampleAndReschedule, CarrierDemand.HELD_NANOS, TimeUnit.NANOSECONDS);
+    var _ =
+        watch.schedule(this::sampleAndReschedule, CarrierDemand.HELD_NANOS, TimeUnit.NANOSECONDS);
   }
 
   private void sampleAndReschedule() {
@@ -125,7 +130,9 @@ final class CarrierCompensator {
       sample();
     } catch (RuntimeException | LinkageError unable) {
       // A runtime without the module jdk.management, or with a custom scheduler.
-      LOG.warn("Code that holds its carrier thread for long may stall workflows: this JVM does not expose its carriers", unable);
+      LOG.warn(
+          "Code that holds its carrier thread for long may stall workflows: this JVM does not expose its carriers",
+          unable);
       starvedBy = null;
       return;
     } catch (InterruptedException | OutOfMemoryError e) {
@@ -147,29 +154,38 @@ final class CarrierCompensator {
   private void sample() throws InterruptedException {
     long nowNanos = System.nanoTime();
     runaways.values().removeIf(thread -> !thread.isAlive());
-    List<EffectThread> old = effects.stream().filter(sampledThread -> nowNanos - sampledThread.sinceNanos >= CarrierDemand.HELD_NANOS).toList();
+    List<EffectThread> old =
+        effects.stream()
+            .filter(
+                sampledThread -> nowNanos - sampledThread.sinceNanos >= CarrierDemand.HELD_NANOS)
+            .toList();
     old.forEach(EffectThread::refreshState);
     boolean free = probeRan;
-    if (extraCarriers > 0 || !free || old.stream().anyMatch(sampledThread -> sampledThread.isRunnable)) {
+    if (extraCarriers > 0
+        || !free
+        || old.stream().anyMatch(sampledThread -> sampledThread.isRunnable)) {
       compensate(old, free, nowNanos);
     } else {
       mounted = Map.of();
       updateStarvation(true, false, List.of());
     }
     if (free) {
-      Thread probe = Thread.ofVirtual().name("raftoral-carriers-probe").unstarted(() -> probeRan = true);
+      Thread probe =
+          Thread.ofVirtual().name("raftoral-carriers-probe").unstarted(() -> probeRan = true);
       probeRan = false;
       probe.start();
     }
   }
 
-  private void compensate(List<EffectThread> oldEffects, boolean free, long nowNanos) throws InterruptedException {
+  private void compensate(List<EffectThread> oldEffects, boolean free, long nowNanos)
+      throws InterruptedException {
     Carriers carriers = new Carriers();
     Map<Long, Carriers.Mount> mounts = carriers.mounts();
     Map<Long, EffectThread> effectsByThread = new HashMap<>();
     oldEffects.forEach(effect -> effectsByThread.put(effect.thread.threadId(), effect));
 
-    // Threads that are known to hold a carrier come first, so they are compensated before effects that may only wait for one.
+    // Threads that are known to hold a carrier come first, so they are compensated before effects
+    // that may only wait for one.
     List<CarrierDemand.SampledThread> sampledThreads = new ArrayList<>();
     List<CarrierHolder> holders = new ArrayList<>();
     Map<Carriers.Mount, CarrierDemand.SampledThread> before = mounted;
@@ -189,10 +205,15 @@ final class CarrierCompensator {
       }
     }
     int baseParallelism = scheduler().getParallelism() - extraCarriers;
-    updateStarvation(free, sampledThreads.size() == mounts.size() && sampledThreads.size() >= baseParallelism, holders);
+    updateStarvation(
+        free,
+        sampledThreads.size() == mounts.size() && sampledThreads.size() >= baseParallelism,
+        holders);
 
     sampledThreads.addAll(effectsByThread.values());
-    setExtraCarriers(baseParallelism, demand.sample(sampledThreads, carriers.cpuNanos(), baseParallelism, free, nowNanos));
+    setExtraCarriers(
+        baseParallelism,
+        demand.sample(sampledThreads, carriers.cpuNanos(), baseParallelism, free, nowNanos));
     if (extraCarriers > 0 && !free) {
       carriers.activateSpare(() -> !probeRan);
     }
@@ -217,7 +238,10 @@ final class CarrierCompensator {
 
   private void setExtraCarriers(int baseParallelism, int wanted) {
     if (wanted != extraCarriers) {
-      int most = Integer.getInteger("jdk.virtualThreadScheduler.maxPoolSize", Math.max(baseParallelism, Carriers.DEFAULT_MAX));
+      int most =
+          Integer.getInteger(
+              "jdk.virtualThreadScheduler.maxPoolSize",
+              Math.max(baseParallelism, Carriers.DEFAULT_MAX));
       extraCarriers = Math.max(0, Math.min(wanted, most - baseParallelism));
       scheduler().setParallelism(baseParallelism + extraCarriers);
     }

@@ -5,19 +5,24 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Computes how many extra carrier threads the virtual thread scheduler needs: one for each carrier that application
- * code has held for a long time. {@link CarrierCompensator} calls it with each sample.
+ * Computes how many extra carrier threads the virtual thread scheduler needs: one for each carrier
+ * that application code has held for a long time. {@link CarrierCompensator} calls it with each
+ * sample.
  *
- * <p>The threshold depends on how many carriers are using the CPU. Replacing a blocked carrier costs nothing.
- * Replacing a CPU-bound one slows down all other threads, including the node's own, until the node is considered dead.
- * The JVM also keeps an extra carrier busy for as long as tasks are queued, even when it is no longer needed. So the
- * threshold grows by a factor of {@value #BACKOFF_FACTOR} for each further processor count of CPU-bound carriers. This backoff
- * does not apply to code that ignores an interrupt: nothing waits for that code, and it may never finish.
+ * <p>The threshold depends on how many carriers are using the CPU. Replacing a blocked carrier
+ * costs nothing. Replacing a CPU-bound one slows down all other threads, including the node's own,
+ * until the node is considered dead. The JVM also keeps an extra carrier busy for as long as tasks
+ * are queued, even when it is no longer needed. So the threshold grows by a factor of {@value
+ * #BACKOFF_FACTOR} for each further processor count of CPU-bound carriers. This backoff does not
+ * apply to code that ignores an interrupt: nothing waits for that code, and it may never finish.
  *
  * <p>Confined to one thread.
  */
 final class CarrierDemand {
-  /** The sampling interval, and the minimum time for which a carrier must be held before another is added. */
+  /**
+   * The sampling interval, and the minimum time for which a carrier must be held before another is
+   * added.
+   */
   static final long HELD_NANOS = 100_000_000;
 
   /** The maximum number of extra carriers. */
@@ -25,14 +30,21 @@ final class CarrierDemand {
 
   private static final int BACKOFF_FACTOR = 4;
 
-  /** Carriers added per step, at least. With one per step, eight CPU-bound threads would stall a single core for a quarter of an hour. */
+  /**
+   * Carriers added per step, at least. With one per step, eight CPU-bound threads would stall a
+   * single core for a quarter of an hour.
+   */
   private static final int MIN_BATCH = 2;
 
-  /** Caps the backoff at about seven minutes, so that an endless computation cannot stall all workflows forever. */
+  /**
+   * Caps the backoff at about seven minutes, so that an endless computation cannot stall all
+   * workflows forever.
+   */
   private static final int MAX_BACKOFF_STEPS = 6;
 
   /**
-   * The number of samples for which a thread may ignore an interrupt before its carrier is replaced without backoff.
+   * The number of samples for which a thread may ignore an interrupt before its carrier is replaced
+   * without backoff.
    */
   private static final int MAX_INTERRUPTED_SAMPLES = 10;
 
@@ -43,7 +55,10 @@ final class CarrierDemand {
   /** When a held carrier was last compensated for. */
   private long lastGrowthNanos;
 
-  /** The estimated number of waiting threads that are pinned to their carriers, for example in native code. */
+  /**
+   * The estimated number of waiting threads that are pinned to their carriers, for example in
+   * native code.
+   */
   private int pinned;
 
   private int extraCarriers;
@@ -80,23 +95,32 @@ final class CarrierDemand {
    * @param baseParallelism the scheduler's parallelism without extra carriers
    * @param anyFree whether the latest probe thread got a carrier
    */
-  int sample(Collection<? extends SampledThread> threads, Map<Long, Long> cpuNanos, int baseParallelism, boolean anyFree, long nowNanos) {
+  int sample(
+      Collection<? extends SampledThread> threads,
+      Map<Long, Long> cpuNanos,
+      int baseParallelism,
+      boolean anyFree,
+      long nowNanos) {
     busyCarriers = busyCarriers(cpuNanos, baseParallelism);
     int batch = Math.max(baseParallelism, MIN_BATCH);
     double steps = Math.clamp((double) busyCarriers / batch - 1, 0, MAX_BACKOFF_STEPS);
     double limitNanos = HELD_NANOS * Math.pow(BACKOFF_FACTOR, steps);
     int held = 0;
     int waiting = 0;
-    // At most this many uncompensated threads can hold carriers. The rest are waiting for one, however old they are.
+    // At most this many uncompensated threads can hold carriers. The rest are waiting for one,
+    // however old they are.
     int allowance = extraCarriers == 0 || nowNanos - lastGrowthNanos >= limitNanos ? batch : 0;
     for (SampledThread thread : threads) {
-      thread.interruptedSamples = thread.isRunnable && thread.isInterrupted ? thread.interruptedSamples + 1 : 0;
+      thread.interruptedSamples =
+          thread.isRunnable && thread.isInterrupted ? thread.interruptedSamples + 1 : 0;
       if (!thread.isRunnable) {
         thread.isCompensated = false;
         waiting++;
       } else if (thread.isRunaway || thread.interruptedSamples >= MAX_INTERRUPTED_SAMPLES) {
         thread.isCompensated = true;
-      } else if (!thread.isCompensated && allowance > 0 && nowNanos - thread.sinceNanos >= limitNanos) {
+      } else if (!thread.isCompensated
+          && allowance > 0
+          && nowNanos - thread.sinceNanos >= limitNanos) {
         thread.isCompensated = true;
         allowance--;
         lastGrowthNanos = nowNanos;
@@ -110,8 +134,8 @@ final class CarrierDemand {
   }
 
   /**
-   * Counts the carriers that recently used CPU time. The window grows with their number, as each is scheduled less
-   * often.
+   * Counts the carriers that recently used CPU time. The window grows with their number, as each is
+   * scheduled less often.
    */
   private int busyCarriers(Map<Long, Long> cpuNanos, int baseParallelism) {
     samples++;
@@ -120,9 +144,11 @@ final class CarrierDemand {
     cpuNanos.forEach(
         (carrier, nanos) -> {
           CpuUsage use = before.get(carrier);
-          cpuUsage.put(carrier, use != null && use.nanos == nanos ? use : new CpuUsage(nanos, samples));
+          cpuUsage.put(
+              carrier, use != null && use.nanos == nanos ? use : new CpuUsage(nanos, samples));
         });
     int recent = Math.max(1, Math.ceilDiv(busyCarriers, baseParallelism));
-    return (int) cpuUsage.values().stream().filter(use -> samples - use.lastActiveSample < recent).count();
+    return (int)
+        cpuUsage.values().stream().filter(use -> samples - use.lastActiveSample < recent).count();
   }
 }

@@ -1,20 +1,23 @@
 package io.raftoral.workflow.engine.runtime;
 
 /**
- * The engine's only source of time, randomness and threads, and its only way to block. Production uses
- * {@link VirtualThreadRuntime}; the simulation uses a deterministic scheduler.
+ * The engine's only source of time, randomness and threads, and its only way to block. Production
+ * uses {@link VirtualThreadRuntime}; the simulation uses a deterministic scheduler.
  *
  * <p>All methods may be called on any thread.
  */
 public interface EngineRuntime {
 
   /**
-   * Returns the wall-clock time in milliseconds since the epoch. It may jump; the engine only needs it to be roughly
-   * correct.
+   * Returns the wall-clock time in milliseconds since the epoch. It may jump; the engine only needs
+   * it to be roughly correct.
    */
   long nowMs();
 
-  /** Returns the longest wait for a wall-clock deadline before the clock is read again, in case it was adjusted. */
+  /**
+   * Returns the longest wait for a wall-clock deadline before the clock is read again, in case it
+   * was adjusted.
+   */
   default long longestWaitMs() {
     return 60_000;
   }
@@ -32,7 +35,10 @@ public interface EngineRuntime {
    */
   EngineThread spawn(String name, Runnable body);
 
-  /** Like {@link #spawn}, but on a platform thread. The caller must hold a {@linkplain #requestPlatformPermit permit}. */
+  /**
+   * Like {@link #spawn}, but on a platform thread. The caller must hold a {@linkplain
+   * #requestPlatformPermit permit}.
+   */
   default EngineThread spawnPlatform(String name, Runnable body) {
     return spawn(name, body);
   }
@@ -65,8 +71,8 @@ public interface EngineRuntime {
   }
 
   /**
-   * Parks the calling thread until it is woken. An earlier wakeup is not lost, and spurious returns are allowed.
-   * Clears a pending interrupt.
+   * Parks the calling thread until it is woken. An earlier wakeup is not lost, and spurious returns
+   * are allowed. Clears a pending interrupt.
    */
   void park();
 
@@ -78,24 +84,24 @@ public interface EngineRuntime {
   Cancellable schedule(long delayMs, Runnable task);
 
   /**
-   * Like {@link #schedule}, for one iteration of a polling task that recurs even when there is no work. A simulation
-   * that skips idle time does not wait for such tasks.
+   * Like {@link #schedule}, for one iteration of a polling task that recurs even when there is no
+   * work. A simulation that skips idle time does not wait for such tasks.
    */
   default void schedulePoll(long delayMs, Runnable task) {
     schedule(delayMs, task);
   }
 
   /**
-   * Returns a runtime whose timers cannot be delayed by workflows. Unlike other timer tasks, its tasks must not take a
-   * run's lock.
+   * Returns a runtime whose timers cannot be delayed by workflows. Unlike other timer tasks, its
+   * tasks must not take a run's lock.
    */
   default EngineRuntime isolatedTimers() {
     return this;
   }
 
   /**
-   * Runs application code on the calling thread. The code may compute or block indefinitely without stalling other
-   * threads.
+   * Runs application code on the calling thread. The code may compute or block indefinitely without
+   * stalling other threads.
    */
   default void runApplicationCode(Runnable body) {
     body.run();
@@ -111,13 +117,17 @@ public interface EngineRuntime {
   record EffectRun(String name, long run, String branch, long position) {}
 
   /**
-   * Called immediately before and after the body of a side effect. A simulation may crash the node at these points.
+   * Called immediately before and after the body of a side effect. A simulation may crash the node
+   * at these points.
    *
    * @param returned whether the body has finished
    */
   default void onEffectBoundary(EffectRun effect, boolean returned) {}
 
-  /** Runs a task that blocks on disk I/O on a dedicated thread. The tasks of one runtime run sequentially. */
+  /**
+   * Runs a task that blocks on disk I/O on a dedicated thread. The tasks of one runtime run
+   * sequentially.
+   */
   void runInBackground(Runnable task);
 
   /** A thread created by the runtime. */
@@ -132,9 +142,11 @@ public interface EngineRuntime {
     StackTraceElement[] stackTrace();
 
     /**
-     * Declares that the thread's result is no longer needed. If the thread does not end soon, it is reported as leaked.
+     * Declares that the thread's result is no longer needed. If the thread does not end soon, it is
+     * reported as leaked.
      *
-     * @param mayInterrupt whether to interrupt it then; false for a side effect, whose interrupt the engine sends itself
+     * @param mayInterrupt whether to interrupt it then; false for a side effect, whose interrupt
+     *     the engine sends itself
      */
     default void discard(boolean mayInterrupt) {}
 

@@ -9,8 +9,9 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Finds threads that keep running application code after the engine has discarded them, for example because their run was terminated.
- * Java cannot stop such a thread. It is interrupted once, logged, compensated for, and reported until it ends. Thread-safe.
+ * Finds threads that keep running application code after the engine has discarded them, for example
+ * because their run was terminated. Java cannot stop such a thread. It is interrupted once, logged,
+ * compensated for, and reported until it ends. Thread-safe.
  */
 public final class LeakedThreads {
   private static final Logger LOG = QueuedLog.of(LeakedThreads.class);
@@ -22,7 +23,10 @@ public final class LeakedThreads {
   /** How long until a thread that only waits for a carrier is inspected again. */
   private static final long RECHECK_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-  /** Limits the stack traces taken on the timer thread when thousands of discarded threads wait for a carrier. */
+  /**
+   * Limits the stack traces taken on the timer thread when thousands of discarded threads wait for
+   * a carrier.
+   */
   private static final int MAX_INSPECTED_PER_SWEEP = 256;
 
   private final EngineRuntime timers;
@@ -92,7 +96,10 @@ public final class LeakedThreads {
     }
     String location = ThreadStacks.location(stack);
     leaked.put(thread, thread.getName() + " at " + location);
-    LOG.warn("Thread {} still runs at {} although its result is no longer needed. Java cannot stop it", thread.getName(), location);
+    LOG.warn(
+        "Thread {} still runs at {} although its result is no longer needed. Java cannot stop it",
+        thread.getName(),
+        location);
     CarrierCompensator.INSTANCE.markRunaway(thread);
     if (suspect.mayInterrupt) {
       thread.interrupt();

@@ -5,8 +5,9 @@ import java.util.LinkedHashSet;
 import java.util.SequencedSet;
 
 /**
- * A fair, non-blocking semaphore that limits the side effects on platform threads. Without a limit, a backlog of CPU-bound effects
- * would leave the node's own threads too little CPU time to keep their lease. Thread-safe.
+ * A fair, non-blocking semaphore that limits the side effects on platform threads. Without a limit,
+ * a backlog of CPU-bound effects would leave the node's own threads too little CPU time to keep
+ * their lease. Thread-safe.
  */
 final class PlatformPermits {
   private final ShortLock lock = ShortLock.inner();
@@ -21,7 +22,10 @@ final class PlatformPermits {
     available = permits;
   }
 
-  /** Requests a permit. If it is granted later, {@code onGranted} runs on the thread that released one. */
+  /**
+   * Requests a permit. If it is granted later, {@code onGranted} runs on the thread that released
+   * one.
+   */
   EngineRuntime.PlatformPermit request(Runnable onGranted) {
     Ticket ticket = new Ticket(onGranted);
     lock.lock();

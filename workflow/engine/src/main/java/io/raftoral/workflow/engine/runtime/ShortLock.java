@@ -5,24 +5,28 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A lock for short critical sections that workflow threads share with the node's own threads. A class that owns
- * its lock uses {@link #lock} and {@link #unlock} with {@code try} and {@code finally}, the only form in which Error
- * Prone checks {@code @GuardedBy}. State that several objects share under a run's lock cannot be checked, and uses
- * the shorter {@link #hold}.
+ * A lock for short critical sections that workflow threads share with the node's own threads. A
+ * class that owns its lock uses {@link #lock} and {@link #unlock} with {@code try} and {@code
+ * finally}, the only form in which Error Prone checks {@code @GuardedBy}. State that several
+ * objects share under a run's lock cannot be checked, and uses the shorter {@link #hold}.
  *
- * <p>A virtual thread that waits for a monitor releases its carrier. It gets one again only after the CPU-bound side
- * effects ahead of it, which can take seconds. In the meantime it keeps the locks that it already holds, and the
- * threads queued behind it wait although the monitor is free. So virtual threads poll this lock instead of queueing
- * for it. Platform threads block as usual.
+ * <p>A virtual thread that waits for a monitor releases its carrier. It gets one again only after
+ * the CPU-bound side effects ahead of it, which can take seconds. In the meantime it keeps the
+ * locks that it already holds, and the threads queued behind it wait although the monitor is free.
+ * So virtual threads poll this lock instead of queueing for it. Platform threads block as usual.
  *
- * <p>The holder must not wait for anything except another {@code ShortLock}. The only exception is the lock of the
- * applier's open batch, which is also held while the state store is read and written.
+ * <p>The holder must not wait for anything except another {@code ShortLock}. The only exception is
+ * the lock of the applier's open batch, which is also held while the state store is read and
+ * written.
  */
 public final class ShortLock extends ReentrantLock implements AutoCloseable {
   /** Spins for a few microseconds. */
   private static final int SHORT_SPINS = 100;
 
-  /** Spins for tens of milliseconds, which is longer than a busy system leaves a runnable thread descheduled. */
+  /**
+   * Spins for tens of milliseconds, which is longer than a busy system leaves a runnable thread
+   * descheduled.
+   */
   private static final int MAX_SPINS = 2_000_000;
 
   private static final int MAX_YIELDS = 10;
@@ -38,12 +42,18 @@ public final class ShortLock extends ReentrantLock implements AutoCloseable {
     this.outer = outer;
   }
 
-  /** Creates a lock that is acquired before any other. A virtual thread that waits for it yields its carrier. */
+  /**
+   * Creates a lock that is acquired before any other. A virtual thread that waits for it yields its
+   * carrier.
+   */
   public static ShortLock outer() {
     return new ShortLock(true);
   }
 
-  /** Creates a lock that is acquired while another is held. A virtual thread that waits for it keeps its carrier. */
+  /**
+   * Creates a lock that is acquired while another is held. A virtual thread that waits for it keeps
+   * its carrier.
+   */
   public static ShortLock inner() {
     return new ShortLock(false);
   }
@@ -70,7 +80,10 @@ public final class ShortLock extends ReentrantLock implements AutoCloseable {
     }
   }
 
-  /** Acquires the lock as a virtual thread does. Not private, because the model checker has only platform threads. */
+  /**
+   * Acquires the lock as a virtual thread does. Not private, because the model checker has only
+   * platform threads.
+   */
   void acquireByPolling() {
     if (outer) {
       acquireWithBackoff();
@@ -102,9 +115,10 @@ public final class ShortLock extends ReentrantLock implements AutoCloseable {
   }
 
   /**
-   * Wakes a thread that will acquire this lock, which the caller must hold. The first such wakeup is deferred until
-   * the lock is released; further ones happen immediately. A woken thread often preempts its waker, and would then
-   * find the lock held by a descheduled thread and have to pause.
+   * Wakes a thread that will acquire this lock, which the caller must hold. The first such wakeup
+   * is deferred until the lock is released; further ones happen immediately. A woken thread often
+   * preempts its waker, and would then find the lock held by a descheduled thread and have to
+   * pause.
    */
   public void wakeAfterUnlock(EngineRuntime.EngineThread thread) {
     if (pendingWakeup == null) {

@@ -41,7 +41,8 @@ public final class ThreadStacks {
 
   /** Whether a virtual thread has not started, or gave up its carrier inside the engine. */
   public static boolean isSuspendedInEngine(StackTraceElement[] stack) {
-    return stack.length == 0 || stack[0].getClassName().equals("java.lang.VirtualThread") && !isInApplicationCode(stack);
+    return stack.length == 0
+        || stack[0].getClassName().equals("java.lang.VirtualThread") && !isInApplicationCode(stack);
   }
 
   /** The innermost frame of application code. */
@@ -51,7 +52,9 @@ public final class ThreadStacks {
 
   /** The stack without the JDK and engine frames that application code has called. */
   public static StackTraceElement[] fromApplicationFrame(StackTraceElement[] stack) {
-    return Arrays.stream(stack).dropWhile(frame -> isJdk(frame) || isEngine(frame)).toArray(StackTraceElement[]::new);
+    return Arrays.stream(stack)
+        .dropWhile(frame -> isJdk(frame) || isEngine(frame))
+        .toArray(StackTraceElement[]::new);
   }
 
   /** The innermost frame of application code, formatted for a message. */

@@ -15,15 +15,16 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The production runtime. Engine threads are virtual threads; timers and disk I/O each have a dedicated platform
- * thread.
+ * The production runtime. Engine threads are virtual threads; timers and disk I/O each have a
+ * dedicated platform thread.
  */
 public final class VirtualThreadRuntime implements EngineRuntime, AutoCloseable {
   /** A secure generator, because workflows derive tokens from it that must be unguessable. */
   private static final SecureRandom RANDOM = new SecureRandom();
 
   /** How many side effects may run on platform threads at once. */
-  private static final int PLATFORM_THREADS = Math.max(8, 4 * Runtime.getRuntime().availableProcessors());
+  private static final int PLATFORM_THREADS =
+      Math.max(8, 4 * Runtime.getRuntime().availableProcessors());
 
   private final String name;
   private final LongSupplier wallClock;
@@ -49,20 +50,23 @@ public final class VirtualThreadRuntime implements EngineRuntime, AutoCloseable 
   }
 
   /** Threads are started lazily. */
-  private VirtualThreadRuntime(String name, LongSupplier wallClock, @Nullable VirtualThreadRuntime steady) {
+  private VirtualThreadRuntime(
+      String name, LongSupplier wallClock, @Nullable VirtualThreadRuntime steady) {
     this.steady = steady;
     this.name = name;
     this.wallClock = wallClock;
     timers = timers(name + "-timers");
-    background = Executors.newSingleThreadExecutor(Thread.ofPlatform().daemon().name(name + "-background").factory());
+    background =
+        Executors.newSingleThreadExecutor(
+            Thread.ofPlatform().daemon().name(name + "-background").factory());
     leakedThreads = new LeakedThreads(this);
     CarrierCompensator.INSTANCE.attach();
   }
 
   /**
-   * Creates the single-threaded timer executor. It is a {@link ForkJoinPool} because that schedules tasks without a
-   * lock. A virtual thread that waited for a lock would release its carrier, and then wait behind all CPU-bound side
-   * effects while holding locks that other threads need.
+   * Creates the single-threaded timer executor. It is a {@link ForkJoinPool} because that schedules
+   * tasks without a lock. A virtual thread that waited for a lock would release its carrier, and
+   * then wait behind all CPU-bound side effects while holding locks that other threads need.
    */
   private static ForkJoinPool timers(String threadName) {
     ClassLoader loader = Thread.currentThread().getContextClassLoader();
@@ -129,13 +133,18 @@ public final class VirtualThreadRuntime implements EngineRuntime, AutoCloseable 
       return null;
     }
     long effects = holders.stream().filter(CarrierCompensator.CarrierHolder::runsEffect).count();
-    long workflows = holders.stream().filter(holder -> !holder.runsEffect() && holder.threadName().startsWith(name + "/")).count();
+    long workflows =
+        holders.stream()
+            .filter(holder -> !holder.runsEffect() && holder.threadName().startsWith(name + "/"))
+            .count();
     long host = holders.size() - effects - workflows;
     Starvation.Cause cause =
         workflows >= Math.max(effects, host)
             ? Starvation.Cause.WORKFLOW_CODE
             : effects >= host ? Starvation.Cause.SIDE_EFFECTS : Starvation.Cause.HOST_THREADS;
-    return new Starvation(cause, holders.stream().map(CarrierCompensator.CarrierHolder::threadName).sorted().toList());
+    return new Starvation(
+        cause,
+        holders.stream().map(CarrierCompensator.CarrierHolder::threadName).sorted().toList());
   }
 
   @Override

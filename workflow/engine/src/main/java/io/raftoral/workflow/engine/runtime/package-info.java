@@ -1,6 +1,7 @@
 /**
- * The engine's abstraction of threads, clocks and timers. This package does not depend on the rest of the engine,
- * which accesses all three through {@link io.raftoral.workflow.engine.runtime.EngineRuntime}.
+ * The engine's abstraction of threads, clocks and timers. This package does not depend on the rest
+ * of the engine, which accesses all three through {@link
+ * io.raftoral.workflow.engine.runtime.EngineRuntime}.
  */
 @ApiStatus.Internal
 @NullMarked

@@ -12,9 +12,10 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Proposes a command on the leader when deadlines pass, so that the state machine can act on them. It is used for
- * queues whose rate limit allows the next start, and for unresponsive processes. The command may be duplicated, or
- * late after an election, so the state machine checks the group's clock itself.
+ * Proposes a command on the leader when deadlines pass, so that the state machine can act on them.
+ * It is used for queues whose rate limit allows the next start, and for unresponsive processes. The
+ * command may be duplicated, or late after an election, so the state machine checks the group's
+ * clock itself.
  *
  * @param <K> the key that identifies a deadline
  */
@@ -48,7 +49,11 @@ public final class DueAlarm<K> {
   private long alarmMs = Long.MAX_VALUE;
 
   /** Creates an alarm that stays idle until this node is the active leader. */
-  public DueAlarm(EngineRuntime runtime, Proposer proposer, GroupClock clock, CommandFactory<K> commandFactory) {
+  public DueAlarm(
+      EngineRuntime runtime,
+      Proposer proposer,
+      GroupClock clock,
+      CommandFactory<K> commandFactory) {
     this.runtime = runtime;
     this.proposer = proposer;
     this.clock = clock;
@@ -84,7 +89,9 @@ public final class DueAlarm<K> {
         alarm.cancel();
       }
       alarmMs = atMs;
-      alarm = runtime.schedule(Math.clamp(atMs - clock.nowMs(), 0, runtime.longestWaitMs()), this::fire);
+      alarm =
+          runtime.schedule(
+              Math.clamp(atMs - clock.nowMs(), 0, runtime.longestWaitMs()), this::fire);
     }
   }
 

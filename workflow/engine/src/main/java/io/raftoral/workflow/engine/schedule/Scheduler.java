@@ -28,8 +28,9 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Proposes a command on the leader whenever a schedule is due. A proposal may be duplicated, or lost in a leader
- * change: the state machine accepts each due time once, and a new leader finds the due schedules in the state.
+ * Proposes a command on the leader whenever a schedule is due. A proposal may be duplicated, or
+ * lost in a leader change: the state machine accepts each due time once, and a new leader finds the
+ * due schedules in the state.
  */
 public final class Scheduler {
   /** The delay before a due schedule is proposed again if its command was not applied. */
@@ -51,12 +52,15 @@ public final class Scheduler {
   private final BooleanSupplier startsAllowed;
 
   /**
-   * The rules of the schedules' time zones, as of this node's last check. Other nodes may run a JDK with different
-   * rules, and an application may replace them at run time.
+   * The rules of the schedules' time zones, as of this node's last check. Other nodes may run a JDK
+   * with different rules, and an application may replace them at run time.
    */
   private final Map<String, ZoneRules> zones = new ConcurrentHashMap<>();
 
-  /** Schedules whose last runs have failed or whose queue does not exist, as long as this node leads. */
+  /**
+   * Schedules whose last runs have failed or whose queue does not exist, as long as this node
+   * leads.
+   */
   private final Set<String> failures = ConcurrentHashMap.newKeySet();
 
   /** The missing queue that was last logged for each schedule. */
@@ -108,7 +112,10 @@ public final class Scheduler {
     if (missingQueue.isEmpty()) {
       warned.remove(id);
     } else if (!missingQueue.equals(warned.put(id, missingQueue))) {
-      LOG.warn("schedule {} skips its runs: there is no queue \"{}\"; create it with raftoral queue put, or change the schedule", id, missingQueue);
+      LOG.warn(
+          "schedule {} skips its runs: there is no queue \"{}\"; create it with raftoral queue put, or change the schedule",
+          id,
+          missingQueue);
     }
     if (failing || !missingQueue.isEmpty()) {
       failures.add(id);
@@ -117,7 +124,10 @@ public final class Scheduler {
     }
   }
 
-  /** Returns how many schedules failed their last two runs or lack their queue; 0 if this node is not the leader. */
+  /**
+   * Returns how many schedules failed their last two runs or lack their queue; 0 if this node is
+   * not the leader.
+   */
   public int failingCount() {
     return proposer.isLeader() ? failures.size() : 0;
   }
@@ -202,8 +212,8 @@ public final class Scheduler {
   }
 
   /**
-   * Recomputes due times under the current time zone rules, when this node becomes the leader and when the rules
-   * change. The check is repeated on each scan until it proposes no correction.
+   * Recomputes due times under the current time zone rules, when this node becomes the leader and
+   * when the rules change. The check is repeated on each scan until it proposes no correction.
    */
   private void applyZoneRules(long term, long nowMs) {
     if (capabilities.format() == Format.FIRST || checkedTerm == term && !haveZonesChanged()) {
@@ -216,7 +226,10 @@ public final class Scheduler {
     reader.forEachSchedule(
         schedule -> {
           QueueEntry entry = schedule.queue();
-          updateFailureState(schedule.id(), schedule.progress().isFailing(), entry == null || reader.hasQueue(entry.queue()) ? "" : entry.queue());
+          updateFailureState(
+              schedule.id(),
+              schedule.progress().isFailing(),
+              entry == null || reader.hasQueue(entry.queue()) ? "" : entry.queue());
           if (schedule.timing() instanceof ScheduleTiming.Cron cron) {
             trackZone(cron.zone());
             all[0] &= !retimeIfStale(schedule, nowMs);
@@ -225,7 +238,10 @@ public final class Scheduler {
     checkedTerm = all[0] ? term : Proposer.PASSIVE;
   }
 
-  /** Proposes a new due time if the stored one does not match the zone's current rules. Returns whether it did. */
+  /**
+   * Proposes a new due time if the stored one does not match the zone's current rules. Returns
+   * whether it did.
+   */
   private boolean retimeIfStale(Schedule schedule, long nowMs) {
     long dueMs = schedule.progress().nextMs();
     if (dueMs == Schedule.NEVER) {
@@ -247,12 +263,18 @@ public final class Scheduler {
       return false;
     }
     String next = nextMs == Schedule.NEVER ? "never" : Instant.ofEpochMilli(nextMs).toString();
-    LOG.info("next due time of schedule {} under the current rules of its time zone: {}", schedule.id(), next);
+    LOG.info(
+        "next due time of schedule {} under the current rules of its time zone: {}",
+        schedule.id(),
+        next);
     proposer.propose(new Command.RetimeSchedule(nowMs, schedule.id(), dueMs, nextMs));
     return true;
   }
 
-  /** Builds the command for a due schedule, with its next due time and the times missed beyond the catch-up window. */
+  /**
+   * Builds the command for a due schedule, with its next due time and the times missed beyond the
+   * catch-up window.
+   */
   private Command dueCommand(Schedule schedule, long nowMs, int version) {
     long dueMs = schedule.progress().nextMs();
     long missedMs = nowMs - schedule.catchUpMs() - 1;
@@ -263,10 +285,14 @@ public final class Scheduler {
     }
     Timings.SkippedTimes more = Timings.countSkipped(schedule.timing(), dueMs, missedMs);
     long nextMs = Timings.next(schedule.timing(), more.lastMs());
-    return new Command.ScheduleDue(nowMs, schedule.id(), dueMs, nextMs, version, more.lastMs(), more.times());
+    return new Command.ScheduleDue(
+        nowMs, schedule.id(), dueMs, nextMs, version, more.lastMs(), more.times());
   }
 
-  /** Proposes the command for a due schedule. If that is impossible and {@code aloud} is set, logs the reason. */
+  /**
+   * Proposes the command for a due schedule. If that is impossible and {@code aloud} is set, logs
+   * the reason.
+   */
   private void propose(DueIndex.DueSchedule due, long nowMs, boolean logFailure) {
     Schedule schedule = reader.schedule(due.id());
     if (schedule == null || schedule.progress().nextMs() != due.dueMs()) {
@@ -277,8 +303,14 @@ public final class Scheduler {
       if (logFailure) {
         int awaited = schedule.progress().version();
         List<String> lacking =
-            awaited > 0 ? capabilities.membersLacking(schedule.type(), awaited) : capabilities.membersLacking(schedule.type());
-        LOG.warn("schedule {} waits: type {} is not registered on {}", due.id(), schedule.type(), lacking);
+            awaited > 0
+                ? capabilities.membersLacking(schedule.type(), awaited)
+                : capabilities.membersLacking(schedule.type());
+        LOG.warn(
+            "schedule {} waits: type {} is not registered on {}",
+            due.id(),
+            schedule.type(),
+            lacking);
       }
       return;
     }
@@ -286,7 +318,10 @@ public final class Scheduler {
       proposer.propose(dueCommand(schedule, nowMs, version));
     } catch (RuntimeException unusable) {
       if (logFailure) {
-        LOG.warn("schedule {} is blocked: this node cannot compute its next due time", due.id(), unusable);
+        LOG.warn(
+            "schedule {} is blocked: this node cannot compute its next due time",
+            due.id(),
+            unusable);
       }
     }
   }

@@ -9,7 +9,9 @@ import java.util.List;
 
 /** Computes the due times of schedules, in milliseconds since the Unix epoch. */
 public final class Timings {
-  /** The maximum number of missed times counted in one call, which takes a few hundred milliseconds. */
+  /**
+   * The maximum number of missed times counted in one call, which takes a few hundred milliseconds.
+   */
   static final int MAX_COUNTED = 100_000;
 
   private Timings() {}
@@ -32,12 +34,16 @@ public final class Timings {
    */
   record SkippedTimes(long times, long lastMs) {}
 
-  /** Counts the due times in {@code (afterMs, toMs]}; at most {@link #MAX_COUNTED} for a cron expression. */
+  /**
+   * Counts the due times in {@code (afterMs, toMs]}; at most {@link #MAX_COUNTED} for a cron
+   * expression.
+   */
   static SkippedTimes countSkipped(ScheduleTiming timing, long afterMs, long toMs) {
     if (timing instanceof ScheduleTiming.Every every) {
       long periodMs = every.period().toMillis();
       long times = Math.max(0, Math.floorDiv(toMs, periodMs) - Math.floorDiv(afterMs, periodMs));
-      return new SkippedTimes(times, times == 0 ? afterMs : Math.floorDiv(toMs, periodMs) * periodMs);
+      return new SkippedTimes(
+          times, times == 0 ? afterMs : Math.floorDiv(toMs, periodMs) * periodMs);
     }
     SkippedTimes all = new SkippedTimes(0, afterMs);
     long next = next(timing, afterMs);
@@ -51,14 +57,20 @@ public final class Timings {
   /**
    * Returns the due times in {@code [fromMs, toMs)}.
    *
-   * @throws RefusedException with code {@code BAD_REQUEST} if there are none, or more than {@code max}
+   * @throws RefusedException with code {@code BAD_REQUEST} if there are none, or more than {@code
+   *     max}
    */
   public static List<Long> between(ScheduleTiming timing, long fromMs, long toMs, int max) {
     List<Long> times = new ArrayList<>();
     long next = next(timing, fromMs - 1);
     while (next != Schedule.NEVER && next < toMs) {
       if (times.size() == max) {
-        throw badRequest("more than " + max + " times lie between " + formatRange(fromMs, toMs) + "; ask for a part of them at a time");
+        throw badRequest(
+            "more than "
+                + max
+                + " times lie between "
+                + formatRange(fromMs, toMs)
+                + "; ask for a part of them at a time");
       }
       times.add(next);
       next = next(timing, next);

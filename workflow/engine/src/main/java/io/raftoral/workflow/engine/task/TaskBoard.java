@@ -44,28 +44,35 @@ import org.jspecify.annotations.Nullable;
  * EVICTED ──take──▶ LOADING (the run is replayed, and makes a new offer)
  * </pre>
  *
- * <p>Rule <b>Worker first</b>: an attempt waits for a worker before it commits an intent or starts under the owner
- * lease, so a backlog neither delays a handoff nor has an unknown outcome after a failover. Rule <b>Inside the
- * body</b>: the board gets the input only once the attempt's body runs. A take therefore reserves offers, and holds its
- * response until their bodies have started. An offer that takes longer goes to the next worker, ahead of all others.
+ * <p>Rule <b>Worker first</b>: an attempt waits for a worker before it commits an intent or starts
+ * under the owner lease, so a backlog neither delays a handoff nor has an unknown outcome after a
+ * failover. Rule <b>Inside the body</b>: the board gets the input only once the attempt's body
+ * runs. A take therefore reserves offers, and holds its response until their bodies have started.
+ * An offer that takes longer goes to the next worker, ahead of all others.
  *
- * <p>A node that has lost its lease or quorum cannot start any body, and must not tie up the capacity of workers. After
- * a take has waited in vain, the board is therefore <em>stalled</em> until a body starts: it holds no responses, and
- * only occasionally reserves one offer as a probe.
+ * <p>A node that has lost its lease or quorum cannot start any body, and must not tie up the
+ * capacity of workers. After a take has waited in vain, the board is therefore <em>stalled</em>
+ * until a body starts: it holds no responses, and only occasionally reserves one offer as a probe.
  *
- * <p>Thread-safe. A run's lock may be held while this lock is taken, so runs are woken and futures are completed only
- * after it is released.
+ * <p>Thread-safe. A run's lock may be held while this lock is taken, so runs are woken and futures
+ * are completed only after it is released.
  */
 public final class TaskBoard {
   /** How long a response that already has an execution waits for the other reserved ones. */
   private static final long LINGER_MS = 100;
 
-  /** One poll is woken per task. That worker may be busy or gone, so all polls are woken if tasks remain this long. */
+  /**
+   * One poll is woken per task. That worker may be busy or gone, so all polls are woken if tasks
+   * remain this long.
+   */
   private static final long WAKE_ALL_MS = 25;
 
   private static final long PROBE_INTERVAL_MS = 2_000;
 
-  /** While workers are taking tasks, a new offer is not evicted for this long, so that reloaded runs make progress. */
+  /**
+   * While workers are taking tasks, a new offer is not evicted for this long, so that reloaded runs
+   * make progress.
+   */
   private static final long EVICTION_GRACE_MS = 250;
 
   /** For how many ended executions a late report gets the exact reason. */
@@ -75,7 +82,8 @@ public final class TaskBoard {
   private static final int MAX_METERED_NAMES = 256;
 
   private static final Comparator<Offer> OLDEST_FIRST =
-      Comparator.<Offer>comparingLong(offer -> offer.sinceMs).thenComparingLong(offer -> offer.number);
+      Comparator.<Offer>comparingLong(offer -> offer.sinceMs)
+          .thenComparingLong(offer -> offer.number);
 
   private final ShortLock lock = ShortLock.inner();
   private final EngineRuntime runtime;
@@ -102,7 +110,9 @@ public final class TaskBoard {
   private boolean wakeAllScheduled;
   private boolean stopped;
 
-  /** Distinguishes this process's execution IDs from those of earlier processes. Drawn on first use. */
+  /**
+   * Distinguishes this process's execution IDs from those of earlier processes. Drawn on first use.
+   */
   private @Nullable Long process;
 
   private enum State {
@@ -148,7 +158,9 @@ public final class TaskBoard {
     }
   }
 
-  /** A worker's exchange, until it has its response and the executions in that response have ended. */
+  /**
+   * A worker's exchange, until it has its response and the executions in that response have ended.
+   */
   private static final class Exchange {
     final Request.ExchangeTasks request;
     final CompletableFuture<Answer> response = new CompletableFuture<>();
@@ -172,7 +184,8 @@ public final class TaskBoard {
    *
    * @param onNewName is told each task name that should have meters
    */
-  public TaskBoard(EngineRuntime runtime, String node, LongSupplier groupClock, Consumer<String> onNewName) {
+  public TaskBoard(
+      EngineRuntime runtime, String node, LongSupplier groupClock, Consumer<String> onNewName) {
     this.runtime = runtime;
     this.node = node;
     this.groupClock = groupClock;
@@ -183,7 +196,10 @@ public final class TaskBoard {
     return TimeUnit.NANOSECONDS.toMillis(runtime.nanoTime());
   }
 
-  /** Makes a change under the lock, and then runs what it has deferred. The caller must not hold a run's lock. */
+  /**
+   * Makes a change under the lock, and then runs what it has deferred. The caller must not hold a
+   * run's lock.
+   */
   private void update(Runnable change) {
     List<Runnable> deferred = List.of();
     try (ShortLock _ = lock.hold()) {
@@ -221,7 +237,8 @@ public final class TaskBoard {
     }
   }
 
-  // ---------------------------------------------------------------------------------------------- the run's side
+  // ----------------------------------------------------------------------------------------------
+  // the run's side
 
   /**
    * Offers an attempt of a task to workers.
@@ -249,7 +266,8 @@ public final class TaskBoard {
    * @param report the worker's final report, or null
    * @param lost why the worker's result will never come, or null
    */
-  public record News(byte @Nullable [] progress, @Nullable TaskReport report, @Nullable String lost) {}
+  public record News(
+      byte @Nullable [] progress, @Nullable TaskReport report, @Nullable String lost) {}
 
   /** One attempt of a task, from when it waits for a worker until it ends. */
   public final class Offer {
@@ -346,15 +364,17 @@ public final class TaskBoard {
     }
 
     /**
-     * Removes the offer, whatever its state. Rule <b>Withdraw</b>: every attempt calls this when it ends or is
-     * discarded, so a node offers only tasks of runs that it owns. An evicted offer belongs to its run's descriptor,
-     * and stays.
+     * Removes the offer, whatever its state. Rule <b>Withdraw</b>: every attempt calls this when it
+     * ends or is discarded, so a node offers only tasks of runs that it owns. An evicted offer
+     * belongs to its run's descriptor, and stays.
      */
     public void withdraw() {
       update(
           () -> {
             if (state != State.EVICTED && state != State.LOADING) {
-              end(this, "it has timed out or was cancelled, or its workflow has ended or moved to another node");
+              end(
+                  this,
+                  "it has timed out or was cancelled, or its workflow has ended or moved to another node");
             }
           });
     }
@@ -363,7 +383,9 @@ public final class TaskBoard {
     public boolean isEvictable() {
       try (ShortLock _ = lock.hold()) {
         Long lastTakeMs = queue().lastTakeMs;
-        boolean wanted = !queue().polls.isEmpty() || lastTakeMs != null && nowMs() - lastTakeMs < PROBE_INTERVAL_MS;
+        boolean wanted =
+            !queue().polls.isEmpty()
+                || lastTakeMs != null && nowMs() - lastTakeMs < PROBE_INTERVAL_MS;
         return state == State.WAITING && !(wanted && nowMs() - offeredMs < EVICTION_GRACE_MS);
       }
     }
@@ -387,7 +409,10 @@ public final class TaskBoard {
       }
     }
 
-    /** Removes an evicted offer, because its run was loaded, closed or handed off. May be called under the run's lock. */
+    /**
+     * Removes an evicted offer, because its run was loaded, closed or handed off. May be called
+     * under the run's lock.
+     */
     public void dropEvicted() {
       try (ShortLock _ = lock.hold()) {
         if (state == State.EVICTED || state == State.LOADING) {
@@ -439,13 +464,15 @@ public final class TaskBoard {
     wakeOnePoll(offer.queue());
   }
 
-  // ------------------------------------------------------------------------------------------- the workers' side
+  // ------------------------------------------------------------------------------------------- the
+  // workers' side
 
   /** Serves a worker's request. Does not block. Cancelling the future ends a long poll. */
   public CompletableFuture<Answer> serve(Request.OfWorker request) {
     try (ShortLock _ = lock.hold()) {
       if (stopped) {
-        return CompletableFuture.completedFuture(new Answer.Refused(Answer.Refusal.UNAVAILABLE, node + " is stopping"));
+        return CompletableFuture.completedFuture(
+            new Answer.Refused(Answer.Refusal.UNAVAILABLE, node + " is stopping"));
       }
     }
     return switch (request) {
@@ -493,7 +520,9 @@ public final class TaskBoard {
   /** Returns whether a take would achieve anything. */
   private boolean hasTasks(TaskQueue queue) {
     boolean mayReserve = stalled.isEmpty() || nowMs() >= nextProbeMs;
-    return !queue.ready.isEmpty() || mayReserve && (!queue.waiting.isEmpty() || !queue.evicted.isEmpty() && queue.loading == 0);
+    return !queue.ready.isEmpty()
+        || mayReserve
+            && (!queue.waiting.isEmpty() || !queue.evicted.isEmpty() && queue.loading == 0);
   }
 
   private void wakeOnePoll(TaskQueue queue) {
@@ -538,7 +567,8 @@ public final class TaskBoard {
       if (original == null || original.offers.isEmpty()) {
         reserve(exchange);
       } else {
-        // The worker never got the response. The executions move to this exchange, with renewed leases.
+        // The worker never got the response. The executions move to this exchange, with renewed
+        // leases.
         exchange.offers.addAll(original.offers);
         original.offers.clear();
         exchange.offers.forEach(offer -> offer.take = exchange);
@@ -557,9 +587,11 @@ public final class TaskBoard {
   private void reserve(Exchange take) {
     int max = take.request.max();
     long nowMs = nowMs();
-    List<TaskQueue> wanted = take.request.names().stream().map(queues::get).filter(Objects::nonNull).toList();
+    List<TaskQueue> wanted =
+        take.request.names().stream().map(queues::get).filter(Objects::nonNull).toList();
     wanted.forEach(queue -> queue.lastTakeMs = nowMs);
-    for (Offer offer; take.offers.size() < max && (offer = pollOldest(wanted, queue -> queue.ready)) != null; ) {
+    for (Offer offer;
+        take.offers.size() < max && (offer = pollOldest(wanted, queue -> queue.ready)) != null; ) {
       join(take, offer);
     }
     if (!stalled.isEmpty()) {
@@ -574,7 +606,9 @@ public final class TaskBoard {
         return;
       }
     }
-    for (Offer offer; take.offers.size() < max && (offer = pollOldest(wanted, queue -> queue.waiting)) != null; ) {
+    for (Offer offer;
+        take.offers.size() < max
+            && (offer = pollOldest(wanted, queue -> queue.waiting)) != null; ) {
       markReserved(offer);
       join(take, offer);
     }
@@ -588,11 +622,13 @@ public final class TaskBoard {
     }
   }
 
-  private static @Nullable Offer pollOldest(List<TaskQueue> queues, Function<TaskQueue, NavigableSet<Offer>> offers) {
+  private static @Nullable Offer pollOldest(
+      List<TaskQueue> queues, Function<TaskQueue, NavigableSet<Offer>> offers) {
     NavigableSet<Offer> oldest = null;
     for (TaskQueue queue : queues) {
       NavigableSet<Offer> each = offers.apply(queue);
-      if (!each.isEmpty() && (oldest == null || OLDEST_FIRST.compare(each.getFirst(), oldest.getFirst()) < 0)) {
+      if (!each.isEmpty()
+          && (oldest == null || OLDEST_FIRST.compare(each.getFirst(), oldest.getFirst()) < 0)) {
         oldest = each;
       }
     }
@@ -634,7 +670,8 @@ public final class TaskBoard {
     }
     if (isComplete(exchange)) {
       respond(exchange);
-    } else if (!exchange.lingering && exchange.offers.stream().anyMatch(offer -> offer.state == State.READY)) {
+    } else if (!exchange.lingering
+        && exchange.offers.stream().anyMatch(offer -> offer.state == State.READY)) {
       exchange.lingering = true;
       respondWithin(exchange, LINGER_MS);
     }
@@ -666,7 +703,9 @@ public final class TaskBoard {
         continue;
       }
       long size = offer.execution().maxBytes();
-      if (offer.state == State.READY && !leased.isEmpty() && bytes + size > TaskProtocol.MAX_BATCH_BYTES) {
+      if (offer.state == State.READY
+          && !leased.isEmpty()
+          && bytes + size > TaskProtocol.MAX_BATCH_BYTES) {
         leaveTake(offer);
         requeue(offer);
       } else {
@@ -679,7 +718,8 @@ public final class TaskBoard {
       nextProbeMs = nowMs() + PROBE_INTERVAL_MS;
     }
     forgetIfDone(exchange);
-    Answer answer = new Answer.TaskBatch(leased, exchange.rejections, hasTasks(exchange.request.names()));
+    Answer answer =
+        new Answer.TaskBatch(leased, exchange.rejections, hasTasks(exchange.request.names()));
     afterUnlock.add(() -> exchange.response.complete(answer));
   }
 
@@ -690,7 +730,8 @@ public final class TaskBoard {
     renew(offer);
     if (offer.state == State.READY) {
       offer.state = State.RUNNING;
-      offer.execution = offer.execution().withId(TaskExecution.id(node, processNumber(), ++executions));
+      offer.execution =
+          offer.execution().withId(TaskExecution.id(node, processNumber(), ++executions));
       offer.queue().running++;
       running.put(offer.execution().id(), offer);
       watchLease(offer);
@@ -698,7 +739,10 @@ public final class TaskBoard {
     return offer.execution();
   }
 
-  /** Rule <b>Exact ID</b>: a result for an execution of an earlier process must not match one of this process. */
+  /**
+   * Rule <b>Exact ID</b>: a result for an execution of an earlier process must not match one of
+   * this process.
+   */
   private long processNumber() {
     if (process == null) {
       process = runtime.randomLong();
@@ -711,7 +755,8 @@ public final class TaskBoard {
   }
 
   private void watchLease(Offer offer) {
-    offer.leaseTimer = runtime.schedule(offer.leaseEndMs - nowMs(), () -> update(() -> checkLease(offer)));
+    offer.leaseTimer =
+        runtime.schedule(offer.leaseEndMs - nowMs(), () -> update(() -> checkLease(offer)));
   }
 
   private void checkLease(Offer offer) {
@@ -724,10 +769,18 @@ public final class TaskBoard {
     }
     offer.queue().expiredLeases++;
     Request.ExchangeTasks lessee = offer.lessee();
-    giveUp(offer, "worker " + lessee.worker() + " sent no heartbeat within its lease of " + Duration.ofMillis(lessee.leaseMs()));
+    giveUp(
+        offer,
+        "worker "
+            + lessee.worker()
+            + " sent no heartbeat within its lease of "
+            + Duration.ofMillis(lessee.leaseMs()));
   }
 
-  /** Ends an attempt without a result. Rule <b>One taker</b>: it may have started, so it is never offered again. */
+  /**
+   * Ends an attempt without a result. Rule <b>One taker</b>: it may have started, so it is never
+   * offered again.
+   */
   private void giveUp(Offer offer, String reason) {
     offer.lost = reason;
     end(offer, reason);
@@ -763,8 +816,14 @@ public final class TaskBoard {
     String id = report.execution();
     Offer offer = running.get(id);
     if (offer == null) {
-      String unknown = "execution " + id + " is not running on " + node + ": it has ended, or the node has restarted";
-      exchange.rejections.put(id, ended.getOrDefault(id, new Tasks.Receipt(Tasks.Verdict.GONE, unknown)));
+      String unknown =
+          "execution "
+              + id
+              + " is not running on "
+              + node
+              + ": it has ended, or the node has restarted";
+      exchange.rejections.put(
+          id, ended.getOrDefault(id, new Tasks.Receipt(Tasks.Verdict.GONE, unknown)));
       return;
     }
     renew(offer);
@@ -778,7 +837,11 @@ public final class TaskBoard {
     if (report.released()) {
       release(offer, "its worker has released it");
     } else if (report.result() instanceof Result.Unknown) {
-      giveUp(offer, "worker " + offer.lessee().worker() + " interrupted it, because it is shutting down or lost its lease");
+      giveUp(
+          offer,
+          "worker "
+              + offer.lessee().worker()
+              + " interrupted it, because it is shutting down or lost its lease");
     } else if (report.result() != null) {
       endLease(offer, Tasks.Verdict.DUPLICATE, "it already has a result");
       offer.state = State.REPORTED;
@@ -805,13 +868,21 @@ public final class TaskBoard {
     long clockMs = groupClock.getAsLong();
     try (ShortLock _ = lock.hold()) {
       Map<String, Integer> runningByWorker = new HashMap<>();
-      running.values().forEach(offer -> runningByWorker.merge(offer.lessee().worker(), 1, Integer::sum));
+      running
+          .values()
+          .forEach(offer -> runningByWorker.merge(offer.lessee().worker(), 1, Integer::sum));
       List<TaskStatus.ConnectedWorker> connected = workers.list(runningByWorker, nowMs());
       Map<String, Integer> workersByTask = new TreeMap<>();
-      connected.forEach(worker -> worker.tasks().forEach(name -> workersByTask.merge(name, 1, Integer::sum)));
-      queues.values().stream().filter(queue -> queue.open > 0).forEach(queue -> workersByTask.putIfAbsent(queue.name, 0));
+      connected.forEach(
+          worker -> worker.tasks().forEach(name -> workersByTask.merge(name, 1, Integer::sum)));
+      queues.values().stream()
+          .filter(queue -> queue.open > 0)
+          .forEach(queue -> workersByTask.putIfAbsent(queue.name, 0));
       List<TaskStatus.Demand> tasks = new ArrayList<>();
-      workersByTask.forEach((name, count) -> tasks.add(demand(queues.getOrDefault(name, new TaskQueue(name, false)), count, clockMs)));
+      workersByTask.forEach(
+          (name, count) ->
+              tasks.add(
+                  demand(queues.getOrDefault(name, new TaskQueue(name, false)), count, clockMs)));
       return new TaskStatus(tasks, connected, List.of());
     }
   }
@@ -836,7 +907,9 @@ public final class TaskBoard {
   public Map<String, Long> expiredLeases() {
     Map<String, Long> counts = new TreeMap<>();
     try (ShortLock _ = lock.hold()) {
-      queues.values().stream().filter(queue -> queue.metered).forEach(queue -> counts.put(queue.name, queue.expiredLeases));
+      queues.values().stream()
+          .filter(queue -> queue.metered)
+          .forEach(queue -> counts.put(queue.name, queue.expiredLeases));
     }
     return counts;
   }

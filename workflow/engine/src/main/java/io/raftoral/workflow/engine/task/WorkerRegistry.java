@@ -9,14 +9,17 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The workers that have recently contacted this node. Only operators and meters read it, so a worker beyond its bounds
- * is served but not listed. Guarded by the board's lock.
+ * The workers that have recently contacted this node. Only operators and meters read it, so a
+ * worker beyond its bounds is served but not listed. Guarded by the board's lock.
  */
 final class WorkerRegistry {
   /** Three times the longest interval between a worker's requests. */
   private static final long EXPIRY_MS = 15_000;
 
-  /** The limit on task names, summed over all workers. It keeps a status response within the transport's limit. */
+  /**
+   * The limit on task names, summed over all workers. It keeps a status response within the
+   * transport's limit.
+   */
   private static final int MAX_NAMES = 8_192;
 
   /** Least recently seen first. */
@@ -47,7 +50,10 @@ final class WorkerRegistry {
     }
   }
 
-  /** Returns the workers, sorted by name, with the number of executions that {@code running} has for each. */
+  /**
+   * Returns the workers, sorted by name, with the number of executions that {@code running} has for
+   * each.
+   */
   List<TaskStatus.ConnectedWorker> list(Map<String, Integer> running, long nowMs) {
     expire(nowMs);
     List<TaskStatus.ConnectedWorker> all = new ArrayList<>();
@@ -55,7 +61,10 @@ final class WorkerRegistry {
         (name, contact) ->
             all.add(
                 new TaskStatus.ConnectedWorker(
-                    name, contact.tasks(), running.getOrDefault(name, 0), Duration.ofMillis(nowMs - contact.seenMs()))));
+                    name,
+                    contact.tasks(),
+                    running.getOrDefault(name, 0),
+                    Duration.ofMillis(nowMs - contact.seenMs()))));
     all.sort(Comparator.comparing(TaskStatus.ConnectedWorker::name));
     return all;
   }

@@ -137,7 +137,8 @@ public class GroupClockTest {
 
   @Test
   @Timeout(value = 30, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-  void aReaderThatLosesItsProcessorHoldsNobodyUpAndDoesNotSetTheClockBack() throws InterruptedException {
+  void aReaderThatLosesItsProcessorHoldsNobodyUpAndDoesNotSetTheClockBack()
+      throws InterruptedException {
     CompletableFuture<Boolean> inside = new CompletableFuture<>();
     CompletableFuture<Boolean> goesOn = new CompletableFuture<>();
     times.pass(5);

@@ -39,7 +39,12 @@ class IndexRebuildTest {
   private final Applier applier = new Applier(keys, store);
   private final StateReader reader = new StateReader(keys, storeUnderLoad());
   private final RunIndex index =
-      new RunIndex("n1", reader, new SearchableFields(reader, _ -> List.of(), List.of(), Envelopes.NONE), BUDGET_BYTES, 0);
+      new RunIndex(
+          "n1",
+          reader,
+          new SearchableFields(reader, _ -> List.of(), List.of(), Envelopes.NONE),
+          BUDGET_BYTES,
+          0);
   private final AtomicInteger started = new AtomicInteger();
 
   /** Confined to the index thread. */
@@ -58,7 +63,11 @@ class IndexRebuildTest {
 
     var _ = index.search(RunSearch.ALL, (_, _) -> null, false, () -> false);
 
-    await().until(() -> index.state().equals(new IndexState(true, started.get())) || started.get() >= MAX_RUNS);
+    await()
+        .until(
+            () ->
+                index.state().equals(new IndexState(true, started.get()))
+                    || started.get() >= MAX_RUNS);
     assertThat(started.get()).isBetween(STORED_RUNS * 3 / 2, 2 * STORED_RUNS);
   }
 
@@ -69,7 +78,9 @@ class IndexRebuildTest {
     int runs = 200;
     for (int run = 1; run <= runs; run++) {
       String id = run <= runs / 4 ? run + "x".repeat(2_000) : "small-" + run;
-      table.append(new RunTable.Row(run, 0, id, "order", run, 0, RunStatus.COMPLETED, run, "", Map.of(), 1, ""));
+      table.append(
+          new RunTable.Row(
+              run, 0, id, "order", run, 0, RunStatus.COMPLETED, run, "", Map.of(), 1, ""));
     }
     assertThat(budget.isExceededBy(table)).isTrue();
 
@@ -81,8 +92,19 @@ class IndexRebuildTest {
 
   private void start() {
     int number = started.incrementAndGet();
-    byte[] command = CommandCodec.encode(new Command.Start(1, "w" + number, "order", 1, new byte[] {'1'}, RunInfo.Origin.NO_DEADLINE, Map.of()));
-    applier.apply(List.of(new Committed.Commands(number, 1, List.of(command)))).forEach(index::onApplied);
+    byte[] command =
+        CommandCodec.encode(
+            new Command.Start(
+                1,
+                "w" + number,
+                "order",
+                1,
+                new byte[] {'1'},
+                RunInfo.Origin.NO_DEADLINE,
+                Map.of()));
+    applier
+        .apply(List.of(new Committed.Commands(number, 1, List.of(command))))
+        .forEach(index::onApplied);
   }
 
   /** Starts one run for every two that the index reads. It reads two keys of each. */

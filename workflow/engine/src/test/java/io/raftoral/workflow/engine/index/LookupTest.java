@@ -30,8 +30,10 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** Whatever is looked for, a table finds the same as a plain list that is filtered and sorted. */
 class LookupTest {
-  private static final List<RunStatus> OVER = Arrays.stream(RunStatus.values()).filter(RunStatus::ended).toList();
-  private static final Comparator<RunTable.Row> BY_NUMBER = Comparator.comparingLong(RunTable.Row::run);
+  private static final List<RunStatus> OVER =
+      Arrays.stream(RunStatus.values()).filter(RunStatus::ended).toList();
+  private static final Comparator<RunTable.Row> BY_NUMBER =
+      Comparator.comparingLong(RunTable.Row::run);
 
   /** Runs with colliding ends, ids and types, of which some are removed again. */
   private final List<RunTable.Row> rows = new ArrayList<>();
@@ -56,7 +58,9 @@ class LookupTest {
               RunStatus.RUNNING,
               0,
               "",
-              random.nextBoolean() ? Map.of() : Map.of("customer", "\"Zoé " + random.nextInt(5) + '"', "cents", "" + run % 40),
+              random.nextBoolean()
+                  ? Map.of()
+                  : Map.of("customer", "\"Zoé " + random.nextInt(5) + '"', "cents", "" + run % 40),
               1 + run / 300,
               "");
       table.append(row);
@@ -64,10 +68,24 @@ class LookupTest {
       if (!open) {
         RunStatus status = OVER.get(random.nextInt(OVER.size()));
         long endedMs = 2_000L + random.nextInt(50);
-        String failure = status == RunStatus.COMPLETED ? "" : "Declined" + random.nextInt(3) + ": card";
+        String failure =
+            status == RunStatus.COMPLETED ? "" : "Declined" + random.nextInt(3) + ": card";
         String release = random.nextInt(4) == 0 ? "" : "1." + run / 200;
         table.recordEnd(run, status, endedMs, failure, release);
-        row = new RunTable.Row(run, row.slot(), row.id(), row.type(), row.startedMs(), row.parent(), status, endedMs, failure, row.values(), row.version(), release);
+        row =
+            new RunTable.Row(
+                run,
+                row.slot(),
+                row.id(),
+                row.type(),
+                row.startedMs(),
+                row.parent(),
+                status,
+                endedMs,
+                failure,
+                row.values(),
+                row.version(),
+                release);
       }
       if (random.nextInt(8) == 0) {
         table.remove(run);
@@ -79,7 +97,8 @@ class LookupTest {
   }
 
   private List<Long> expected(Order order, Predicate<RunTable.Row> wanted) {
-    Comparator<RunTable.Row> byEnd = Comparator.comparingLong(row -> row.endedMs() == 0 ? Long.MAX_VALUE : row.endedMs());
+    Comparator<RunTable.Row> byEnd =
+        Comparator.comparingLong(row -> row.endedMs() == 0 ? Long.MAX_VALUE : row.endedMs());
     Comparator<RunTable.Row> sorting =
         switch (order) {
           case OLDEST -> BY_NUMBER;
@@ -87,9 +106,11 @@ class LookupTest {
           case ENDED_FIRST -> byEnd.thenComparing(BY_NUMBER);
           case ENDED_LAST -> byEnd.thenComparing(BY_NUMBER).reversed();
           case ID -> Comparator.comparing(RunTable.Row::id).thenComparing(BY_NUMBER);
-          case ID_DESCENDING -> Comparator.comparing(RunTable.Row::id).thenComparing(BY_NUMBER).reversed();
+          case ID_DESCENDING ->
+              Comparator.comparing(RunTable.Row::id).thenComparing(BY_NUMBER).reversed();
           case TYPE -> Comparator.comparing(RunTable.Row::type).thenComparing(BY_NUMBER);
-          case TYPE_DESCENDING -> Comparator.comparing(RunTable.Row::type).thenComparing(BY_NUMBER).reversed();
+          case TYPE_DESCENDING ->
+              Comparator.comparing(RunTable.Row::type).thenComparing(BY_NUMBER).reversed();
         };
     return rows.stream().filter(wanted).sorted(sorting).map(RunTable.Row::run).toList();
   }
@@ -98,14 +119,20 @@ class LookupTest {
     return found(table, search, pageSize, List.of());
   }
 
-  private static List<Long> found(RunTable table, RunSearch search, int pageSize, List<Map.Entry<String, JsonMatch>> values) {
+  private static List<Long> found(
+      RunTable table, RunSearch search, int pageSize, List<Map.Entry<String, JsonMatch>> values) {
     List<Long> runs = new ArrayList<>();
     RunScan.@Nullable Cursor place = null;
     RunScan.Page page;
     do {
-      page = new RunScan(table, search, search.parent().isEmpty() ? 0 : 3, values).nextPage(place, pageSize, true);
+      page =
+          new RunScan(table, search, search.parent().isEmpty() ? 0 : 3, values)
+              .nextPage(place, pageSize, true);
       page.candidates().forEach(candidate -> runs.add(candidate.run()));
-      place = page.candidates().isEmpty() ? null : RunScan.Cursor.parse(page.candidates().getLast().cursor().token(), search.order());
+      place =
+          page.candidates().isEmpty()
+              ? null
+              : RunScan.Cursor.parse(page.candidates().getLast().cursor().token(), search.order());
     } while (page.more());
     assertThat(page.total()).isEqualTo(runs.size());
     return runs;
@@ -116,7 +143,8 @@ class LookupTest {
   void pagesFollowOneAnotherInEveryOrder(Order order) {
     RunSearch all = RunSearch.ALL.withOrder(order);
     assertThat(found(table, all, 7)).isEqualTo(expected(order, row -> true));
-    assertThat(found(table, all.withIdPrefix("order-é1"), 3)).isEqualTo(expected(order, row -> row.id().startsWith("order-é1")));
+    assertThat(found(table, all.withIdPrefix("order-é1"), 3))
+        .isEqualTo(expected(order, row -> row.id().startsWith("order-é1")));
   }
 
   @Test
@@ -124,15 +152,31 @@ class LookupTest {
     RunSearch all = RunSearch.ALL.withOrder(Order.OLDEST);
     RunFilter filter = RunFilter.ALL;
     assertThat(found(table, all.withStatuses(Set.of(RunStatus.FAILED, RunStatus.RUNNING)), 50))
-        .isEqualTo(expected(Order.OLDEST, row -> row.status() == RunStatus.FAILED || row.status() == RunStatus.RUNNING));
-    assertThat(found(table, all.withFilter(new RunFilter("type2", RunStatus.COMPLETED, 10, "")), 50))
-        .isEqualTo(expected(Order.OLDEST, row -> row.type().equals("type2") && row.status() == RunStatus.COMPLETED));
+        .isEqualTo(
+            expected(
+                Order.OLDEST,
+                row -> row.status() == RunStatus.FAILED || row.status() == RunStatus.RUNNING));
+    assertThat(
+            found(table, all.withFilter(new RunFilter("type2", RunStatus.COMPLETED, 10, "")), 50))
+        .isEqualTo(
+            expected(
+                Order.OLDEST,
+                row -> row.type().equals("type2") && row.status() == RunStatus.COMPLETED));
     assertThat(found(table, all.withFilter(new RunFilter("none", null, 10, "")), 50)).isEmpty();
-    assertThat(found(table, all.withFilter(filter.withStarted(Instant.ofEpochMilli(1_010), Instant.ofEpochMilli(1_020))), 50))
-        .isEqualTo(expected(Order.OLDEST, row -> row.startedMs() >= 1_010 && row.startedMs() < 1_020));
-    assertThat(found(table, all.withEnded(Instant.ofEpochMilli(2_010), Instant.ofEpochMilli(2_020)), 50))
+    assertThat(
+            found(
+                table,
+                all.withFilter(
+                    filter.withStarted(Instant.ofEpochMilli(1_010), Instant.ofEpochMilli(1_020))),
+                50))
+        .isEqualTo(
+            expected(Order.OLDEST, row -> row.startedMs() >= 1_010 && row.startedMs() < 1_020));
+    assertThat(
+            found(
+                table, all.withEnded(Instant.ofEpochMilli(2_010), Instant.ofEpochMilli(2_020)), 50))
         .isEqualTo(expected(Order.OLDEST, row -> row.endedMs() >= 2_010 && row.endedMs() < 2_020));
-    assertThat(found(table, all.withParent("parent"), 50)).isEqualTo(expected(Order.OLDEST, row -> row.parent() == 3));
+    assertThat(found(table, all.withParent("parent"), 50))
+        .isEqualTo(expected(Order.OLDEST, row -> row.parent() == 3));
   }
 
   private boolean isNewest(RunTable.Row row) {
@@ -147,14 +191,19 @@ class LookupTest {
     assertThat(expected).hasSizeBetween(80, 120);
     for (RunTable each : List.of(table, table.sorted(), table.sorted().sorted())) {
       assertThat(found(each, search, 7)).isEqualTo(expected);
-      assertThat(each.newestCounts().stream().mapToLong(RunStatistics.Count::runs).sum()).isEqualTo(expected.size());
+      assertThat(each.newestCounts().stream().mapToLong(RunStatistics.Count::runs).sum())
+          .isEqualTo(expected.size());
       assertThat(each.newestCounts())
           .allSatisfy(
               count ->
                   assertThat(count.runs())
                       .isEqualTo(
                           rows.stream()
-                              .filter(row -> isNewest(row) && row.type().equals(count.type()) && row.status() == count.status())
+                              .filter(
+                                  row ->
+                                      isNewest(row)
+                                          && row.type().equals(count.type())
+                                          && row.status() == count.status())
                               .count()));
     }
   }
@@ -163,8 +212,14 @@ class LookupTest {
   @EnumSource(Order.class)
   void partsOfIdsAndErrorsAreFoundWhateverTheirCase(Order order) {
     RunSearch all = RunSearch.ALL.withOrder(order);
-    assertThat(found(table, all.withText("R-é1"), 7)).isEqualTo(expected(order, row -> row.id().contains("r-é1")));
-    assertThat(found(table, all.withText("7"), 7)).isEqualTo(expected(order, row -> row.id().contains("7") || row.values().getOrDefault("cents", "").contains("7")))
+    assertThat(found(table, all.withText("R-é1"), 7))
+        .isEqualTo(expected(order, row -> row.id().contains("r-é1")));
+    assertThat(found(table, all.withText("7"), 7))
+        .isEqualTo(
+            expected(
+                order,
+                row ->
+                    row.id().contains("7") || row.values().getOrDefault("cents", "").contains("7")))
         .isNotEmpty();
     assertThat(found(table, all.withText("order-é1234567890"), 7)).isEmpty();
     assertThat(found(table, all.withFailure("declined"), 7))
@@ -180,11 +235,20 @@ class LookupTest {
   void errorsAreCountedAlikeWhetherOrNotEachRunIsLookedAt() {
     RunSearch all = RunSearch.ALL;
     for (RunTable each : List.of(table, table.sorted())) {
-      for (RunFilter filter : List.of(RunFilter.ALL, RunFilter.ALL.withNewest(), new RunFilter("type2", null, 10, "").withNewest())) {
-        for (Set<RunStatus> statuses : List.of(Set.<RunStatus>of(), Set.of(RunStatus.FAILED, RunStatus.TIMED_OUT), Set.of(RunStatus.COMPLETED))) {
+      for (RunFilter filter :
+          List.of(
+              RunFilter.ALL,
+              RunFilter.ALL.withNewest(),
+              new RunFilter("type2", null, 10, "").withNewest())) {
+        for (Set<RunStatus> statuses :
+            List.of(
+                Set.<RunStatus>of(),
+                Set.of(RunStatus.FAILED, RunStatus.TIMED_OUT),
+                Set.of(RunStatus.COMPLETED))) {
           RunSearch search = all.withFilter(filter).withStatuses(statuses);
           RunScan.Page counted = new RunScan(each, search, 0, List.of()).nextPage(null, 5, true);
-          RunScan.Page looked = new RunScan(each, search.withOrder(Order.ID), 0, List.of()).nextPage(null, 5, true);
+          RunScan.Page looked =
+              new RunScan(each, search.withOrder(Order.ID), 0, List.of()).nextPage(null, 5, true);
           assertThat(counted.failures()).isEqualTo(looked.failures());
           assertThat(counted.total()).isEqualTo(looked.total()).isPositive();
         }
@@ -196,16 +260,30 @@ class LookupTest {
   void releasesAreCountedAndFound() {
     RunSearch search = RunSearch.ALL.withOrder(Order.OLDEST).withGroupBy(RunSearch.RELEASE);
     for (RunTable each : List.of(table, table.sorted())) {
-      List<RunMatches.Group> groups = new RunScan(each, search, 0, List.of()).nextPage(null, 1, true).groups();
-      assertThat(groups).extracting(RunMatches.Group::value).containsExactlyInAnyOrder("\"1.0\"", "\"1.1\"", "\"1.2\"", "");
+      List<RunMatches.Group> groups =
+          new RunScan(each, search, 0, List.of()).nextPage(null, 1, true).groups();
+      assertThat(groups)
+          .extracting(RunMatches.Group::value)
+          .containsExactlyInAnyOrder("\"1.0\"", "\"1.1\"", "\"1.2\"", "");
       for (RunMatches.Group group : groups) {
         String release = group.value().replace("\"", "");
-        List<RunTable.Row> its = rows.stream().filter(row -> row.release().equals(release)).toList();
+        List<RunTable.Row> its =
+            rows.stream().filter(row -> row.release().equals(release)).toList();
         assertThat(group.runs()).isEqualTo(its.size());
         assertThat(group.failed())
-            .isEqualTo(its.stream().filter(row -> row.status() == RunStatus.FAILED || row.status() == RunStatus.TIMED_OUT).count());
+            .isEqualTo(
+                its.stream()
+                    .filter(
+                        row ->
+                            row.status() == RunStatus.FAILED || row.status() == RunStatus.TIMED_OUT)
+                    .count());
       }
-      assertThat(found(each, search, 7, List.of(Map.entry(RunSearch.RELEASE, JsonMatch.of(Comparison.EQUAL, "\"1.1\"")))))
+      assertThat(
+              found(
+                  each,
+                  search,
+                  7,
+                  List.of(Map.entry(RunSearch.RELEASE, JsonMatch.of(Comparison.EQUAL, "\"1.1\"")))))
           .isEqualTo(expected(Order.OLDEST, row -> row.release().equals("1.1")));
       assertThat(found(each, search.withText("1.1"), 7)).isEmpty();
     }
@@ -214,11 +292,16 @@ class LookupTest {
   @Test
   void valuesAreFoundAlsoAfterTheyHaveChanged() {
     RunSearch all = RunSearch.ALL.withOrder(Order.OLDEST);
-    Map.Entry<String, JsonMatch> costly = Map.entry("cents", JsonMatch.of(Comparison.AT_LEAST, "30"));
-    Map.Entry<String, JsonMatch> zoe = Map.entry("customer", JsonMatch.of(Comparison.EQUAL, "\"Zoé 3\""));
+    Map.Entry<String, JsonMatch> costly =
+        Map.entry("cents", JsonMatch.of(Comparison.AT_LEAST, "30"));
+    Map.Entry<String, JsonMatch> zoe =
+        Map.entry("customer", JsonMatch.of(Comparison.EQUAL, "\"Zoé 3\""));
     for (RunTable each : List.of(table, table.sorted())) {
       assertThat(found(each, all.withText("zoé 3"), 7))
-          .isEqualTo(expected(Order.OLDEST, row -> row.values().getOrDefault("customer", "").equals("\"Zoé 3\"")))
+          .isEqualTo(
+              expected(
+                  Order.OLDEST,
+                  row -> row.values().getOrDefault("customer", "").equals("\"Zoé 3\"")))
           .isNotEmpty();
       assertThat(found(each, all, 7, List.of(costly, zoe)))
           .isEqualTo(
@@ -228,7 +311,13 @@ class LookupTest {
                       Integer.parseInt(row.values().getOrDefault("cents", "0")) >= 30
                           && row.values().getOrDefault("customer", "").equals("\"Zoé 3\"")))
           .isNotEmpty();
-      assertThat(found(each, all, 7, List.of(Map.entry("unknown", JsonMatch.of(Comparison.NOT_EQUAL, "1"))))).isEmpty();
+      assertThat(
+              found(
+                  each,
+                  all,
+                  7,
+                  List.of(Map.entry("unknown", JsonMatch.of(Comparison.NOT_EQUAL, "1")))))
+          .isEmpty();
     }
     long run = rows.getFirst().run();
     table.updateValue(run, "customer", "\"Ada\"");
@@ -241,14 +330,20 @@ class LookupTest {
   @EnumSource(Order.class)
   void runsAreCountedByVersionAndByValue(Order order) {
     RunSearch search = RunSearch.ALL.withOrder(order).withGroupBy(RunSearch.VERSION);
-    List<RunMatches.Group> versions = new RunScan(table, search, 0, List.of()).nextPage(null, 5, true).groups();
+    List<RunMatches.Group> versions =
+        new RunScan(table, search, 0, List.of()).nextPage(null, 5, true).groups();
     assertThat(versions)
         .hasSize(8)
         .contains(group("type2 v1", row -> row.type().equals("type2") && row.version() == 1))
         .contains(group("type3 v2", row -> row.type().equals("type3") && row.version() == 2));
-    assertThat(new RunScan(table, search.withGroupBy("customer"), 0, List.of()).nextPage(null, 5, true).groups())
+    assertThat(
+            new RunScan(table, search.withGroupBy("customer"), 0, List.of())
+                .nextPage(null, 5, true)
+                .groups())
         .hasSize(6)
-        .contains(group("\"Zoé 1\"", row -> row.values().getOrDefault("customer", "").equals("\"Zoé 1\"")))
+        .contains(
+            group(
+                "\"Zoé 1\"", row -> row.values().getOrDefault("customer", "").equals("\"Zoé 1\"")))
         .contains(group("", row -> row.values().isEmpty()));
   }
 
@@ -258,7 +353,9 @@ class LookupTest {
         value,
         found.size(),
         found.stream().filter(row -> row.status() == RunStatus.RUNNING).count(),
-        found.stream().filter(row -> row.status() == RunStatus.FAILED || row.status() == RunStatus.TIMED_OUT).count(),
+        found.stream()
+            .filter(row -> row.status() == RunStatus.FAILED || row.status() == RunStatus.TIMED_OUT)
+            .count(),
         (long)
             found.stream()
                 .filter(row -> row.status() == RunStatus.COMPLETED)
@@ -276,6 +373,7 @@ class LookupTest {
     RunTable sorted = mixed.sortedWith(shuffled.subList(300, shuffled.size()));
     assertThat(found(sorted, RunSearch.ALL, 50)).isEqualTo(expected(Order.NEWEST, row -> true));
     assertThat(sorted.counts()).containsExactlyInAnyOrderElementsOf(table.counts());
-    assertThat(table.counts().stream().collect(Collectors.summingLong(count -> count.runs()))).isEqualTo(rows.size());
+    assertThat(table.counts().stream().collect(Collectors.summingLong(count -> count.runs())))
+        .isEqualTo(rows.size());
   }
 }

@@ -14,17 +14,36 @@ import org.junit.jupiter.api.Test;
 /** What is counted of replicas that do not go on. */
 class BlockageTest {
   private static final RunProblem LOOPS = RunProblem.of(RunProblem.Kind.STUCK, "it loops");
-  private static final RunProblem UNKNOWN = RunProblem.of(RunProblem.Kind.BLOCKED_ON_VERSION, "no such type");
+  private static final RunProblem UNKNOWN =
+      RunProblem.of(RunProblem.Kind.BLOCKED_ON_VERSION, "no such type");
 
   private final GroupClockTest.Times times = new GroupClockTest.Times();
   private final Watchdog watchdog = new Watchdog(counting(), List.of());
-  private final Watchdog.Blockage blockage = watchdog.new Blockage(new RunInfo(1, 0, "w", "type", 1, new byte[0], 0));
+  private final Watchdog.Blockage blockage =
+      watchdog.new Blockage(new RunInfo(1, 0, "w", "type", 1, new byte[0], 0));
 
   /** Counting needs nothing else. */
   @SuppressWarnings("NullAway")
   private RunServices counting() {
     return new RunServices(
-        EngineConfig.of("test", "n1", 1), times, null, null, null, null, null, null, null, null, null, NodeListener.NONE, new GroupClock(times), null, null, null, null, null);
+        EngineConfig.of("test", "n1", 1),
+        times,
+        null,
+        null,
+        null,
+        null,
+        null,
+        null,
+        null,
+        null,
+        null,
+        NodeListener.NONE,
+        new GroupClock(times),
+        null,
+        null,
+        null,
+        null,
+        null);
   }
 
   @Test
@@ -39,7 +58,8 @@ class BlockageTest {
 
   @Test
   void theFirstReplicaThatIsBlockedSaysForHowLong() {
-    Watchdog.Blockage second = watchdog.new Blockage(new RunInfo(2, 0, "v", "type", 1, new byte[0], 0));
+    Watchdog.Blockage second =
+        watchdog.new Blockage(new RunInfo(2, 0, "v", "type", 1, new byte[0], 0));
     times.pass(5);
     blockage.block(UNKNOWN);
     times.pass(2);

@@ -11,15 +11,19 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * A workflow's thread that waits for a monitor gets its next carrier after all side effects that compute just then, and the node's threads
- * stand behind it. What they share with each step has no lock, or a {@code ShortLock}.
+ * A workflow's thread that waits for a monitor gets its next carrier after all side effects that
+ * compute just then, and the node's threads stand behind it. What they share with each step has no
+ * lock, or a {@code ShortLock}.
  */
 class MonitorsTest {
   private static final Path SOURCES = Path.of("src/main/java/io/raftoral/workflow/engine");
-  private static final List<String> PACKAGES = List.of("cluster", "lifecycle", "limiter", "operation", "quarantine", "replica");
+  private static final List<String> PACKAGES =
+      List.of("cluster", "lifecycle", "limiter", "operation", "quarantine", "replica");
 
   /** The node's threads take these. Workflows' threads do not, or seldom, as when they diverge. */
-  private static final List<String> OF_THE_NODE = List.of("CrashGuard", "Probation", "ShadowWakeups", "SlotHandoff", "VersionProbe", "Watchdog");
+  private static final List<String> OF_THE_NODE =
+      List.of(
+          "CrashGuard", "Probation", "ShadowWakeups", "SlotHandoff", "VersionProbe", "Watchdog");
 
   /** Only the threads of one run take these. */
   private static final List<String> OF_ONE_RUN = List.of("Children", "RunCounts");
@@ -29,11 +33,14 @@ class MonitorsTest {
     List<String> withMonitors = new ArrayList<>();
     try (Stream<Path> files = Files.walk(SOURCES)) {
       for (Path file : files.toList()) {
-        if (PACKAGES.contains(file.getParent().getFileName().toString()) && Files.readString(file).contains("synchronized ")) {
+        if (PACKAGES.contains(file.getParent().getFileName().toString())
+            && Files.readString(file).contains("synchronized ")) {
           withMonitors.add(file.getFileName().toString().replace(".java", ""));
         }
       }
     }
-    assertThat(withMonitors).containsExactlyInAnyOrderElementsOf(Stream.concat(OF_THE_NODE.stream(), OF_ONE_RUN.stream()).toList());
+    assertThat(withMonitors)
+        .containsExactlyInAnyOrderElementsOf(
+            Stream.concat(OF_THE_NODE.stream(), OF_ONE_RUN.stream()).toList());
   }
 }

@@ -13,7 +13,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The rule, on a model of Java's scheduler with two carriers: they share processors fairly, and none ends while work waits. */
+/**
+ * The rule, on a model of Java's scheduler with two carriers: they share processors fairly, and
+ * none ends while work waits.
+ */
 class CarrierNeedTest {
   private static final int USUAL = 2;
   private static final long MS = 1_000_000;
@@ -60,7 +63,9 @@ class CarrierNeedTest {
       while (carriers.size() < USUAL + more) {
         carriers.add(new Carrier());
       }
-      carriers.stream().filter(carrier -> carrier.body == null && !queued.isEmpty()).forEach(this::mount);
+      carriers.stream()
+          .filter(carrier -> carrier.body == null && !queued.isEmpty())
+          .forEach(this::mount);
       for (slices += cores; slices >= 1; slices--) {
         compute();
       }
@@ -102,7 +107,8 @@ class CarrierNeedTest {
     List<CarrierDemand.SampledThread> guests = new ArrayList<>(aside);
     for (Carrier carrier : carriers) {
       used.put((long) used.size(), carrier.usedMs * MS);
-      if (carrier.body != null && nowMs * MS - carrier.guest.sinceNanos >= CarrierDemand.HELD_NANOS) {
+      if (carrier.body != null
+          && nowMs * MS - carrier.guest.sinceNanos >= CarrierDemand.HELD_NANOS) {
         guests.add(carrier.guest);
       }
     }
@@ -110,7 +116,14 @@ class CarrierNeedTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"10, 2, 2", "10, 0.5, 2", "300, 2, 8", "300, 0.5, 10", "5000, 2, 12", "5000, 0.5, 14"})
+  @CsvSource({
+    "10, 2, 2",
+    "10, 0.5, 2",
+    "300, 2, 8",
+    "300, 0.5, 10",
+    "5000, 2, 12",
+    "5000, 0.5, 14"
+  })
   void effectsThatComputeGetFewCarriersHoweverManyWait(long ms, double share, int most) {
     cores = share;
     queue(500, Kind.COMPUTES, ms);

@@ -16,7 +16,10 @@ class CarriersTest {
   /** More than there are carriers. */
   private static final int GUESTS = Runtime.getRuntime().availableProcessors() + 3;
 
-  /** Waits in the initializer of a class, which is native code to a virtual thread: it cannot give its carrier back. */
+  /**
+   * Waits in the initializer of a class, which is native code to a virtual thread: it cannot give
+   * its carrier back.
+   */
   private static final class Pinned {
     private static CountDownLatch release = new CountDownLatch(0);
 
@@ -45,11 +48,16 @@ class CarriersTest {
     }
   }
 
-  /** Others get a carrier although all of them are held by guests, who let go when {@code last} runs. */
-  private static void othersGoOn(List<Runnable> guests, CountDownLatch last) throws InterruptedException {
+  /**
+   * Others get a carrier although all of them are held by guests, who let go when {@code last}
+   * runs.
+   */
+  private static void othersGoOn(List<Runnable> guests, CountDownLatch last)
+      throws InterruptedException {
     List<Thread> threads = new ArrayList<>();
     for (Runnable guest : guests) {
-      threads.add(Thread.ofVirtual().start(() -> CarrierCompensator.INSTANCE.runCompensated(guest)));
+      threads.add(
+          Thread.ofVirtual().start(() -> CarrierCompensator.INSTANCE.runCompensated(guest)));
     }
     Thread.ofVirtual()
         .start(
@@ -102,7 +110,8 @@ class CarriersTest {
                 }));
       }
       spinning.await();
-      assertThat(new Carriers().mounts()).containsKeys(threads.stream().map(Thread::threadId).toArray(Long[]::new));
+      assertThat(new Carriers().mounts())
+          .containsKeys(threads.stream().map(Thread::threadId).toArray(Long[]::new));
       Thread.startVirtualThread(last::countDown).join();
     } finally {
       last.countDown();

@@ -10,7 +10,8 @@ import org.junit.jupiter.api.parallel.Isolated;
 class ShortLockInterleavingsTest {
   private static final int INTERLEAVINGS = Integer.getInteger("raftoral.interleavings", 100);
 
-  // Lincheck switches threads only at fields of objects that it knows to be shared, and it cannot see into lambdas.
+  // Lincheck switches threads only at fields of objects that it knows to be shared, and it cannot
+  // see into lambdas.
   private static volatile ShortLock lock = ShortLock.inner();
   private static int counter;
 

@@ -32,7 +32,11 @@ class ShortLockTest {
     Thread second = Thread.ofPlatform().unstarted(taking);
     try (ShortLock _ = lock.hold()) {
       first = Thread.ofVirtual().start(taking);
-      await().until(() -> first.getState() != Thread.State.NEW && first.getState() != Thread.State.RUNNABLE);
+      await()
+          .until(
+              () ->
+                  first.getState() != Thread.State.NEW
+                      && first.getState() != Thread.State.RUNNABLE);
       int carriers = Runtime.getRuntime().availableProcessors();
       CountDownLatch begun = new CountDownLatch(carriers);
       for (int i = 0; i < carriers; i++) {
@@ -80,7 +84,8 @@ class ShortLockTest {
     ShortLock lock = ShortLock.outer();
     List<String> woken = new ArrayList<>();
     try (ShortLock _ = lock.hold()) {
-      List.of("a", "b", "c").forEach(name -> lock.wakeAfterUnlock(new Sleeper(() -> woken.add(name))));
+      List.of("a", "b", "c")
+          .forEach(name -> lock.wakeAfterUnlock(new Sleeper(() -> woken.add(name))));
     }
     assertThat(woken).containsExactlyInAnyOrder("a", "b", "c");
   }

@@ -8,7 +8,8 @@ import java.time.Duration;
 public final class ActivitiesWorkflow implements Steps {
   private final Step step =
       Workflow.newActivityStub(
-          Step.class, ActivityOptions.newBuilder().setStartToCloseTimeout(Duration.ofMinutes(1)).build());
+          Step.class,
+          ActivityOptions.newBuilder().setStartToCloseTimeout(Duration.ofMinutes(1)).build());
 
   @Override
   public int run(int steps) {

@@ -12,7 +12,10 @@ import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
-/** A {@code temporal server start-dev} process with a SQLite database file. It listens on loopback only. */
+/**
+ * A {@code temporal server start-dev} process with a SQLite database file. It listens on loopback
+ * only.
+ */
 final class DevServer implements AutoCloseable {
   private static final String HOST = "127.0.0.1";
   private static final int STOP_SECONDS = 5;
@@ -29,16 +32,28 @@ final class DevServer implements AutoCloseable {
     log = directory.resolve("temporal.log");
     ProcessBuilder builder =
         new ProcessBuilder(
-            program().toString(), "server", "start-dev", "--headless",
-            "--ip", HOST,
-            "--port", String.valueOf(port),
-            "--http-port", String.valueOf(FreePorts.next()),
-            "--metrics-port", String.valueOf(FreePorts.next()),
-            "--db-filename", directory.resolve("temporal.db").toString(),
-            // SQLite's write-ahead log needs one sync per commit, and its default rollback journal needs several.
-            "--sqlite-pragma", "journal_mode=WAL",
-            "--sqlite-pragma", "synchronous=" + (durable ? "FULL" : "OFF"),
-            "--dynamic-config-value", "frontend.enableServerVersionCheck=false");
+            program().toString(),
+            "server",
+            "start-dev",
+            "--headless",
+            "--ip",
+            HOST,
+            "--port",
+            String.valueOf(port),
+            "--http-port",
+            String.valueOf(FreePorts.next()),
+            "--metrics-port",
+            String.valueOf(FreePorts.next()),
+            "--db-filename",
+            directory.resolve("temporal.db").toString(),
+            // SQLite's write-ahead log needs one sync per commit, and its default rollback journal
+            // needs several.
+            "--sqlite-pragma",
+            "journal_mode=WAL",
+            "--sqlite-pragma",
+            "synchronous=" + (durable ? "FULL" : "OFF"),
+            "--dynamic-config-value",
+            "frontend.enableServerVersionCheck=false");
     process = builder.redirectErrorStream(true).redirectOutput(log.toFile()).start();
     boolean started = false;
     try {
@@ -72,7 +87,8 @@ final class DevServer implements AutoCloseable {
       boolean alive = process.isAlive();
       String output = Files.readString(log);
       if (!alive) {
-        throw new IllegalStateException("Temporal exited with code " + process.exitValue() + ": " + output.strip());
+        throw new IllegalStateException(
+            "Temporal exited with code " + process.exitValue() + ": " + output.strip());
       }
       return output.contains(STARTED);
     } catch (IOException e) {

@@ -17,13 +17,16 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * The real Temporal server in its development configuration (one process on SQLite), with a worker in this JVM. A step
- * is a local activity, or a regular activity in the variant {@link Contender#WORKERS}.
+ * The real Temporal server in its development configuration (one process on SQLite), with a worker
+ * in this JVM. A step is a local activity, or a regular activity in the variant {@link
+ * Contender#WORKERS}.
  */
 public final class TemporalServerTrial implements Contender {
   private static final String QUEUE = "bench";
 
-  /** The default is 5 for each kind of task, which could limit throughput before the server does. */
+  /**
+   * The default is 5 for each kind of task, which could limit throughput before the server does.
+   */
   private static final int POLLERS = 16;
 
   private final int steps;
@@ -70,12 +73,14 @@ public final class TemporalServerTrial implements Contender {
   }
 
   @Override
-  public ClosedLoop.Outcome run(int outstanding, double warmSeconds, double seconds) throws InterruptedException {
+  public ClosedLoop.Outcome run(int outstanding, double warmSeconds, double seconds)
+      throws InterruptedException {
     return new ClosedLoop(outstanding, this::start).counting(done::sum).run(warmSeconds, seconds);
   }
 
   private void start(long number, ClosedLoop loop) {
-    WorkflowOptions options = WorkflowOptions.newBuilder().setTaskQueue(QUEUE).setWorkflowId("run-" + runs++).build();
+    WorkflowOptions options =
+        WorkflowOptions.newBuilder().setTaskQueue(QUEUE).setWorkflowId("run-" + runs++).build();
     callers.execute(
         () -> {
           try {

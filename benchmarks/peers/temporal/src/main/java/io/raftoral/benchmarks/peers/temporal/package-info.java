@@ -1,4 +1,6 @@
-/** Temporal's test server and development server as contenders of {@code ./raftoral bench compare}. */
+/**
+ * Temporal's test server and development server as contenders of {@code ./raftoral bench compare}.
+ */
 @NullMarked
 package io.raftoral.benchmarks.peers.temporal;
 

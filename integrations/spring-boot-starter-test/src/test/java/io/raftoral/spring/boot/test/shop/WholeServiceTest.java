@@ -25,13 +25,15 @@ class WholeServiceTest {
 
   @Test
   void aTestHasANodeOfItsOwn() {
-    assertThat(client.start(Reminder::run, "r", "o-1", 0).result()).isEqualTo("real receipt of o-1");
+    assertThat(client.start(Reminder::run, "r", "o-1", 0).result())
+        .isEqualTo("real receipt of o-1");
     assertThat(client.clusterStatus().nodes()).hasSize(1);
   }
 
   @Test
   void taskHandlersServeTheNodeAndASimulatedCluster(SimulatedCluster cluster) {
     assertThat(client.start(Refund::run, "refund", "o-1").result()).isEqualTo("refund of o-1");
-    assertThat(cluster.client().start(Refund::run, "refund", "o-2").result()).isEqualTo("refund of o-2");
+    assertThat(cluster.client().start(Refund::run, "refund", "o-2").result())
+        .isEqualTo("refund of o-2");
   }
 }

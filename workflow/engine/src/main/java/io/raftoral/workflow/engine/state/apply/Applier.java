@@ -39,15 +39,17 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The replicated state machine: applies committed entries to the state and returns the resulting events. The same
- * entries produce the same state on every node, independent of clocks, node configuration and thread scheduling.
+ * The replicated state machine: applies committed entries to the state and returns the resulting
+ * events. The same entries produce the same state on every node, independent of clocks, node
+ * configuration and thread scheduling.
  *
- * <p>It enforces three protocol rules: {@linkplain #fence Fence}, {@linkplain #chain Chain}, and the replicated half
- * of At most once, {@linkplain #intentFree one intent per position}. A command that violates a rule changes nothing
- * and is reported as rejected.
+ * <p>It enforces three protocol rules: {@linkplain #fence Fence}, {@linkplain #chain Chain}, and
+ * the replicated half of At most once, {@linkplain #intentFree one intent per position}. A command
+ * that violates a rule changes nothing and is reported as rejected.
  *
- * <p>Changes are written in batches, each of which includes the applied index. The class is confined to the apply
- * thread, except that {@link OpenBatch} lets other threads write the pending batch.
+ * <p>Changes are written in batches, each of which includes the applied index. The class is
+ * confined to the apply thread, except that {@link OpenBatch} lets other threads write the pending
+ * batch.
  */
 public final class Applier {
   private final KeyLayout keys;
@@ -69,7 +71,10 @@ public final class Applier {
     this.keys = keys;
     writer = new StateWriter(keys, store, ids);
     signals = new Signals(writer);
-    queues = new QueueState(writer, (run, reason) -> signals.endAndCloseChildren(run, RunStatus.TERMINATED, reason));
+    queues =
+        new QueueState(
+            writer,
+            (run, reason) -> signals.endAndCloseChildren(run, RunStatus.TERMINATED, reason));
     schedules = new ScheduleState(writer, signals, queues);
     starts = new Starts(writer, signals, queues);
     deployments = new DeploymentState(writer);
@@ -93,7 +98,8 @@ public final class Applier {
   /** Sets the initial membership of an empty state. It is written together with the first entry. */
   public void bootstrap(ConfState members) {
     if (applied().index() != 0) {
-      throw new IllegalStateException("the state has applied " + applied() + " and cannot be bootstrapped");
+      throw new IllegalStateException(
+          "the state has applied " + applied() + " and cannot be bootstrapped");
     }
     writer.meta = writer.meta.withApplied(new SnapshotMetadata(0, 0, members));
     deployments.onMembersChanged(members);
@@ -122,7 +128,10 @@ public final class Applier {
     return writer.meta.applied();
   }
 
-  /** Whether the last batch changed the membership, the roster, a member's announced types or the format. */
+  /**
+   * Whether the last batch changed the membership, the roster, a member's announced types or the
+   * format.
+   */
   public boolean hasChangedGroup() {
     return groupChanged;
   }
@@ -162,7 +171,8 @@ public final class Applier {
    * Applies entries and writes their changes to the store.
    *
    * @return the resulting events, in log order
-   * @throws UnknownCommandException if this release does not know a command's kind or version; the node must stop
+   * @throws UnknownCommandException if this release does not know a command's kind or version; the
+   *     node must stop
    */
   public List<Applied> apply(List<Committed> entries) {
     List<Applied> events = applyToBatch(entries);
@@ -179,7 +189,10 @@ public final class Applier {
     for (Committed entry : entries) {
       if (entry.index() != applied.index() + 1) {
         throw new IllegalStateException(
-            "cannot apply entry " + entry.index() + " out of order: the last applied index is " + applied.index());
+            "cannot apply entry "
+                + entry.index()
+                + " out of order: the last applied index is "
+                + applied.index());
       }
       writer.entryTerm = entry.term();
       ConfState members = applied.confState();
@@ -241,7 +254,9 @@ public final class Applier {
       case Command.Cancel cancel -> signals.cancel(cancel);
       case Command.Expire expire -> {
         OpenRun run = writer.openRun(expire.slot(), expire.run());
-        if (run != null && (expire.epoch() == epoch(run) || expire.epoch() == 0 && !writer.owners.isInEffect())) {
+        if (run != null
+            && (expire.epoch() == epoch(run)
+                || expire.epoch() == 0 && !writer.owners.isInEffect())) {
           signals.expire(expire);
         }
       }
@@ -257,7 +272,8 @@ public final class Applier {
       case Command.ChangeQueue change -> queues.change(change);
       case Command.QueueDue due -> queues.applyDue(due);
       case Command.RequestPermit ask -> queues.permits().applyRequest(ask);
-      case Command.ReleasePermits back -> queues.permits().releaseAll(back.holder(), back.numbers());
+      case Command.ReleasePermits back ->
+          queues.permits().releaseAll(back.holder(), back.numbers());
       case Command.TransferPermit pass -> queues.permits().recordReuse(pass);
       case Command.RenewPermits keep -> queues.permits().applyHeartbeat(keep);
       case Command.RevokePermits lose -> queues.permits().revokeExpired(lose);
@@ -266,33 +282,38 @@ public final class Applier {
   }
 
   /**
-   * Updates queues and schedules for the runs that a command ended. This must finish before the next command, because
-   * the pending work is not stored.
+   * Updates queues and schedules for the runs that a command ended. This must finish before the
+   * next command, because the pending work is not stored.
    */
   private void processEndedRuns() {
     queues.resetCommandBudget();
     queues.dispatchPending();
     // Purging a queue ends scheduled runs, and their schedules may then enqueue further runs.
-    for (List<RunInfo> ended = writer.takeEndedScheduledRuns(); !ended.isEmpty(); ended = writer.takeEndedScheduledRuns()) {
+    for (List<RunInfo> ended = writer.takeEndedScheduledRuns();
+        !ended.isEmpty();
+        ended = writer.takeEndedScheduledRuns()) {
       schedules.onRunsEnded(ended);
       queues.dispatchPending();
     }
   }
 
-  // ----------------------------------------------------------------------------------------- group commands
+  // ----------------------------------------------------------------------------------------- group
+  // commands
 
   private void applyAnnounce(Command.Announce a) {
     groupChanged = true;
     writer.batch.put(keys.node(a.node().node()), RecordCodec.node(a.node()).build().toByteArray());
     deployments.onAnnounced(a.node());
     writer.events.add(new Applied.Announced(a.node()));
-    writer.events.add(new Applied.RequestHandled(a.node().name(), a.requestId(), Applied.RequestStatus.ACCEPTED));
+    writer.events.add(
+        new Applied.RequestHandled(a.node().name(), a.requestId(), Applied.RequestStatus.ACCEPTED));
   }
 
   private void raiseFormat(Command.RaiseFormat raise) {
     int format = raise.format();
     if (format > Format.NEWEST) {
-      throw new UnknownCommandException("format " + format + " of the group (the newest known is " + Format.NEWEST + ")");
+      throw new UnknownCommandException(
+          "format " + format + " of the group (the newest known is " + Format.NEWEST + ")");
     }
     if (format > writer.meta.format()) {
       groupChanged = true;
@@ -303,7 +324,11 @@ public final class Applier {
   }
 
   private void assignSlots(Command.AssignSlots a) {
-    OwnerTable changed = writer.owners.withAssignments(a.assignments(), a.baseVersion(), writer.entryTerm).withTypes(a.types(), writer.entryTerm);
+    OwnerTable changed =
+        writer
+            .owners
+            .withAssignments(a.assignments(), a.baseVersion(), writer.entryTerm)
+            .withTypes(a.types(), writer.entryTerm);
     BitSet marked = a.marked();
     if (marked != null) {
       changed = changed.withMarked(marked);
@@ -323,7 +348,8 @@ public final class Applier {
     }
   }
 
-  // ------------------------------------------------------------------------------------------- run commands
+  // ------------------------------------------------------------------------------------------- run
+  // commands
 
   private void applyCheckpoint(Command.Checkpoint c) {
     OpenRun run = writer.openRun(c.slot(), c.run());
@@ -331,7 +357,8 @@ public final class Applier {
     for (ByteString outcome : c.outcomes()) {
       outcomes.add(OutcomeCodec.decode(outcome));
     }
-    Applied.@Nullable RejectionReason violation = checkFenceAndChain(run, c.branch(), c.author(), c.base(), c.first());
+    Applied.@Nullable RejectionReason violation =
+        checkFenceAndChain(run, c.branch(), c.author(), c.base(), c.first());
     if (violation == null && run != null) {
       violation = validateOutcomes(run, c.branch(), outcomes);
     }
@@ -350,13 +377,22 @@ public final class Applier {
     BranchHead head = run.branch(c.branch());
     for (int i = 0; i < outcomes.size(); i++, position++) {
       Outcome outcome = outcomes.get(i);
-      head = new BranchHead(position + 1, c.author(), null, writer.updateTimer(run.info, c.branch(), head, position, outcome));
-      entries.add(new JournalEntry(position, c.author(), writer.clockMs(), outcome, c.outcomes().get(i).size()));
+      head =
+          new BranchHead(
+              position + 1,
+              c.author(),
+              null,
+              writer.updateTimer(run.info, c.branch(), head, position, outcome));
+      entries.add(
+          new JournalEntry(
+              position, c.author(), writer.clockMs(), outcome, c.outcomes().get(i).size()));
     }
     run.setBranch(c.branch(), head);
     run.addCheckpoints(outcomes.size());
-    OrderedFieldWriter record = StepCodec.journalRecord(c.author(), writer.clockMs(), c.outcomes(), step ? run : null);
-    RecordCodec.put(writer.batch, keys.journal(run.info.slot(), c.run(), c.branch(), position - 1), record);
+    OrderedFieldWriter record =
+        StepCodec.journalRecord(c.author(), writer.clockMs(), c.outcomes(), step ? run : null);
+    RecordCodec.put(
+        writer.batch, keys.journal(run.info.slot(), c.run(), c.branch(), position - 1), record);
     writer.events.add(new Applied.Advanced(run.info, c.branch(), c.author(), entries, head));
     position = c.first();
     for (Outcome outcome : outcomes) {
@@ -364,14 +400,20 @@ public final class Applier {
     }
   }
 
-  private void reject(long run, BranchPath branch, Author author, long position, Applied.@Nullable RejectionReason violation) {
-    Applied.RejectionReason reason = violation == null ? Applied.RejectionReason.NOT_OPEN : violation;
+  private void reject(
+      long run,
+      BranchPath branch,
+      Author author,
+      long position,
+      Applied.@Nullable RejectionReason violation) {
+    Applied.RejectionReason reason =
+        violation == null ? Applied.RejectionReason.NOT_OPEN : violation;
     writer.events.add(new Applied.Rejected(run, branch, author, position, reason));
   }
 
   /**
-   * Whether the outcomes are a plain step: the head need not be rewritten, because {@link RecordCodec#advanceHead} can derive all
-   * of its changes from the journal.
+   * Whether the outcomes are a plain step: the head need not be rewritten, because {@link
+   * RecordCodec#advanceHead} can derive all of its changes from the journal.
    */
   private static boolean isPlainStep(OpenRun run, BranchPath branch, List<Outcome> outcomes) {
     if (!branch.equals(BranchPath.MAIN) || run.isAsleep()) {
@@ -380,8 +422,14 @@ public final class Applier {
     for (Outcome outcome : outcomes) {
       boolean step =
           switch (outcome) {
-            case Outcome.Assigned _, Outcome.EffectDone _, Outcome.Computed _, Outcome.TimeRead _, Outcome.UuidDrawn _,
-                Outcome.TimerFired _, Outcome.VersionMarked _ -> true;
+            case Outcome.Assigned _,
+                Outcome.EffectDone _,
+                Outcome.Computed _,
+                Outcome.TimeRead _,
+                Outcome.UuidDrawn _,
+                Outcome.TimerFired _,
+                Outcome.VersionMarked _ ->
+                true;
             default -> false;
           };
       if (!step) {
@@ -401,7 +449,8 @@ public final class Applier {
       case Outcome.ChildStarted child -> starts.startChild(run, child.start());
       case Outcome.Ended ended -> {
         writer.endRun(run, ended.status(), ended.result(), ended.release());
-        if (ended.status() == RunStatus.CONTINUED_AS_NEW && ended.result() instanceof Result.Value input) {
+        if (ended.status() == RunStatus.CONTINUED_AS_NEW
+            && ended.result() instanceof Result.Value input) {
           starts.continueAsNew(run, ended, input.json());
         }
         if (!ended.transfersChildren()) {
@@ -414,15 +463,25 @@ public final class Applier {
           writer.abandonParkedWaiters(run);
         }
       }
-      case Outcome.EffectDone _, Outcome.Computed _, Outcome.TimerSet _, Outcome.TimerFired _, Outcome.TimeRead _,
-          Outcome.UuidDrawn _, Outcome.LimitReached _, Outcome.NothingReceived _, Outcome.Joined _, Outcome.BranchEnded _,
-          Outcome.ChildEnded _, Outcome.VersionMarked _ -> {}
+      case Outcome.EffectDone _,
+          Outcome.Computed _,
+          Outcome.TimerSet _,
+          Outcome.TimerFired _,
+          Outcome.TimeRead _,
+          Outcome.UuidDrawn _,
+          Outcome.LimitReached _,
+          Outcome.NothingReceived _,
+          Outcome.Joined _,
+          Outcome.BranchEnded _,
+          Outcome.ChildEnded _,
+          Outcome.VersionMarked _ -> {}
     }
   }
 
   private void applyIntent(Command.Intent i) {
     OpenRun run = writer.openRun(i.slot(), i.run());
-    Applied.@Nullable RejectionReason violation = checkFenceAndChain(run, i.branch(), i.author(), i.base(), i.position());
+    Applied.@Nullable RejectionReason violation =
+        checkFenceAndChain(run, i.branch(), i.author(), i.base(), i.position());
     if (violation == null && run != null && !intentFree(run.branch(i.branch()))) {
       violation = Applied.RejectionReason.INTENT_HELD;
     }
@@ -436,8 +495,8 @@ public final class Applier {
   }
 
   /**
-   * Stores an effect's progress outside the journal, if it comes from the current epoch and the attempt has no outcome
-   * yet.
+   * Stores an effect's progress outside the journal, if it comes from the current epoch and the
+   * attempt has no outcome yet.
    */
   private void recordProgress(Command.Progress p) {
     OpenRun run = writer.openRun(p.slot(), p.run());
@@ -445,7 +504,9 @@ public final class Applier {
         && p.epoch() == epoch(run)
         && run.hasBranch(p.branch())
         && run.branch(p.branch()).next() == p.position()) {
-      writer.batch.put(keys.progress(p.slot(), p.run(), p.branch()), RecordCodec.encodeProgress(p.first(), p.json()));
+      writer.batch.put(
+          keys.progress(p.slot(), p.run(), p.branch()),
+          RecordCodec.encodeProgress(p.first(), p.json()));
       writer.events.add(new Applied.ProgressReported(p.run(), p.branch(), writer.clockMs()));
     }
   }
@@ -454,18 +515,23 @@ public final class Applier {
     int slot = KeyLayout.slot(d.workflowId());
     boolean known = writer.info(slot, d.run()) != null;
     if (known) {
-      // Do not write directly to the batch: the run may be finished, and its deletion must see this key.
+      // Do not write directly to the batch: the run may be finished, and its deletion must see this
+      // key.
       writer.put(
-          keys.divergence(slot, d.run(), d.divergence().node()), WireCodec.encode(d.divergence()).toByteArray());
+          keys.divergence(slot, d.run(), d.divergence().node()),
+          WireCodec.encode(d.divergence()).toByteArray());
     }
     writer.events.add(
         new Applied.RequestHandled(
-            d.workflowId(), d.requestId(), known ? Applied.RequestStatus.ACCEPTED : Applied.RequestStatus.NO_RUN));
+            d.workflowId(),
+            d.requestId(),
+            known ? Applied.RequestStatus.ACCEPTED : Applied.RequestStatus.NO_RUN));
   }
 
   /**
-   * Puts a waiting run to sleep, unless it has changed since it was seen waiting; its threads must then process that
-   * change. The command may be repeated, because the proposer may not know yet that the run is sleeping.
+   * Puts a waiting run to sleep, unless it has changed since it was seen waiting; its threads must
+   * then process that change. The command may be repeated, because the proposer may not know yet
+   * that the run is sleeping.
    */
   private void putToSleep(Command.Sleep r) {
     OpenRun run = writer.openRun(r.slot(), r.run());
@@ -484,14 +550,17 @@ public final class Applier {
     }
   }
 
-  // ----------------------------------------------------------------------------------------- protocol rules
+  // -----------------------------------------------------------------------------------------
+  // protocol rules
 
   /**
-   * Returns the epoch that commands for a run must carry: that of its slot, or the entry's term without an owner
-   * table.
+   * Returns the epoch that commands for a run must carry: that of its slot, or the entry's term
+   * without an owner table.
    */
   private long epoch(OpenRun run) {
-    return writer.owners.isInEffect() ? writer.owners.epoch(run.info.ownerSlot()) : writer.entryTerm;
+    return writer.owners.isInEffect()
+        ? writer.owners.epoch(run.info.ownerSlot())
+        : writer.entryTerm;
   }
 
   private Applied.@Nullable RejectionReason checkFenceAndChain(
@@ -509,34 +578,39 @@ public final class Applier {
   }
 
   /**
-   * Rule <b>Fence</b>: a command is accepted only in an entry of the term in which it was computed. Comparing entry
-   * terms alone would reject nothing, because they never decrease along a log, while queues and re-elections can put
-   * old commands into new entries. With an {@link OwnerTable}, the epoch of the run's slot at this log index replaces
-   * the term, so the owner's commands are accepted under any leader.
+   * Rule <b>Fence</b>: a command is accepted only in an entry of the term in which it was computed.
+   * Comparing entry terms alone would reject nothing, because they never decrease along a log,
+   * while queues and re-elections can put old commands into new entries. With an {@link
+   * OwnerTable}, the epoch of the run's slot at this log index replaces the term, so the owner's
+   * commands are accepted under any leader.
    */
   static boolean fence(Author author, long epoch) {
     return author.epoch() == epoch;
   }
 
   /**
-   * Rule <b>Chain</b>: a command must fill the next empty position of its branch and continue the history that its
-   * author knows. Either the author read all earlier positions from the journal, or it wrote the previous outcome
-   * itself. The first write wins.
+   * Rule <b>Chain</b>: a command must fill the next empty position of its branch and continue the
+   * history that its author knows. Either the author read all earlier positions from the journal,
+   * or it wrote the previous outcome itself. The first write wins.
    */
   static boolean chain(BranchHead head, Author author, long base, long position) {
     return position == head.next() && (base == position - 1 || author.equals(head.lastAuthor()));
   }
 
-  /** Rule <b>At most once</b>, replicated half: a position has at most one intent, whose holder never changes. */
+  /**
+   * Rule <b>At most once</b>, replicated half: a position has at most one intent, whose holder
+   * never changes.
+   */
   static boolean intentFree(BranchHead head) {
     return head.intent() == null;
   }
 
   /**
-   * Checks that there is at least one outcome, that an end comes last and in the right branch, and that every received
-   * signal is in the inbox. Returns the violation, or null.
+   * Checks that there is at least one outcome, that an end comes last and in the right branch, and
+   * that every received signal is in the inbox. Returns the violation, or null.
    */
-  private Applied.@Nullable RejectionReason validateOutcomes(OpenRun run, BranchPath branch, List<Outcome> outcomes) {
+  private Applied.@Nullable RejectionReason validateOutcomes(
+      OpenRun run, BranchPath branch, List<Outcome> outcomes) {
     if (outcomes.isEmpty()) {
       return Applied.RejectionReason.MALFORMED;
     }
@@ -548,7 +622,8 @@ public final class Applier {
           || outcome instanceof Outcome.BranchEnded && (!last || main)) {
         return Applied.RejectionReason.MALFORMED;
       }
-      if (outcome instanceof Outcome.Received received && !signals.isPending(run, received.entry().sequence())) {
+      if (outcome instanceof Outcome.Received received
+          && !signals.isPending(run, received.entry().sequence())) {
         return Applied.RejectionReason.NO_SIGNAL;
       }
     }

@@ -12,15 +12,18 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Tracks the members' builds, and updates the stored {@link Rollouts} when builds or members change. */
+/**
+ * Tracks the members' builds, and updates the stored {@link Rollouts} when builds or members
+ * change.
+ */
 public final class DeploymentState {
   private final StateWriter writer;
   private final SortedMap<Long, Member> announced = new TreeMap<>();
   private ConfState configuration = ConfState.EMPTY;
 
   /**
-   * Replaced while the command is applied, not after its batch. A thread that has read a later journal entry and still
-   * saw the previous snapshot would skip a marker that replay then takes.
+   * Replaced while the command is applied, not after its batch. A thread that has read a later
+   * journal entry and still saw the previous snapshot would skip a marker that replay then takes.
    */
   private volatile Snapshot snapshot = new Snapshot(List.of(), null);
 
@@ -70,7 +73,10 @@ public final class DeploymentState {
       List<Build> builds = members.stream().map(Member::build).toList();
       Rollouts.Since now = new Rollouts.Since(writer.clockMs(), writer.meta.nextRun());
       // Markers were active unconditionally in older formats, and stay so.
-      after = before == null ? Rollouts.NONE.update(builds, now, Rollouts.Since.ALWAYS) : before.update(builds, now, now);
+      after =
+          before == null
+              ? Rollouts.NONE.update(builds, now, Rollouts.Since.ALWAYS)
+              : before.update(builds, now, now);
       if (!after.equals(before)) {
         writer.put(writer.keys.rollouts(), RolloutCodec.encode(after));
       }
@@ -79,7 +85,8 @@ public final class DeploymentState {
   }
 
   private void remember(NodeTypes node) {
-    announced.put(node.node(), new Member(node.node(), node.name(), Build.fromAnnouncement(node.types())));
+    announced.put(
+        node.node(), new Member(node.node(), node.name(), Build.fromAnnouncement(node.types())));
   }
 
   private List<Member> members() {

@@ -11,19 +11,20 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Defers the applier's writes across many entries, until the batch is large or another thread needs the store. A run
- * receives most of what a step needs as events, and a follower's store may not be read for seconds. A record that
- * changes with every entry is therefore written once, a short-lived record is never written, and no step waits for the
- * store.
+ * Defers the applier's writes across many entries, until the batch is large or another thread needs
+ * the store. A run receives most of what a step needs as events, and a follower's store may not be
+ * read for seconds. A record that changes with every entry is therefore written once, a short-lived
+ * record is never written, and no step waits for the store.
  *
- * <p>The delay is invisible to readers: a thread that reads, views or flushes {@linkplain #store() the store} first
- * writes the batch itself. A crash loses the batch like any other unflushed data, and the entries are applied again
- * from the log. While there are readers, each batch is written immediately, so that they do not wait for the applier.
+ * <p>The delay is invisible to readers: a thread that reads, views or flushes {@linkplain #store()
+ * the store} first writes the batch itself. A crash loses the batch like any other unflushed data,
+ * and the entries are applied again from the log. While there are readers, each batch is written
+ * immediately, so that they do not wait for the applier.
  */
 public final class OpenBatch {
   /**
-   * The total size of commands at which the batch is written, which takes 1 to 2 ms. One batch of log entries is never
-   * split.
+   * The total size of commands at which the batch is written, which takes 1 to 2 ms. One batch of
+   * log entries is never split.
    */
   static final long MAX_BYTES = 384 << 10;
 
@@ -31,9 +32,9 @@ public final class OpenBatch {
   static final int EAGER_BATCHES_AFTER_READ = 4;
 
   /**
-   * Bound during a scan of the store. A read nested in a scan need not be newer than the scan, and must not wait for
-   * the lock. That could deadlock: the lock holder may be waiting for a thread that closes the store, which in turn
-   * waits for the scan.
+   * Bound during a scan of the store. A read nested in a scan need not be newer than the scan, and
+   * must not wait for the lock. That could deadlock: the lock holder may be waiting for a thread
+   * that closes the store, which in turn waits for the scan.
    */
   private static final ScopedValue<OpenBatch> IN_SCAN = ScopedValue.newInstance();
 
@@ -43,8 +44,8 @@ public final class OpenBatch {
   private final AtomicBoolean writeFailureReported = new AtomicBoolean();
 
   /**
-   * Held for longer than most short locks. A virtual thread that queued for it and then waited for a carrier would
-   * stall the apply thread.
+   * Held for longer than most short locks. A virtual thread that queued for it and then waited for
+   * a carrier would stall the apply thread.
    */
   private final ShortLock lock = ShortLock.outer();
 
@@ -64,8 +65,8 @@ public final class OpenBatch {
   /**
    * Creates the batch for an applier that writes to {@code store}.
    *
-   * @param onWriteFailure called once if a reader fails to write the batch; the node must then stop, even if no further
-   *     entry arrives
+   * @param onWriteFailure called once if a reader fails to write the batch; the node must then
+   *     stop, even if no further entry arrives
    */
   public OpenBatch(Applier applier, StateStore store, Consumer<StorageException> onWriteFailure) {
     this.applier = applier;
@@ -73,7 +74,8 @@ public final class OpenBatch {
     this.onWriteFailure = onWriteFailure;
   }
 
-  // ------------------------------------------------------------------------------------- the apply thread
+  // ------------------------------------------------------------------------------------- the apply
+  // thread
 
   /**
    * {@linkplain Applier#apply Applies} entries.
@@ -100,7 +102,10 @@ public final class OpenBatch {
     }
   }
 
-  /** Writes the batch if it is large. Call this after notifying the threads that wait for the last entries. */
+  /**
+   * Writes the batch if it is large. Call this after notifying the threads that wait for the last
+   * entries.
+   */
   public void writeIfLarge() {
     try (ShortLock _ = lock.hold()) {
       if (pendingBytes >= MAX_BYTES || applier.isBatchLarge()) {
@@ -109,7 +114,8 @@ public final class OpenBatch {
     }
   }
 
-  // ------------------------------------------------------------------------------------------- any thread
+  // ------------------------------------------------------------------------------------------- any
+  // thread
 
   /**
    * Writes the batch, so that the store contains everything that has been applied.
@@ -122,7 +128,9 @@ public final class OpenBatch {
     }
     try (ShortLock _ = lock.hold()) {
       if (isDirty && isPartiallyApplied) {
-        throw new StorageException(StorageException.Kind.CLOSED, "the state is closed, since an entry of the log could not be applied");
+        throw new StorageException(
+            StorageException.Kind.CLOSED,
+            "the state is closed, since an entry of the log could not be applied");
       }
       if (isDirty) {
         applier.write();
@@ -137,14 +145,17 @@ public final class OpenBatch {
     return lock.isHeldByCurrentThread();
   }
 
-  /** Returns a view of the store that writes the pending batch before each read. The applier must not use it. */
+  /**
+   * Returns a view of the store that writes the pending batch before each read. The applier must
+   * not use it.
+   */
   public StateStore store() {
     return store(_ -> {});
   }
 
   /**
-   * Like {@link #store()}, but first passes a failed read's exception to {@code failed}, which runs on the reading
-   * thread and may throw a different one.
+   * Like {@link #store()}, but first passes a failed read's exception to {@code failed}, which runs
+   * on the reading thread and may throw a different one.
    */
   public StateStore store(Consumer<StorageException> failed) {
     return new UpToDateStore(failed);
@@ -240,7 +251,8 @@ public final class OpenBatch {
 
     @Override
     public void close() {
-      throw new UnsupportedOperationException("this view cannot be closed; close the underlying store");
+      throw new UnsupportedOperationException(
+          "this view cannot be closed; close the underlying store");
     }
   }
 }

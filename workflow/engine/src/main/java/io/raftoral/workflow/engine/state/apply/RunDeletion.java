@@ -7,14 +7,17 @@ import io.raftoral.workflow.engine.state.store.StateWriter;
 import java.util.List;
 
 /**
- * Applies a client's request to delete one finished run, by the same rules as retention. Run numbers are never reused, so a repeated
- * request finds nothing and succeeds; no request ID has to be stored.
+ * Applies a client's request to delete one finished run, by the same rules as retention. Run
+ * numbers are never reused, so a repeated request finds nothing and succeeds; no request ID has to
+ * be stored.
  */
 final class RunDeletion {
   private RunDeletion() {}
 
   static void apply(StateWriter writer, Command.Delete command) {
-    writer.events.add(new Applied.RequestHandled(command.workflowId(), command.requestId(), delete(writer, command)));
+    writer.events.add(
+        new Applied.RequestHandled(
+            command.workflowId(), command.requestId(), delete(writer, command)));
   }
 
   private static Applied.RequestStatus delete(StateWriter writer, Command.Delete command) {
@@ -26,9 +29,13 @@ final class RunDeletion {
       return Applied.RequestStatus.STILL_OPEN;
     }
     List<Command.RunRef> run = List.of(new Command.RunRef(info.run(), info.slot()));
-    List<Long> removed = writer.deleteExpiredRuns(new Command.RemoveFinished(command.timeMs(), Long.MAX_VALUE, true, run, List.of()));
+    List<Long> removed =
+        writer.deleteExpiredRuns(
+            new Command.RemoveFinished(command.timeMs(), Long.MAX_VALUE, true, run, List.of()));
     if (removed.isEmpty()) {
-      return writer.hasInheritedChildren(info) ? Applied.RequestStatus.HOLDS_CHILDREN : Applied.RequestStatus.AWAITED;
+      return writer.hasInheritedChildren(info)
+          ? Applied.RequestStatus.HOLDS_CHILDREN
+          : Applied.RequestStatus.AWAITED;
     }
     writer.events.add(new Applied.Removed(removed));
     return Applied.RequestStatus.ACCEPTED;

@@ -11,11 +11,15 @@ import io.raftoral.workflow.wire.Format;
 import java.util.List;
 
 /**
- * Carries the timeout of a start over to restarts. A deadline is not enough for that: a restart gets the full timeout again. Older formats
- * drop the timeout at a restart, and replicas must keep doing so until every member has format 4.
+ * Carries the timeout of a start over to restarts. A deadline is not enough for that: a restart
+ * gets the full timeout again. Older formats drop the timeout at a restart, and replicas must keep
+ * doing so until every member has format 4.
  */
 final class RunTimeouts {
-  /** How many earlier runs are read to recover a timeout that an older format did not store. Part of the state machine. */
+  /**
+   * How many earlier runs are read to recover a timeout that an older format did not store. Part of
+   * the state machine.
+   */
   private static final int MAX_PREDECESSORS = 100;
 
   private final StateWriter writer;
@@ -41,7 +45,10 @@ final class RunTimeouts {
     return origin.deadlineMs() == Origin.NO_DEADLINE ? Origin.NO_DEADLINE : recoverTimeoutMs(run);
   }
 
-  /** Derives the timeout from the deadline and the start time of the oldest run that is still there. It is never too long. */
+  /**
+   * Derives the timeout from the deadline and the start time of the oldest run that is still there.
+   * It is never too long.
+   */
   private long recoverTimeoutMs(RunInfo run) {
     RunInfo oldest = run;
     for (int i = 0; i < MAX_PREDECESSORS && oldest.origin().previous() != Origin.NO_RUN; i++) {
@@ -54,10 +61,14 @@ final class RunTimeouts {
     return Math.max(1, run.origin().deadlineMs() - oldest.startedMs() - oldest.origin().delayMs());
   }
 
-  /** The deadline of a restarted run that does not wait in a queue. The timeout starts when what is left of a start delay has passed. */
+  /**
+   * The deadline of a restarted run that does not wait in a queue. The timeout starts when what is
+   * left of a start delay has passed.
+   */
   long restartDeadlineMs(Origin origin, Command.Restart restart) {
     long delayLeftMs = 0;
-    List<ByteString> main = origin.delayMs() == 0 ? List.of() : restart.prefixes().getFirst().outcomes();
+    List<ByteString> main =
+        origin.delayMs() == 0 ? List.of() : restart.prefixes().getFirst().outcomes();
     if (!main.isEmpty() && OutcomeCodec.decode(main.getFirst()) instanceof Outcome.TimerSet delay) {
       delayLeftMs = Math.max(0, delay.deadlineMs() - writer.clockMs());
     }

@@ -19,14 +19,17 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies schedule commands to the replicated state. Each due time starts at most one run: a schedule stores its next
- * due time and advances it atomically with the start. A command for any other time is stale and changes nothing.
+ * Applies schedule commands to the replicated state. Each due time starts at most one run: a
+ * schedule stores its next due time and advances it atomically with the start. A command for any
+ * other time is stale and changes nothing.
  *
- * <p>The proposer computes due times and puts them in the command, because time zone rules depend on the Java release,
- * which may differ between nodes.
+ * <p>The proposer computes due times and puts them in the command, because time zone rules depend
+ * on the Java release, which may differ between nodes.
  */
 final class ScheduleState {
-  /** The maximum number of schedules. Part of the state machine: it must be the same on every node. */
+  /**
+   * The maximum number of schedules. Part of the state machine: it must be the same on every node.
+   */
   static final int MAX_SCHEDULES = 10_000;
 
   /** The maximum number of due times that a schedule buffers while its previous run is open. */
@@ -52,7 +55,8 @@ final class ScheduleState {
     }
     writer.put(writer.keys.schedule(id), after.encode().toByteArray());
     String zone = after.timing() instanceof ScheduleTiming.Cron cron ? cron.zone() : "";
-    writer.events.add(new Applied.ScheduleChanged(id, zone, after.progress().isFailing(), missingQueue(after)));
+    writer.events.add(
+        new Applied.ScheduleChanged(id, zone, after.progress().isFailing(), missingQueue(after)));
   }
 
   /** The name of the schedule's queue if that does not exist, otherwise empty. */
@@ -75,7 +79,8 @@ final class ScheduleState {
     Applied.RequestStatus status;
     if (known != null && known.sameAs(wanted)) {
       status = Applied.RequestStatus.KNOWN;
-    } else if (!c.expectedRevision().isEmpty() && (known == null || !known.isAs(c.expectedRevision(), false))) {
+    } else if (!c.expectedRevision().isEmpty()
+        && (known == null || !known.isAs(c.expectedRevision(), false))) {
       status = Applied.RequestStatus.SCHEDULE_CHANGED;
     } else if (writer.meta.format() >= Format.FOURTH && !missingQueue(wanted).isEmpty()) {
       status = Applied.RequestStatus.QUEUE_GONE;
@@ -97,27 +102,30 @@ final class ScheduleState {
   private Schedule redefine(Schedule known, Schedule wanted) {
     Schedule.Progress before = known.progress();
     Schedule.Progress after = before.versioned(wanted.progress().version());
-    boolean keepsTimes = before.paused() || known.timing().equals(wanted.timing()) && known.type().equals(wanted.type());
+    boolean keepsTimes =
+        before.paused()
+            || known.timing().equals(wanted.timing()) && known.type().equals(wanted.type());
     if (!keepsTimes) {
       after = after.due(wanted.progress().nextMs()).passed(wanted.progress().passedMs());
     }
     Schedule changed =
         new Schedule(
-            wanted.id(),
-            wanted.type(),
-            wanted.input(),
-            wanted.timing(),
-            wanted.overlap(),
-            wanted.catchUpMs(),
-            wanted.headers(),
-            known.createdMs(),
-            after)
+                wanted.id(),
+                wanted.type(),
+                wanted.input(),
+                wanted.timing(),
+                wanted.overlap(),
+                wanted.catchUpMs(),
+                wanted.headers(),
+                known.createdMs(),
+                after)
             .withQueue(wanted.queue());
     long dueMs = before.nextMs();
     if (keepsTimes || dueMs == Schedule.NEVER || dueMs > writer.clockMs()) {
       return changed;
     }
-    // The schedule is due under its old timing. A proposal for that time is now stale, so handle it here.
+    // The schedule is due under its old timing. A proposal for that time is now stale, so handle it
+    // here.
     boolean missed = writer.clockMs() - dueMs > changed.catchUpMs();
     return missed ? changed.with(after.skipped(1)) : fire(changed, dueMs);
   }
@@ -135,12 +143,17 @@ final class ScheduleState {
       boolean done = c.action() == Command.ScheduleAction.DELETE;
       writer.events.add(
           new Applied.RequestHandled(
-              c.id(), c.requestId(), done ? Applied.RequestStatus.KNOWN : Applied.RequestStatus.NO_SCHEDULE));
+              c.id(),
+              c.requestId(),
+              done ? Applied.RequestStatus.KNOWN : Applied.RequestStatus.NO_SCHEDULE));
       return;
     }
     Schedule.Progress progress = schedule.progress();
     if (!schedule.isAs(c.expectedRevision(), c.action() == Command.ScheduleAction.BACKFILL)) {
-      Applied.RequestStatus status = isAlreadyApplied(c, schedule) ? Applied.RequestStatus.KNOWN : Applied.RequestStatus.SCHEDULE_CHANGED;
+      Applied.RequestStatus status =
+          isAlreadyApplied(c, schedule)
+              ? Applied.RequestStatus.KNOWN
+              : Applied.RequestStatus.SCHEDULE_CHANGED;
       writer.events.add(new Applied.RequestHandled(c.id(), c.requestId(), status));
       return;
     }
@@ -161,7 +174,8 @@ final class ScheduleState {
         put(schedule, now);
       }
     }
-    writer.events.add(new Applied.RequestHandled(c.id(), c.requestId(), Applied.RequestStatus.ACCEPTED));
+    writer.events.add(
+        new Applied.RequestHandled(c.id(), c.requestId(), Applied.RequestStatus.ACCEPTED));
   }
 
   /** Whether the change is already in effect, as when a client retries after a lost response. */
@@ -175,24 +189,38 @@ final class ScheduleState {
               .allMatch(
                   timeMs ->
                       schedule.progress().waiting().contains(timeMs)
-                          || writer.info(RunInfo.scheduledWorkflowId(schedule.id(), Instant.ofEpochMilli(timeMs))) != null);
+                          || writer.info(
+                                  RunInfo.scheduledWorkflowId(
+                                      schedule.id(), Instant.ofEpochMilli(timeMs)))
+                              != null);
     };
   }
 
-  /** Advances a due schedule and starts a run, subject to its catch-up window and overlap policy. */
+  /**
+   * Advances a due schedule and starts a run, subject to its catch-up window and overlap policy.
+   */
   void applyDue(Command.ScheduleDue d) {
     Schedule schedule = writer.schedule(d.id());
-    if (schedule == null || schedule.progress().nextMs() != d.dueMs() || writer.clockMs() < d.dueMs()) {
+    if (schedule == null
+        || schedule.progress().nextMs() != d.dueMs()
+        || writer.clockMs() < d.dueMs()) {
       return;
     }
     Schedule moved =
-        schedule.with(withLastDueTime(schedule.progress().due(d.nextMs()).versioned(d.version()), d.passedMs()));
+        schedule.with(
+            withLastDueTime(
+                schedule.progress().due(d.nextMs()).versioned(d.version()), d.passedMs()));
     boolean missed = writer.clockMs() - d.dueMs() > schedule.catchUpMs();
-    put(schedule, missed ? moved.with(moved.progress().skipped(1 + d.missedCount())) : fire(moved, d.dueMs()));
+    put(
+        schedule,
+        missed
+            ? moved.with(moved.progress().skipped(1 + d.missedCount()))
+            : fire(moved, d.dueMs()));
   }
 
   /**
-   * Records the last elapsed due time, except in format 1: it has no such field, and all nodes must store the same.
+   * Records the last elapsed due time, except in format 1: it has no such field, and all nodes must
+   * store the same.
    */
   private Schedule.Progress withLastDueTime(Schedule.Progress progress, long passedMs) {
     return writer.meta.format() == Format.FIRST ? progress : progress.passed(passedMs);
@@ -215,7 +243,8 @@ final class ScheduleState {
     return switch (schedule.overlap()) {
       case SKIP -> schedule.with(progress.skipped(1));
       case ALLOW -> startRun(schedule, atMs);
-      case BUFFER_ONE -> schedule.with(progress.waiting().isEmpty() ? progress.waits(atMs) : progress.skipped(1));
+      case BUFFER_ONE ->
+          schedule.with(progress.waiting().isEmpty() ? progress.waits(atMs) : progress.skipped(1));
       case BUFFER_ALL -> buffer(schedule, atMs);
       case CANCEL_OTHER -> {
         if (running != null) {
@@ -225,7 +254,8 @@ final class ScheduleState {
       }
       case TERMINATE_OTHER -> {
         if (running != null) {
-          signals.endAndCloseChildren(running, RunStatus.TERMINATED, "schedule " + schedule.id() + " starts the next run");
+          signals.endAndCloseChildren(
+              running, RunStatus.TERMINATED, "schedule " + schedule.id() + " starts the next run");
         }
         yield startRun(schedule, atMs);
       }
@@ -234,17 +264,22 @@ final class ScheduleState {
 
   private Schedule backfill(Schedule schedule, long atMs) {
     boolean free = openRun(schedule) == null && schedule.progress().waiting().isEmpty();
-    return free || schedule.overlap() == OverlapPolicy.ALLOW ? startRun(schedule, atMs) : buffer(schedule, atMs);
+    return free || schedule.overlap() == OverlapPolicy.ALLOW
+        ? startRun(schedule, atMs)
+        : buffer(schedule, atMs);
   }
 
   private static Schedule buffer(Schedule schedule, long atMs) {
     Schedule.Progress progress = schedule.progress();
-    return schedule.with(progress.waiting().size() < MAX_BUFFERED ? progress.waits(atMs) : progress.skipped(1));
+    return schedule.with(
+        progress.waiting().size() < MAX_BUFFERED ? progress.waits(atMs) : progress.skipped(1));
   }
 
   private @Nullable OpenRun openRun(Schedule schedule) {
     RunInfo last =
-        schedule.progress().lastWorkflowId().isEmpty() ? null : writer.info(schedule.progress().lastWorkflowId());
+        schedule.progress().lastWorkflowId().isEmpty()
+            ? null
+            : writer.info(schedule.progress().lastWorkflowId());
     return last == null ? null : writer.openRun(last);
   }
 
@@ -254,16 +289,24 @@ final class ScheduleState {
     if (writer.info(id) != null) {
       return schedule;
     }
-    RunInfo.Origin origin = RunInfo.Origin.CLIENT.withSchedule(schedule.id()).withHeaders(schedule.headers());
+    RunInfo.Origin origin =
+        RunInfo.Origin.CLIENT.withSchedule(schedule.id()).withHeaders(schedule.headers());
     QueueEntry queue = schedule.queue();
-    // First remove runs that just ended from their queues, so that they do not cause this one to be rejected.
+    // First remove runs that just ended from their queues, so that they do not cause this one to be
+    // rejected.
     queues.releaseEndedRuns();
     if (queue == null) {
       writer.startRun(id, schedule.type(), schedule.progress().version(), schedule.input(), origin);
     } else if (queues.rejectionReason(queue) == null) {
       RunInfo.Queued queued = queues.allocateTicket(queue, RunInfo.Origin.NO_DEADLINE);
       queues.enqueue(
-          writer.createRun(id, schedule.type(), schedule.progress().version(), schedule.input(), origin.withQueued(queued)), queued);
+          writer.createRun(
+              id,
+              schedule.type(),
+              schedule.progress().version(),
+              schedule.input(),
+              origin.withQueued(queued)),
+          queued);
     } else {
       return schedule.with(schedule.progress().skipped(1));
     }
@@ -276,7 +319,10 @@ final class ScheduleState {
     Instant due = run.dueTime().orElse(null);
     return writer.meta.format() < Format.THIRD || head == null || due == null
         ? schedule
-        : schedule.with(schedule.progress().ended(new Schedule.End(due.toEpochMilli(), head.endedMs(), head.status())));
+        : schedule.with(
+            schedule
+                .progress()
+                .ended(new Schedule.End(due.toEpochMilli(), head.endedMs(), head.status())));
   }
 
   /** Records the ends of scheduled runs and starts buffered runs. */

@@ -32,19 +32,26 @@ import org.jspecify.annotations.Nullable;
 /**
  * Applies external requests to runs: signals, updates, cancellation, termination and timeouts.
  *
- * <p>A request takes effect once, regardless of retries and leader changes, because a run stores its request IDs for
- * as long as the run is retained. This replaces client sessions: there is nothing to open, renew or lose.
+ * <p>A request takes effect once, regardless of retries and leader changes, because a run stores
+ * its request IDs for as long as the run is retained. This replaces client sessions: there is
+ * nothing to open, renew or lose.
  *
- * <p>After continue-as-new, the next run recognizes all requests of its direct predecessor. In addition, the newest
- * {@value #MAX_CARRIED_REQUESTS} requests of the last {@value #REQUEST_CARRY_OVER_MS} ms are copied from run to run. A workflow that
- * continues every few milliseconds therefore neither forgets a request that is still being retried nor accumulates
+ * <p>After continue-as-new, the next run recognizes all requests of its direct predecessor. In
+ * addition, the newest {@value #MAX_CARRIED_REQUESTS} requests of the last {@value
+ * #REQUEST_CARRY_OVER_MS} ms are copied from run to run. A workflow that continues every few
+ * milliseconds therefore neither forgets a request that is still being retried nor accumulates
  * requests forever.
  */
 public final class Signals {
-  /** The capacity of a run's inbox. Part of the state machine: it must be the same on every node. */
+  /**
+   * The capacity of a run's inbox. Part of the state machine: it must be the same on every node.
+   */
   static final int MAX_PENDING = 10_000;
 
-  /** How long request IDs are copied from run to run, on the group's clock. Longer than any client retries. */
+  /**
+   * How long request IDs are copied from run to run, on the group's clock. Longer than any client
+   * retries.
+   */
   static final long REQUEST_CARRY_OVER_MS = 600_000;
 
   /** The maximum number of request IDs that are copied to the next run. */
@@ -56,7 +63,8 @@ public final class Signals {
     this.writer = writer;
   }
 
-  // -------------------------------------------------------------------------------------------- requests
+  // --------------------------------------------------------------------------------------------
+  // requests
 
   /** Whether a request was already applied to a run or to its predecessor. */
   boolean isKnownRequest(RunInfo info, String requestId) {
@@ -65,7 +73,9 @@ public final class Signals {
 
   /** Classifies a request with a known ID as a retry or as a reuse of the ID. */
   Applied.RequestStatus classifyDuplicate(RunInfo info, String requestId, int fingerprint) {
-    return RequestFingerprint.differ(writer.request(info, requestId).fingerprint(), fingerprint) ? Applied.RequestStatus.REUSED : Applied.RequestStatus.KNOWN;
+    return RequestFingerprint.differ(writer.request(info, requestId).fingerprint(), fingerprint)
+        ? Applied.RequestStatus.REUSED
+        : Applied.RequestStatus.KNOWN;
   }
 
   /** Whether the target run has been replaced by a run that does not continue it. */
@@ -74,13 +84,19 @@ public final class Signals {
   }
 
   /** Records that a request was applied to a run. {@code deed} is its audit entry, or null. */
-  void recordRequest(RunInfo info, String requestId, RecordCodec.@Nullable AuditEntry audit, int fingerprint) {
+  void recordRequest(
+      RunInfo info, String requestId, RecordCodec.@Nullable AuditEntry audit, int fingerprint) {
     int kept = writer.meta.format() >= Format.THIRD ? fingerprint : RequestFingerprint.UNKNOWN;
-    put(info, requestId, new RecordCodec.RequestRecord(writer.clockMs(), RecordCodec.RequestRecord.THIS_RUN, null, audit, kept));
+    put(
+        info,
+        requestId,
+        new RecordCodec.RequestRecord(
+            writer.clockMs(), RecordCodec.RequestRecord.THIS_RUN, null, audit, kept));
   }
 
   private void put(RunInfo info, String requestId, RecordCodec.RequestRecord request) {
-    writer.put(writer.keys.request(info.slot(), info.run(), requestId), RecordCodec.request(request));
+    writer.put(
+        writer.keys.request(info.slot(), info.run(), requestId), RecordCodec.request(request));
   }
 
   /** Copies the recent request IDs of a run to its successor. */
@@ -88,16 +104,20 @@ public final class Signals {
     TreeMap<String, RecordCodec.RequestRecord> known = new TreeMap<>();
     writer.forEach(
         writer.keys.requests(from.slot(), from.run()),
-        (key, value) -> known.put(KeyLayout.name(key), RecordCodec.request(value).inheritedFrom(from.run())));
+        (key, value) ->
+            known.put(KeyLayout.name(key), RecordCodec.request(value).inheritedFrom(from.run())));
     List<Map.Entry<String, RecordCodec.RequestRecord>> recent = new ArrayList<>(known.entrySet());
-    recent.removeIf(request -> request.getValue().appliedMs() < writer.clockMs() - REQUEST_CARRY_OVER_MS);
+    recent.removeIf(
+        request -> request.getValue().appliedMs() < writer.clockMs() - REQUEST_CARRY_OVER_MS);
     recent.sort(Comparator.comparingLong(request -> -request.getValue().appliedMs()));
-    for (Map.Entry<String, RecordCodec.RequestRecord> request : recent.subList(0, Math.min(MAX_CARRIED_REQUESTS, recent.size()))) {
+    for (Map.Entry<String, RecordCodec.RequestRecord> request :
+        recent.subList(0, Math.min(MAX_CARRIED_REQUESTS, recent.size()))) {
       put(to, request.getKey(), request.getValue());
     }
   }
 
-  // --------------------------------------------------------------------------------- signals and updates
+  // --------------------------------------------------------------------------------- signals and
+  // updates
 
   void signal(Command.Signal s) {
     RunInfo info = writer.info(s.workflowId());
@@ -106,7 +126,9 @@ public final class Signals {
     if (info == null) {
       status = Applied.RequestStatus.NO_RUN;
     } else if (isKnownRequest(info, s.requestId())) {
-      status = classifyDuplicate(info, s.requestId(), RequestFingerprint.of(s.update(), s.name(), s.value()));
+      status =
+          classifyDuplicate(
+              info, s.requestId(), RequestFingerprint.of(s.update(), s.name(), s.value()));
     } else if (isReplaced(info, s.run())) {
       status = Applied.RequestStatus.REPLACED;
     } else if (run == null) {
@@ -115,9 +137,16 @@ public final class Signals {
       status = Applied.RequestStatus.FULL;
     } else {
       writer.recordChangeAndWake(run);
-      deliver(run, new InboxEntry(0, s.requestId(), s.name(), s.value(), s.update(), s.strict(), s.validated()));
+      deliver(
+          run,
+          new InboxEntry(
+              0, s.requestId(), s.name(), s.value(), s.update(), s.strict(), s.validated()));
       if (!s.requester().isEmpty()) {
-        recordRequest(info, s.requestId(), RecordCodec.AuditEntry.of(s.update() ? "update" : "signal", s.name(), s.requester()), RequestFingerprint.of(s.update(), s.name(), s.value()));
+        recordRequest(
+            info,
+            s.requestId(),
+            RecordCodec.AuditEntry.of(s.update() ? "update" : "signal", s.name(), s.requester()),
+            RequestFingerprint.of(s.update(), s.name(), s.value()));
       }
       writer.events.add(new Applied.RequestsChanged(info, run.asks()));
       status = Applied.RequestStatus.ACCEPTED;
@@ -128,8 +157,14 @@ public final class Signals {
   /** Appends a signal to the run's inbox under the next sequence number. */
   private void deliver(OpenRun run, InboxEntry entry) {
     run.asks(run.asks().withSignalAdded());
-    writer.put(writer.keys.inbox(run.info.slot(), run.info.run(), run.asks().signals()), RecordCodec.encodeInbox(entry));
-    recordRequest(run.info, entry.requestId(), null, RequestFingerprint.of(entry.update(), entry.name(), entry.value()));
+    writer.put(
+        writer.keys.inbox(run.info.slot(), run.info.run(), run.asks().signals()),
+        RecordCodec.encodeInbox(entry));
+    recordRequest(
+        run.info,
+        entry.requestId(),
+        null,
+        RequestFingerprint.of(entry.update(), entry.name(), entry.value()));
   }
 
   /** Delivers signals that were sent to an earlier run. */
@@ -150,19 +185,26 @@ public final class Signals {
 
   /** Stores the response to an update. */
   void recordAnswer(OpenRun run, Outcome.Answered answer) {
-    RecordCodec.RequestRecord asked = writer.request(run.info.slot(), run.info.run(), answer.requestId());
+    RecordCodec.RequestRecord asked =
+        writer.request(run.info.slot(), run.info.run(), answer.requestId());
     put(
         run.info,
         answer.requestId(),
-        new RecordCodec.RequestRecord(writer.clockMs(), RecordCodec.RequestRecord.THIS_RUN, answer.result(), asked == null ? null : asked.audit(), asked == null ? RequestFingerprint.UNKNOWN : asked.fingerprint()));
+        new RecordCodec.RequestRecord(
+            writer.clockMs(),
+            RecordCodec.RequestRecord.THIS_RUN,
+            answer.result(),
+            asked == null ? null : asked.audit(),
+            asked == null ? RequestFingerprint.UNKNOWN : asked.fingerprint()));
     writer.events.add(new Applied.UpdateAnswered(run.info, answer.requestId(), answer.result()));
   }
 
   /**
-   * Transfers pending signals and an unobserved cancellation to a run's continuation, so that continue-as-new loses no
-   * accepted request.
+   * Transfers pending signals and an unobserved cancellation to a run's continuation, so that
+   * continue-as-new loses no accepted request.
    *
-   * @param reencrypted replaces the values of pending signals, by their numbers in the old run's inbox
+   * @param reencrypted replaces the values of pending signals, by their numbers in the old run's
+   *     inbox
    */
   void transferToContinuation(OpenRun from, OpenRun to, Map<Long, byte[]> reencrypted) {
     copyRecentRequests(from.info, to.info);
@@ -183,7 +225,8 @@ public final class Signals {
     }
   }
 
-  // -------------------------------------------------------------------------------------------- ending runs
+  // --------------------------------------------------------------------------------------------
+  // ending runs
 
   void cancel(Command.Cancel c) {
     int fingerprint = RequestFingerprint.of(c.terminate() ? "terminate" : "cancel");
@@ -193,7 +236,8 @@ public final class Signals {
     if (info == null) {
       status = Applied.RequestStatus.NO_RUN;
     } else if (isKnownRequest(info, c.requestId())) {
-      // The first attempt may have ended the run. Its retry must then report success, not that the run has ended.
+      // The first attempt may have ended the run. Its retry must then report success, not that the
+      // run has ended.
       status = classifyDuplicate(info, c.requestId(), fingerprint);
     } else if (isReplaced(info, c.run())) {
       status = Applied.RequestStatus.REPLACED;
@@ -201,7 +245,12 @@ public final class Signals {
       status = Applied.RequestStatus.ENDED;
     } else {
       status = Applied.RequestStatus.ACCEPTED;
-      recordRequest(info, c.requestId(), RecordCodec.AuditEntry.of(c.terminate() ? "terminate" : "cancel", c.reason(), c.requester()), fingerprint);
+      recordRequest(
+          info,
+          c.requestId(),
+          RecordCodec.AuditEntry.of(
+              c.terminate() ? "terminate" : "cancel", c.reason(), c.requester()),
+          fingerprint);
       if (c.terminate()) {
         endAndCloseChildren(run, RunStatus.TERMINATED, c.reason());
       } else {
@@ -236,8 +285,8 @@ public final class Signals {
   }
 
   /**
-   * Ends a run externally and applies its children's parent-close policies. The last journal position records the end,
-   * authored by no incarnation.
+   * Ends a run externally and applies its children's parent-close policies. The last journal
+   * position records the end, authored by no incarnation.
    */
   public void endAndCloseChildren(OpenRun run, RunStatus status, String reason) {
     String type =
@@ -256,7 +305,8 @@ public final class Signals {
     RunInfo info = run.info;
     Author nobody = new Author(writer.entryTerm, 0);
     long position = run.branch(BranchPath.MAIN).next();
-    ByteString outcome = ByteString.copyFrom(OutcomeCodec.encode(new Outcome.Ended(status, result)));
+    ByteString outcome =
+        ByteString.copyFrom(OutcomeCodec.encode(new Outcome.Ended(status, result)));
     RecordCodec.put(
         writer.batch,
         writer.keys.journal(info.slot(), info.run(), BranchPath.MAIN, position),
@@ -269,7 +319,9 @@ public final class Signals {
   /** Applies the parent-close policy of each open child of a run that has ended. */
   void closeChildren(OpenRun parent) {
     RunInfo.Origin origin = parent.info.origin();
-    if (parent.mayHaveChildren() || origin.restartOf() != RunInfo.Origin.NO_RUN || origin.family() != RunInfo.Origin.NO_RUN) {
+    if (parent.mayHaveChildren()
+        || origin.restartOf() != RunInfo.Origin.NO_RUN
+        || origin.family() != RunInfo.Origin.NO_RUN) {
       closeChildren(parent.info);
     }
   }

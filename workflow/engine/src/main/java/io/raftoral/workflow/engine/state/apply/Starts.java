@@ -24,7 +24,10 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Applies the commands and outcomes that create runs: client starts, children, continue-as-new and restarts. */
+/**
+ * Applies the commands and outcomes that create runs: client starts, children, continue-as-new and
+ * restarts.
+ */
 final class Starts {
   private final StateWriter writer;
   private final Signals signals;
@@ -38,7 +41,8 @@ final class Starts {
     timeouts = new RunTimeouts(writer);
   }
 
-  // ------------------------------------------------------------------------------------------ client starts
+  // ------------------------------------------------------------------------------------------
+  // client starts
 
   /** Starts a run, or reports the existing run of the workflow ID. */
   void start(Command.Start start) {
@@ -51,17 +55,19 @@ final class Starts {
   }
 
   /**
-   * Starts a run if the ID is free or its reuse policy allows it. The signal goes to the new run, or to an existing
-   * one with the same type and input.
+   * Starts a run if the ID is free or its reuse policy allows it. The signal goes to the new run,
+   * or to an existing one with the same type and input.
    */
   void startWithOptions(Command.StartWithOptions command) {
     Command.Start start = command.start();
     RunInfo found = withInput(writer.info(start.workflowId()));
     boolean known = found != null && signals.isKnownRequest(found, command.requestId());
     if (found == null || !known && isReplaceable(found, command.reuse())) {
-      Applied.RequestStatus refusal = command.queue() == null ? null : queues.rejectionReason(command.queue());
+      Applied.RequestStatus refusal =
+          command.queue() == null ? null : queues.rejectionReason(command.queue());
       if (refusal != null) {
-        writer.events.add(new Applied.RequestHandled(start.workflowId(), command.requestId(), refusal));
+        writer.events.add(
+            new Applied.RequestHandled(start.workflowId(), command.requestId(), refusal));
         return;
       }
       RunInfo begun = createRun(start, command.queue());
@@ -84,15 +90,25 @@ final class Starts {
 
   private RunInfo createRun(Command.Start start, @Nullable QueueEntry queue) {
     RunInfo.Origin origin =
-        RunInfo.Origin.CLIENT.withHeaders(start.headers()).withDelayMs(start.delayMs()).withTimeoutMs(timeouts.timeoutToStore(start.timeoutMs()));
+        RunInfo.Origin.CLIENT
+            .withHeaders(start.headers())
+            .withDelayMs(start.delayMs())
+            .withTimeoutMs(timeouts.timeoutToStore(start.timeoutMs()));
     if (queue != null) {
       RunInfo.Queued queued = queues.allocateTicket(queue, start.timeoutMs());
-      OpenRun run = writer.createRun(start.workflowId(), start.type(), start.version(), start.input(), origin.withQueued(queued));
+      OpenRun run =
+          writer.createRun(
+              start.workflowId(),
+              start.type(),
+              start.version(),
+              start.input(),
+              origin.withQueued(queued));
       queues.enqueue(run, queued);
       return run.info;
     }
     origin = origin.withDeadlineMs(writer.deadlineMs(start.timeoutMs(), start.delayMs()));
-    return writer.startRun(start.workflowId(), start.type(), start.version(), start.input(), origin).info;
+    return writer.startRun(start.workflowId(), start.type(), start.version(), start.input(), origin)
+        .info;
   }
 
   private boolean isReplaceable(RunInfo found, IdReuse reuse) {
@@ -112,20 +128,31 @@ final class Starts {
     if (!command.signal().isEmpty()) {
       signals.signal(
           new Command.Signal(
-              command.timeMs(), info.workflowId(), command.requestId(), command.signal(), command.value(), false, Command.ANY_RUN, command.strict(), "",
+              command.timeMs(),
+              info.workflowId(),
+              command.requestId(),
+              command.signal(),
+              command.value(),
+              false,
+              Command.ANY_RUN,
+              command.strict(),
+              "",
               command.validated()));
-    } else if (writer.openRun(info) != null && !(command.queue() != null && command.reuse() == IdReuse.NEVER)) {
-      // A retried start in a queue needs no record unless the ID may be reused: the workflow ID finds the run.
+    } else if (writer.openRun(info) != null
+        && !(command.queue() != null && command.reuse() == IdReuse.NEVER)) {
+      // A retried start in a queue needs no record unless the ID may be reused: the workflow ID
+      // finds the run.
       signals.recordRequest(info, command.requestId(), null, RequestFingerprint.of("start"));
     }
   }
 
-  // ----------------------------------------------------------------------------- children and continuations
+  // ----------------------------------------------------------------------------- children and
+  // continuations
 
   /**
-   * Starts a child atomically with the checkpoint that records it. If the ID is in use, nothing is started, which the
-   * parent detects later. The exception is a finished child of the run from which the parent was restarted: it is
-   * replaced.
+   * Starts a child atomically with the checkpoint that records it. If the ID is in use, nothing is
+   * started, which the parent detects later. The exception is a finished child of the run from
+   * which the parent was restarted: it is replaced.
    */
   void startChild(OpenRun parent, Outcome.ChildStart child) {
     RunInfo taken = writer.info(child.workflowId());
@@ -152,7 +179,14 @@ final class Starts {
         writer.startRun(child.workflowId(), child.type(), child.version(), child.input(), origin);
       } else {
         RunInfo.Queued queued = queues.allocateTicket(queue, child.timeoutMs());
-        queues.enqueue(writer.createRun(child.workflowId(), child.type(), child.version(), child.input(), origin.withQueued(queued)), queued);
+        queues.enqueue(
+            writer.createRun(
+                child.workflowId(),
+                child.type(),
+                child.version(),
+                child.input(),
+                origin.withQueued(queued)),
+            queued);
       }
       parent.recordChildStart();
     }
@@ -161,7 +195,8 @@ final class Starts {
   /** Starts the continuation of a run that continued as new, and transfers its pending signals. */
   void continueAsNew(OpenRun run, Outcome.Ended ended, byte[] input) {
     RunInfo info = writer.withInput(run.info);
-    int version = ended.nextVersion() == Outcome.Ended.SAME_VERSION ? info.version() : ended.nextVersion();
+    int version =
+        ended.nextVersion() == Outcome.Ended.SAME_VERSION ? info.version() : ended.nextVersion();
     RunInfo.Origin origin =
         info.origin()
             .forContinuationOf(info)
@@ -169,15 +204,19 @@ final class Starts {
             .withFamily(ended.transfersChildren() ? info.family() : RunInfo.Origin.NO_RUN)
             .withTimeoutMs(timeouts.inheritedTimeoutMs(info))
             .withCounts(ended.counts());
-    signals.transferToContinuation(run, writer.startRun(info.workflowId(), info.type(), version, input, origin), ended.reencrypted().signals());
+    signals.transferToContinuation(
+        run,
+        writer.startRun(info.workflowId(), info.type(), version, input, origin),
+        ended.reencrypted().signals());
   }
 
-  // ------------------------------------------------------------------------------------------- restarts
+  // -------------------------------------------------------------------------------------------
+  // restarts
 
   /**
-   * Restarts a workflow from a position: a new run with the same ID starts with a prefix of the source run's journal.
-   * The command carries that prefix, because the store has only what was written before the current batch, and batch
-   * boundaries differ between nodes.
+   * Restarts a workflow from a position: a new run with the same ID starts with a prefix of the
+   * source run's journal. The command carries that prefix, because the store has only what was
+   * written before the current batch, and batch boundaries differ between nodes.
    */
   void restart(Command.Restart r) {
     RunInfo source = withInput(writer.info(r.workflowId()));
@@ -189,8 +228,10 @@ final class Starts {
       status = signals.classifyDuplicate(source, r.requestId(), RequestFingerprint.of("restart"));
     } else if (source.run() != r.sourceRun()) {
       status = Applied.RequestStatus.REPLACED;
-    } else if (r.signalCount() != (open == null ? Command.Restart.SOURCE_ENDED : open.asks().signals())) {
-      // The command carries the new run's signals. A signal that arrived after it was prepared would be lost.
+    } else if (r.signalCount()
+        != (open == null ? Command.Restart.SOURCE_ENDED : open.asks().signals())) {
+      // The command carries the new run's signals. A signal that arrived after it was prepared
+      // would be lost.
       status = Applied.RequestStatus.MOVED_ON;
     } else {
       restart(r, source, open);
@@ -202,7 +243,8 @@ final class Starts {
   private void restart(Command.Restart r, RunInfo source, @Nullable OpenRun open) {
     boolean wasDispatched = open != null && !writer.isQueued(open);
     if (open != null) {
-      // End it like a continue-as-new: callers keep waiting for the result, and its children keep running.
+      // End it like a continue-as-new: callers keep waiting for the result, and its children keep
+      // running.
       signals.end(open, RunStatus.CONTINUED_AS_NEW, new Result.Value(source.input()));
     }
     byte[] input = r.input().length == 0 ? source.input() : r.input();
@@ -212,14 +254,23 @@ final class Starts {
             .withDeadlineMs(RunInfo.Origin.NO_DEADLINE)
             .withTimeoutMs(timeouts.inheritedTimeoutMs(source))
             .forContinuationOf(source)
-            .withReencryptedStartInput(source.origin().startInput() == null ? r.input() : r.startInput())
-            // This retains the run that started the children for as long as the new run is retained.
-            .withFamily(writer.meta.format() < Format.THIRD ? RunInfo.Origin.NO_RUN : source.family())
+            .withReencryptedStartInput(
+                source.origin().startInput() == null ? r.input() : r.startInput())
+            // This retains the run that started the children for as long as the new run is
+            // retained.
+            .withFamily(
+                writer.meta.format() < Format.THIRD ? RunInfo.Origin.NO_RUN : source.family())
             .withRestartOf(source.run())
-            // The start delay is the first journal position, so it applies only if any position is copied.
-            .withDelayMs(r.prefixes().stream().allMatch(part -> part.outcomes().isEmpty()) ? 0 : source.origin().delayMs());
-    // A dispatched run passes its queue permit to the new run; otherwise the new run is enqueued again.
-    RunInfo.Queued requeued = wasDispatched ? null : queues.allocateTicketForRestart(source, origin.timeoutMs());
+            // The start delay is the first journal position, so it applies only if any position is
+            // copied.
+            .withDelayMs(
+                r.prefixes().stream().allMatch(part -> part.outcomes().isEmpty())
+                    ? 0
+                    : source.origin().delayMs());
+    // A dispatched run passes its queue permit to the new run; otherwise the new run is enqueued
+    // again.
+    RunInfo.Queued requeued =
+        wasDispatched ? null : queues.allocateTicketForRestart(source, origin.timeoutMs());
     if (!wasDispatched) {
       origin = origin.withQueued(requeued);
     }
@@ -232,11 +283,16 @@ final class Starts {
     }
     signals.copyRecentRequests(source, run.info);
     signals.redeliver(run, r.signals());
-    signals.recordRequest(run.info, r.requestId(), RecordCodec.AuditEntry.of("restart", "", r.requester()), RequestFingerprint.of("restart"));
+    signals.recordRequest(
+        run.info,
+        r.requestId(),
+        RecordCodec.AuditEntry.of("restart", "", r.requester()),
+        RequestFingerprint.of("restart"));
     if (requeued != null) {
       queues.enqueue(run, requeued);
     } else {
-      // Report a wake-up, not a start: the run's threads must know from the beginning that the journal is not empty.
+      // Report a wake-up, not a start: the run's threads must know from the beginning that the
+      // journal is not empty.
       writer.events.add(new Applied.Woken(run.info, run.head()));
     }
   }
@@ -255,7 +311,12 @@ final class Starts {
           writer.batch,
           writer.keys.journal(info.slot(), info.run(), part.branch(), position),
           StepCodec.journalRecord(nobody, timeMs, List.of(encoded), null));
-      head = new BranchHead(position + 1, nobody, null, writer.updateTimer(info, part.branch(), head, position, outcome));
+      head =
+          new BranchHead(
+              position + 1,
+              nobody,
+              null,
+              writer.updateTimer(info, part.branch(), head, position, outcome));
       if (outcome instanceof Outcome.Assigned assigned) {
         run.recordAssignment(assigned, part.branch(), position);
       } else if (outcome instanceof Outcome.Forked forked) {

@@ -1,5 +1,6 @@
 /**
- * Applies committed commands to the state, deterministically and on every node. Start with {@code Applier}.
+ * Applies committed commands to the state, deterministically and on every node. Start with {@code
+ * Applier}.
  */
 @ApiStatus.Internal
 @NullMarked

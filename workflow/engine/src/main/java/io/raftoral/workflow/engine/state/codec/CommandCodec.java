@@ -33,7 +33,8 @@ public final class CommandCodec {
   /** Encodes a command for the log. */
   public static byte[] encode(Command command) {
     return switch (command) {
-      case Command.Checkpoint checkpoint -> StepCodec.encode(requiredApplierVersion(command), checkpoint);
+      case Command.Checkpoint checkpoint ->
+          StepCodec.encode(requiredApplierVersion(command), checkpoint);
       case Command.RequestPermit ask -> StepCodec.encode(requiredApplierVersion(command), ask);
       default -> toProto(command).toByteArray();
     };
@@ -41,7 +42,9 @@ public final class CommandCodec {
 
   private static WorkflowProto.Command toProto(Command command) {
     WorkflowProto.Command.Builder builder =
-        WorkflowProto.Command.newBuilder().setVersion(requiredApplierVersion(command)).setTimeMs(command.timeMs());
+        WorkflowProto.Command.newBuilder()
+            .setVersion(requiredApplierVersion(command))
+            .setTimeMs(command.timeMs());
     switch (command) {
       case Command.Start s -> builder.setStart(start(s));
       case Command.Restart r -> builder.setRestart(restart(r));
@@ -66,10 +69,15 @@ public final class CommandCodec {
                   .setTerminate(c.terminate())
                   .setRun(c.run())
                   .setBy(c.requester()));
-      case Command.Expire e -> builder.setExpire(
-              WorkflowProto.Expire.newBuilder().setRun(ref(e.run(), e.slot())).setUndo(e.compensate()).setEpoch(e.epoch()));
+      case Command.Expire e ->
+          builder.setExpire(
+              WorkflowProto.Expire.newBuilder()
+                  .setRun(ref(e.run(), e.slot()))
+                  .setUndo(e.compensate())
+                  .setEpoch(e.epoch()));
       case Command.AssignSlots a -> {
-        WorkflowProto.Assign.Builder assign = WorkflowProto.Assign.newBuilder().setFrom(a.baseVersion());
+        WorkflowProto.Assign.Builder assign =
+            WorkflowProto.Assign.newBuilder().setFrom(a.baseVersion());
         for (Command.AssignSlots.Assignment part : a.assignments()) {
           assign.addParts(
               WorkflowProto.Assign.Part.newBuilder()
@@ -78,9 +86,13 @@ public final class CommandCodec {
         }
         a.types().forEach(type -> assign.addTypes(RecordCodec.type(type)));
         BitSet marked = a.marked();
-        builder.setAssign(marked == null ? assign : assign.setMarked(UnsafeByteOperations.unsafeWrap(marked.toByteArray())));
+        builder.setAssign(
+            marked == null
+                ? assign
+                : assign.setMarked(UnsafeByteOperations.unsafeWrap(marked.toByteArray())));
       }
-      case Command.Checkpoint _, Command.RequestPermit _ -> throw new IllegalArgumentException(command + " is written by StepCodec");
+      case Command.Checkpoint _, Command.RequestPermit _ ->
+          throw new IllegalArgumentException(command + " is written by StepCodec");
       case Command.Intent i ->
           builder.setIntent(
               WorkflowProto.Intent.newBuilder()
@@ -97,17 +109,26 @@ public final class CommandCodec {
                 .setRevision(r.revision())
                 .setWakeMs(r.wakeMs())
                 .addAllActivities(r.activities().stream().map(WireCodec::encode).toList());
-        builder.setRest(r.permitRequests().isEmpty() ? rest : rest.addAllPlaces(r.permitRequests()).setHolder(r.holder().encode()));
+        builder.setRest(
+            r.permitRequests().isEmpty()
+                ? rest
+                : rest.addAllPlaces(r.permitRequests()).setHolder(r.holder().encode()));
       }
       case Command.RemoveFinished f -> {
         WorkflowProto.Forget.Builder forget =
-            WorkflowProto.Forget.newBuilder().setEndedBeforeMs(f.endedBeforeMs()).setKeepAwaited(f.keepAwaited());
+            WorkflowProto.Forget.newBuilder()
+                .setEndedBeforeMs(f.endedBeforeMs())
+                .setKeepAwaited(f.keepAwaited());
         f.runs().forEach(run -> forget.addRuns(ref(run.run(), run.slot())));
         f.next().forEach(run -> forget.addNext(ref(run.run(), run.slot())));
         builder.setForget(forget);
       }
       case Command.Delete d ->
-          builder.setDeleteRun(WorkflowProto.DeleteRun.newBuilder().setWorkflowId(d.workflowId()).setRun(d.run()).setRequestId(d.requestId()));
+          builder.setDeleteRun(
+              WorkflowProto.DeleteRun.newBuilder()
+                  .setWorkflowId(d.workflowId())
+                  .setRun(d.run())
+                  .setRequestId(d.requestId()));
       case Command.Progress p ->
           builder.setProgress(
               WorkflowProto.Progress.newBuilder()
@@ -124,7 +145,8 @@ public final class CommandCodec {
                   .setRun(d.run())
                   .setDivergence(WireCodec.encode(d.divergence()))
                   .setRequestId(d.requestId()));
-      case Command.Announce a -> builder.setAnnounce(RecordCodec.node(a.node()).setRequestId(a.requestId()));
+      case Command.Announce a ->
+          builder.setAnnounce(RecordCodec.node(a.node()).setRequestId(a.requestId()));
       case Command.StartWithOptions again -> {
         WorkflowProto.StartAgain.Builder start =
             WorkflowProto.StartAgain.newBuilder()
@@ -139,10 +161,15 @@ public final class CommandCodec {
         builder.setStartAgain(queue == null ? start : start.setQueue(QueueCodec.encode(queue)));
       }
       case Command.PutQueue put -> builder.setPutQueue(QueueCodec.encode(put.request()));
-      case Command.ChangeQueue change -> builder.setChangeQueue(QueueCodec.encode(change.request()));
-      case Command.QueueDue due -> builder.setQueueDue(WorkflowProto.QueueDue.newBuilder().addAllNames(due.names()));
+      case Command.ChangeQueue change ->
+          builder.setChangeQueue(QueueCodec.encode(change.request()));
+      case Command.QueueDue due ->
+          builder.setQueueDue(WorkflowProto.QueueDue.newBuilder().addAllNames(due.names()));
       case Command.ReleasePermits back ->
-          builder.setReturnPlace(WorkflowProto.ReturnPlace.newBuilder().setHolder(back.holder().encode()).addAllNumbers(back.numbers()));
+          builder.setReturnPlace(
+              WorkflowProto.ReturnPlace.newBuilder()
+                  .setHolder(back.holder().encode())
+                  .addAllNumbers(back.numbers()));
       case Command.TransferPermit pass ->
           builder.setPassPlace(
               WorkflowProto.PassPlace.newBuilder()
@@ -151,10 +178,16 @@ public final class CommandCodec {
                   .setRun(ref(pass.run().run(), pass.run().slot()))
                   .setEffect(pass.effect())
                   .setPasses(pass.transfers()));
-      case Command.RenewPermits keep -> builder.setKeepPlaces(WorkflowProto.KeepPlaces.newBuilder().setHolder(keep.holder().encode()));
+      case Command.RenewPermits keep ->
+          builder.setKeepPlaces(
+              WorkflowProto.KeepPlaces.newBuilder().setHolder(keep.holder().encode()));
       case Command.RevokePermits lose ->
-          builder.setLosePlaces(WorkflowProto.LosePlaces.newBuilder().addAllHolders(lose.holders().stream().map(Holder::encode).toList()));
-      case Command.RaiseFormat r -> builder.setRaise(WorkflowProto.Raise.newBuilder().setFormat(r.format()).setClusterId(r.clusterId()));
+          builder.setLosePlaces(
+              WorkflowProto.LosePlaces.newBuilder()
+                  .addAllHolders(lose.holders().stream().map(Holder::encode).toList()));
+      case Command.RaiseFormat r ->
+          builder.setRaise(
+              WorkflowProto.Raise.newBuilder().setFormat(r.format()).setClusterId(r.clusterId()));
       case Command.CreateSchedule s ->
           builder.setCreateSchedule(
               WorkflowProto.CreateSchedule.newBuilder()
@@ -171,11 +204,15 @@ public final class CommandCodec {
                 .addAllTimesMs(s.timesMs())
                 .setTypeVersion(s.version())
                 .setSeen(s.expectedRevision());
-        builder.setChangeSchedule(s.nextMs() == Schedule.NEVER ? change : change.setNextMs(s.nextMs()));
+        builder.setChangeSchedule(
+            s.nextMs() == Schedule.NEVER ? change : change.setNextMs(s.nextMs()));
       }
       case Command.ScheduleDue d -> {
         WorkflowProto.ScheduleDue.Builder due =
-            WorkflowProto.ScheduleDue.newBuilder().setId(d.id()).setDueMs(d.dueMs()).setTypeVersion(d.version());
+            WorkflowProto.ScheduleDue.newBuilder()
+                .setId(d.id())
+                .setDueMs(d.dueMs())
+                .setTypeVersion(d.version());
         if (d.missedCount() > 0) {
           due.setPassedMs(d.passedMs()).setLeftOut(d.missedCount());
         }
@@ -184,21 +221,28 @@ public final class CommandCodec {
       case Command.RetimeSchedule r -> {
         WorkflowProto.RetimeSchedule.Builder retime =
             WorkflowProto.RetimeSchedule.newBuilder().setId(r.id()).setDueMs(r.dueMs());
-        builder.setRetimeSchedule(r.nextMs() == Schedule.NEVER ? retime : retime.setNextMs(r.nextMs()));
+        builder.setRetimeSchedule(
+            r.nextMs() == Schedule.NEVER ? retime : retime.setNextMs(r.nextMs()));
       }
       case Command.UpdateRoster e -> builder.setRoster(e.roster().encode());
-      case Command.Wake w -> builder.setWake(WorkflowProto.Wake.newBuilder().setRun(ref(w.run(), w.slot())));
+      case Command.Wake w ->
+          builder.setWake(WorkflowProto.Wake.newBuilder().setRun(ref(w.run(), w.slot())));
     }
     return builder.build();
   }
 
-  /** Returns the oldest applier version that understands the command with the fields that it uses. */
+  /**
+   * Returns the oldest applier version that understands the command with the fields that it uses.
+   */
   private static int requiredApplierVersion(Command command) {
     return switch (command) {
       case Command.Signal s when s.validated() -> 5;
       case Command.StartWithOptions again when again.validated() -> 5;
       case Command.Restart r when r.input().length + r.startInput().length > 0 -> 5;
-      case Command.Restart r when !r.requester().isEmpty() || r.prefixes().stream().anyMatch(part -> !part.timesMs().isEmpty()) -> 4;
+      case Command.Restart r
+          when !r.requester().isEmpty()
+              || r.prefixes().stream().anyMatch(part -> !part.timesMs().isEmpty()) ->
+          4;
       case Command.CreateSchedule s when s.replace() || !s.expectedRevision().isEmpty() -> 4;
       case Command.ChangeSchedule s when !s.expectedRevision().isEmpty() -> 4;
       case Command.RemoveFinished _,
@@ -225,10 +269,18 @@ public final class CommandCodec {
       case Command.Expire e when e.epoch() > 0 -> 4;
       case Command.Expire e when e.compensate() -> 3;
       case Command.Start s when !s.headers().isEmpty() -> 3;
-      case Command.Signal s when s.run() != Command.ANY_RUN || s.strict() || !s.requester().isEmpty() -> 4;
-      case Command.StartWithOptions again when again.strict() || again.start().delayMs() > 0 || again.queue() != null -> 4;
+      case Command.Signal s
+          when s.run() != Command.ANY_RUN || s.strict() || !s.requester().isEmpty() ->
+          4;
+      case Command.StartWithOptions again
+          when again.strict() || again.start().delayMs() > 0 || again.queue() != null ->
+          4;
       case Command.Cancel c when c.run() != Command.ANY_RUN || !c.requester().isEmpty() -> 4;
-      case Command.RaiseFormat _, Command.RetimeSchedule _, Command.StartWithOptions _, Command.Diverged _ -> 3;
+      case Command.RaiseFormat _,
+          Command.RetimeSchedule _,
+          Command.StartWithOptions _,
+          Command.Diverged _ ->
+          3;
       default -> 1;
     };
   }
@@ -249,11 +301,16 @@ public final class CommandCodec {
     try {
       command = RecordCodec.parse(WorkflowProto.Command.parser(), encoded);
     } catch (InvalidProtocolBufferException malformed) {
-      throw new UnknownCommandException("a command that cannot be read (" + malformed.getMessage() + ")");
+      throw new UnknownCommandException(
+          "a command that cannot be read (" + malformed.getMessage() + ")");
     }
     if (command.getVersion() > APPLIER_VERSION) {
       throw new UnknownCommandException(
-          "a command of version " + command.getVersion() + " (the newest known is " + APPLIER_VERSION + ")");
+          "a command of version "
+              + command.getVersion()
+              + " (the newest known is "
+              + APPLIER_VERSION
+              + ")");
     }
     long timeMs = command.getTimeMs();
     return switch (command.getKindCase()) {
@@ -262,16 +319,32 @@ public final class CommandCodec {
       case SIGNAL -> {
         WorkflowProto.Signal s = command.getSignal();
         yield new Command.Signal(
-            timeMs, s.getWorkflowId(), s.getRequestId(), s.getName(), s.getValue().toByteArray(), s.getUpdate(), s.getRun(),
-            s.getStrict(), s.getBy(), s.getValidated());
+            timeMs,
+            s.getWorkflowId(),
+            s.getRequestId(),
+            s.getName(),
+            s.getValue().toByteArray(),
+            s.getUpdate(),
+            s.getRun(),
+            s.getStrict(),
+            s.getBy(),
+            s.getValidated());
       }
       case CANCEL -> {
         WorkflowProto.Cancel c = command.getCancel();
-        yield new Command.Cancel(timeMs, c.getWorkflowId(), c.getRequestId(), c.getReason(), c.getTerminate(), c.getRun(), c.getBy());
+        yield new Command.Cancel(
+            timeMs,
+            c.getWorkflowId(),
+            c.getRequestId(),
+            c.getReason(),
+            c.getTerminate(),
+            c.getRun(),
+            c.getBy());
       }
       case EXPIRE -> {
         WorkflowProto.Expire e = command.getExpire();
-        yield new Command.Expire(timeMs, e.getRun().getRun(), e.getRun().getSlot(), e.getUndo(), e.getEpoch());
+        yield new Command.Expire(
+            timeMs, e.getRun().getRun(), e.getRun().getSlot(), e.getUndo(), e.getEpoch());
       }
       case ASSIGN -> {
         WorkflowProto.Assign a = command.getAssign();
@@ -279,7 +352,11 @@ public final class CommandCodec {
             timeMs,
             a.getFrom(),
             a.getPartsList().stream()
-                .map(part -> new Command.AssignSlots.Assignment(BitSet.valueOf(part.getSlots().toByteArray()), Holder.decode(part.getTo())))
+                .map(
+                    part ->
+                        new Command.AssignSlots.Assignment(
+                            BitSet.valueOf(part.getSlots().toByteArray()),
+                            Holder.decode(part.getTo())))
                 .toList(),
             a.getTypesList().stream().map(RecordCodec::type).toList(),
             a.hasMarked() ? BitSet.valueOf(a.getMarked().toByteArray()) : null);
@@ -323,7 +400,11 @@ public final class CommandCodec {
       case DIVERGED -> {
         WorkflowProto.Diverged d = command.getDiverged();
         yield new Command.Diverged(
-            timeMs, d.getWorkflowId(), d.getRun(), WireCodec.decode(d.getDivergence()), d.getRequestId());
+            timeMs,
+            d.getWorkflowId(),
+            d.getRun(),
+            WireCodec.decode(d.getDivergence()),
+            d.getRequestId());
       }
       case FORGET -> {
         WorkflowProto.Forget f = command.getForget();
@@ -370,7 +451,9 @@ public final class CommandCodec {
             s.hasQueue() ? QueueCodec.decode(s.getQueue()) : null,
             s.getValidated());
       }
-      case RAISE -> new Command.RaiseFormat(timeMs, command.getRaise().getFormat(), command.getRaise().getClusterId());
+      case RAISE ->
+          new Command.RaiseFormat(
+              timeMs, command.getRaise().getFormat(), command.getRaise().getClusterId());
       case CREATE_SCHEDULE ->
           new Command.CreateSchedule(
               timeMs,
@@ -407,7 +490,8 @@ public final class CommandCodec {
             timeMs, r.getId(), r.getDueMs(), r.hasNextMs() ? r.getNextMs() : Schedule.NEVER);
       }
       case PUT_QUEUE -> new Command.PutQueue(timeMs, QueueCodec.decode(command.getPutQueue()));
-      case CHANGE_QUEUE -> new Command.ChangeQueue(timeMs, QueueCodec.decode(command.getChangeQueue()));
+      case CHANGE_QUEUE ->
+          new Command.ChangeQueue(timeMs, QueueCodec.decode(command.getChangeQueue()));
       case ASK_PLACE -> {
         WorkflowProto.AskPlace a = command.getAskPlace();
         yield new Command.RequestPermit(
@@ -420,17 +504,26 @@ public final class CommandCodec {
             a.getReturnedList());
       }
       case RETURN_PLACE ->
-          new Command.ReleasePermits(timeMs, Holder.decode(command.getReturnPlace().getHolder()), command.getReturnPlace().getNumbersList());
+          new Command.ReleasePermits(
+              timeMs,
+              Holder.decode(command.getReturnPlace().getHolder()),
+              command.getReturnPlace().getNumbersList());
       case PASS_PLACE -> {
         WorkflowProto.PassPlace p = command.getPassPlace();
         Command.RunRef run = new Command.RunRef(p.getRun().getRun(), p.getRun().getSlot());
-        yield new Command.TransferPermit(timeMs, Holder.decode(p.getHolder()), p.getNumber(), run, p.getEffect(), p.getPasses());
+        yield new Command.TransferPermit(
+            timeMs, Holder.decode(p.getHolder()), p.getNumber(), run, p.getEffect(), p.getPasses());
       }
-      case KEEP_PLACES -> new Command.RenewPermits(timeMs, Holder.decode(command.getKeepPlaces().getHolder()));
+      case KEEP_PLACES ->
+          new Command.RenewPermits(timeMs, Holder.decode(command.getKeepPlaces().getHolder()));
       case LOSE_PLACES ->
-          new Command.RevokePermits(timeMs, command.getLosePlaces().getHoldersList().stream().map(Holder::decode).toList());
+          new Command.RevokePermits(
+              timeMs,
+              command.getLosePlaces().getHoldersList().stream().map(Holder::decode).toList());
       case QUEUE_DUE -> new Command.QueueDue(timeMs, command.getQueueDue().getNamesList());
-      case ROSTER -> new Command.UpdateRoster(timeMs, Roster.decode(command.getRoster(), UnknownCommandException::new));
+      case ROSTER ->
+          new Command.UpdateRoster(
+              timeMs, Roster.decode(command.getRoster(), UnknownCommandException::new));
       case KIND_NOT_SET -> throw new UnknownCommandException("a kind of command");
     };
   }
@@ -444,13 +537,20 @@ public final class CommandCodec {
             .setInput(UnsafeByteOperations.unsafeWrap(s.input()))
             .addAllHeaders(WireCodec.encode(s.headers()))
             .setDelayMs(s.delayMs());
-    return (s.timeoutMs() == RunInfo.Origin.NO_DEADLINE ? start : start.setTimeoutMs(s.timeoutMs())).build();
+    return (s.timeoutMs() == RunInfo.Origin.NO_DEADLINE ? start : start.setTimeoutMs(s.timeoutMs()))
+        .build();
   }
 
   public static Command.Start start(long timeMs, WorkflowProto.Start s) {
     return new Command.Start(
-        timeMs, s.getWorkflowId(), s.getType(), s.getTypeVersion(), s.getInput().toByteArray(),
-        s.hasTimeoutMs() ? s.getTimeoutMs() : RunInfo.Origin.NO_DEADLINE, WireCodec.decode(s.getHeadersList()), s.getDelayMs());
+        timeMs,
+        s.getWorkflowId(),
+        s.getType(),
+        s.getTypeVersion(),
+        s.getInput().toByteArray(),
+        s.hasTimeoutMs() ? s.getTimeoutMs() : RunInfo.Origin.NO_DEADLINE,
+        WireCodec.decode(s.getHeadersList()),
+        s.getDelayMs());
   }
 
   private static WorkflowProto.Restart restart(Command.Restart r) {
@@ -486,7 +586,12 @@ public final class CommandCodec {
         r.getSource(),
         r.getTypeVersion(),
         r.getPartsList().stream()
-            .map(part -> new Command.Restart.BranchPrefix(RecordCodec.branch(part.getBranch()), part.getOutcomesList(), part.getTimesMsList()))
+            .map(
+                part ->
+                    new Command.Restart.BranchPrefix(
+                        RecordCodec.branch(part.getBranch()),
+                        part.getOutcomesList(),
+                        part.getTimesMsList()))
             .toList(),
         signals,
         r.getSentSignals(),

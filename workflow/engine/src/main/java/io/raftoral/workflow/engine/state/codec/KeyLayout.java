@@ -1,7 +1,6 @@
 package io.raftoral.workflow.engine.state.codec;
 
 import io.raftoral.workflow.engine.state.model.BranchPath;
-import io.raftoral.workflow.engine.state.model.GroupMetadata;
 import io.raftoral.workflow.engine.state.model.OwnerTable;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.wire.Holder;
@@ -41,9 +40,10 @@ import java.util.Arrays;
  * group:8 0xFFFF 'S' length:1 queue's name                     the queue's contents: see {@link QueueKeys}
  * </pre>
  *
- * <p>The slot is a hash of the workflow ID modulo {@value #SLOTS}. All data of a workflow is in its slot, so a slot
- * can move to another group as one key range. All data of a run is in one range as well. Group-wide data uses a slot
- * that sorts after all others. Every key of a group is replicated: node-local data must not be stored here.
+ * <p>The slot is a hash of the workflow ID modulo {@value #SLOTS}. All data of a workflow is in its
+ * slot, so a slot can move to another group as one key range. All data of a run is in one range as
+ * well. Group-wide data uses a slot that sorts after all others. Every key of a group is
+ * replicated: node-local data must not be stored here.
  */
 public final class KeyLayout {
   /** The number of slots. */
@@ -101,12 +101,14 @@ public final class KeyLayout {
     this.prefix = ByteBuffer.allocate(Long.BYTES).putLong(group).array();
   }
 
-  // --------------------------------------------------------------------------------------------- group keys
+  // ---------------------------------------------------------------------------------------------
+  // group keys
 
   /** Returns the range of all of the group's keys. Its lower bound is their common prefix. */
   public Range group() {
     return new Range(
-        ByteBuffer.allocate(Long.BYTES).putLong(group).array(), ByteBuffer.allocate(Long.BYTES).putLong(group + 1).array());
+        ByteBuffer.allocate(Long.BYTES).putLong(group).array(),
+        ByteBuffer.allocate(Long.BYTES).putLong(group + 1).array());
   }
 
   public byte[] meta() {
@@ -153,11 +155,18 @@ public final class KeyLayout {
 
   public QueueKeys queueKeys(String name) {
     byte[] bytes = bytes(name);
-    return new QueueKeys(slotKey(GROUP_SLOT, QUEUE_CONTENTS, 1 + bytes.length).put((byte) bytes.length).put(bytes).array());
+    return new QueueKeys(
+        slotKey(GROUP_SLOT, QUEUE_CONTENTS, 1 + bytes.length)
+            .put((byte) bytes.length)
+            .put(bytes)
+            .array());
   }
 
   public byte[] permitHolder(Holder holder) {
-    return slotKey(GROUP_SLOT, PERMIT_HOLDER, 2 * Long.BYTES).putLong(holder.node()).putLong(holder.life()).array();
+    return slotKey(GROUP_SLOT, PERMIT_HOLDER, 2 * Long.BYTES)
+        .putLong(holder.node())
+        .putLong(holder.life())
+        .array();
   }
 
   public Range permitHolders() {
@@ -178,13 +187,18 @@ public final class KeyLayout {
         .array();
   }
 
-  /** Whether a key, or the range that starts at it, belongs to records that are stored in {@link RecordPage}s. */
+  /**
+   * Whether a key, or the range that starts at it, belongs to records that are stored in {@link
+   * RecordPage}s.
+   */
   public static boolean isPaged(byte[] key) {
     int kind = SLOT_PREFIX_BYTES;
     if (key.length <= kind + 1 || key[Long.BYTES] != (byte) (GROUP_SLOT >> Byte.SIZE)) {
       return false;
     }
-    return key[kind] == PERMIT_REQUEST || key[kind] == QUEUE_CONTENTS && QueueKeys.isPaged(key, kind + 2 + Byte.toUnsignedInt(key[kind + 1]));
+    return key[kind] == PERMIT_REQUEST
+        || key[kind] == QUEUE_CONTENTS
+            && QueueKeys.isPaged(key, kind + 2 + Byte.toUnsignedInt(key[kind + 1]));
   }
 
   public Range permitRequests(Holder holder) {
@@ -205,7 +219,8 @@ public final class KeyLayout {
     return decodeString(key, SLOT_PREFIX_BYTES + 1 + Long.BYTES);
   }
 
-  // -------------------------------------------------------------------------------------------- run indexes
+  // --------------------------------------------------------------------------------------------
+  // run indexes
 
   public byte[] id(String workflowId) {
     byte[] id = bytes(workflowId);
@@ -278,7 +293,8 @@ public final class KeyLayout {
     return all(slot, TIMER);
   }
 
-  // -------------------------------------------------------------------------------------------- run records
+  // --------------------------------------------------------------------------------------------
+  // run records
 
   /** Returns the range of all records of a slot's runs with numbers in {@code [from, to)}. */
   public Range runs(int slot, long from, long to) {
@@ -290,7 +306,10 @@ public final class KeyLayout {
     return slotKey(slot, RUN, Long.BYTES).putLong(run).array();
   }
 
-  /** Extracts the run number from the index key of an open run, or from any key below a run's prefix. */
+  /**
+   * Extracts the run number from the index key of an open run, or from any key below a run's
+   * prefix.
+   */
   public static long runNumber(byte[] key) {
     return ByteBuffer.wrap(key).getLong(SLOT_PREFIX_BYTES + 1);
   }
@@ -352,8 +371,8 @@ public final class KeyLayout {
   }
 
   /**
-   * Returns the range of the inbox records {@code from} to {@code last}, inclusive. Keys compare as unsigned, so
-   * {@code last} may be {@code Long.MAX_VALUE}.
+   * Returns the range of the inbox records {@code from} to {@code last}, inclusive. Keys compare as
+   * unsigned, so {@code last} may be {@code Long.MAX_VALUE}.
    */
   public Range inbox(int slot, long run, long from, long last) {
     return new Range(inbox(slot, run, from), inbox(slot, run, last + 1));
@@ -373,7 +392,10 @@ public final class KeyLayout {
   }
 
   public byte[] child(int slot, long run, RunInfo child) {
-    return runKey(slot, run, CHILD, Short.BYTES + Long.BYTES).putShort((short) child.slot()).putLong(child.run()).array();
+    return runKey(slot, run, CHILD, Short.BYTES + Long.BYTES)
+        .putShort((short) child.slot())
+        .putLong(child.run())
+        .array();
   }
 
   public Range children(int slot, long run) {
@@ -404,12 +426,13 @@ public final class KeyLayout {
   }
 
   /**
-   * Returns the range of all branches' records from a {@linkplain #journalCursor cursor} on. An empty cursor is the
-   * start of the journal.
+   * Returns the range of all branches' records from a {@linkplain #journalCursor cursor} on. An
+   * empty cursor is the start of the journal.
    */
   public Range journalFrom(int slot, long run, byte[] cursor) {
     return new Range(
-        runKey(slot, run, JOURNAL, cursor.length).put(cursor).array(), runKey(slot, run, (byte) (JOURNAL + 1), 0).array());
+        runKey(slot, run, JOURNAL, cursor.length).put(cursor).array(),
+        runKey(slot, run, (byte) (JOURNAL + 1), 0).array());
   }
 
   /** Returns the cursor for a position in a run's journal. */
@@ -421,12 +444,14 @@ public final class KeyLayout {
   /** Whether a journal cursor points into this branch. */
   public static boolean isCursorIn(byte[] cursor, BranchPath branch) {
     byte[] path = path(branch);
-    return cursor.length == path.length + Long.BYTES && Arrays.equals(cursor, 0, path.length, path, 0, path.length);
+    return cursor.length == path.length + Long.BYTES
+        && Arrays.equals(cursor, 0, path.length, path, 0, path.length);
   }
 
   /** Extracts the branch from the key of a journal record. */
   public static BranchPath journalBranch(byte[] key) {
-    return BranchPath.decode(Arrays.copyOfRange(key, RUN_PREFIX_BYTES + 2, key.length - Long.BYTES));
+    return BranchPath.decode(
+        Arrays.copyOfRange(key, RUN_PREFIX_BYTES + 2, key.length - Long.BYTES));
   }
 
   /** Extracts the last position from the key of a journal record, or the position from a cursor. */
@@ -441,11 +466,13 @@ public final class KeyLayout {
   }
 
   private Range before(int slot, byte kind, long timeMs) {
-    return new Range(allocateKey(slot, kind, 0), slotKey(slot, kind, Long.BYTES).putLong(timeMs).array());
+    return new Range(
+        allocateKey(slot, kind, 0), slotKey(slot, kind, Long.BYTES).putLong(timeMs).array());
   }
 
   private Range all(int slot, long run, byte part) {
-    return new Range(runKey(slot, run, part, 0).array(), runKey(slot, run, (byte) (part + 1), 0).array());
+    return new Range(
+        runKey(slot, run, part, 0).array(), runKey(slot, run, (byte) (part + 1), 0).array());
   }
 
   private byte[] named(int slot, long run, byte part, String name) {
@@ -458,8 +485,8 @@ public final class KeyLayout {
   }
 
   /**
-   * Allocates a key with its prefix and {@code more} free bytes. Avoids a {@code ByteBuffer}, because scans for due
-   * work build a key for every slot.
+   * Allocates a key with its prefix and {@code more} free bytes. Avoids a {@code ByteBuffer},
+   * because scans for due work build a key for every slot.
    */
   private byte[] allocateKey(int slot, byte kind, int extraBytes) {
     byte[] key = new byte[SLOT_PREFIX_BYTES + 1 + extraBytes];

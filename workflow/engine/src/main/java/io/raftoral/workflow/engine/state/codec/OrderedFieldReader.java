@@ -6,9 +6,10 @@ import com.google.protobuf.WireFormat;
 import java.io.IOException;
 
 /**
- * Reads a {@code workflow.proto} message whose fields are in field-number order, as {@link OrderedFieldWriter} writes them.
- * Reading a field that is not next returns its default value. If input remains at the end, {@link #isFullyRead} is false
- * and the caller must fall back to the generated parser.
+ * Reads a {@code workflow.proto} message whose fields are in field-number order, as {@link
+ * OrderedFieldWriter} writes them. Reading a field that is not next returns its default value. If
+ * input remains at the end, {@link #isFullyRead} is false and the caller must fall back to the
+ * generated parser.
  */
 final class OrderedFieldReader {
   private static final byte[] NO_BYTES = {};

@@ -8,9 +8,9 @@ import java.io.UncheckedIOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes a {@code workflow.proto} message with the same bytes as the generated classes, without allocating their
- * objects. The {@link Message} emits its fields twice in field-number order: once to compute the size and once to
- * write them. As in proto3, default values are omitted.
+ * Writes a {@code workflow.proto} message with the same bytes as the generated classes, without
+ * allocating their objects. The {@link Message} emits its fields twice in field-number order: once
+ * to compute the size and once to write them. As in proto3, default values are omitted.
  */
 public final class OrderedFieldWriter {
   /** The maximum number of nested messages in one message. */
@@ -68,7 +68,8 @@ public final class OrderedFieldWriter {
     }
   }
 
-  // -------------------------------------------------------------------------------------------- fields
+  // --------------------------------------------------------------------------------------------
+  // fields
 
   /** Writes a {@code uint64} or a non-negative {@code uint32}. */
   void writeNumber(int field, long value) throws IOException {

@@ -40,7 +40,10 @@ import java.util.TreeMap;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** Encodes and decodes journal outcomes. The most frequent ones take the faster path of {@link StepCodec}. */
+/**
+ * Encodes and decodes journal outcomes. The most frequent ones take the faster path of {@link
+ * StepCodec}.
+ */
 public final class OutcomeCodec {
   private OutcomeCodec() {}
 
@@ -55,7 +58,9 @@ public final class OutcomeCodec {
     switch (outcome) {
       case Assigned a ->
           builder.setAssigned(
-              WorkflowProto.Assigned.newBuilder().setVariable(a.variable()).setResult(Result.encode(a.result())));
+              WorkflowProto.Assigned.newBuilder()
+                  .setVariable(a.variable())
+                  .setResult(Result.encode(a.result())));
       case EffectDone e ->
           builder.setEffect(
               effectBuilder(e.handling())
@@ -66,12 +71,19 @@ public final class OutcomeCodec {
                   .setInput(UnsafeByteOperations.unsafeWrap(e.input()))
                   .addAllCounts(RecordCodec.counts(e.counts())));
       case Computed c ->
-          builder.setComputed(WorkflowProto.Computed.newBuilder().setName(c.name()).setResult(Result.encode(c.result())));
+          builder.setComputed(
+              WorkflowProto.Computed.newBuilder()
+                  .setName(c.name())
+                  .setResult(Result.encode(c.result())));
       case TimerSet t ->
           builder.setTimerSet(
-              WorkflowProto.TimerSet.newBuilder().setDurationMs(t.durationMs()).setDeadlineMs(t.deadlineMs()));
-      case TimerFired t -> builder.setTimerFired(WorkflowProto.TimerFired.newBuilder().setAtMs(t.atMs()));
-      case TimeRead t -> builder.setTimeRead(WorkflowProto.TimeRead.newBuilder().setTimeMs(t.timeMs()));
+              WorkflowProto.TimerSet.newBuilder()
+                  .setDurationMs(t.durationMs())
+                  .setDeadlineMs(t.deadlineMs()));
+      case TimerFired t ->
+          builder.setTimerFired(WorkflowProto.TimerFired.newBuilder().setAtMs(t.atMs()));
+      case TimeRead t ->
+          builder.setTimeRead(WorkflowProto.TimeRead.newBuilder().setTimeMs(t.timeMs()));
       case UuidDrawn u ->
           builder.setUuidDrawn(
               WorkflowProto.UuidDrawn.newBuilder()
@@ -100,24 +112,32 @@ public final class OutcomeCodec {
                   .setValidated(r.entry().validated())
                   .setUnreadable(r.decodeError()));
       case NothingReceived n ->
-          builder.setNothingReceived(WorkflowProto.NothingReceived.newBuilder().setName(n.signal()));
+          builder.setNothingReceived(
+              WorkflowProto.NothingReceived.newBuilder().setName(n.signal()));
       case Answered a ->
           builder.setAnswered(
-              WorkflowProto.Answered.newBuilder().setRequestId(a.requestId()).setResult(Result.encode(a.result())));
-      case Cancelled c -> builder.setCancelled(WorkflowProto.Cancelled.newBuilder().setReason(c.reason()));
+              WorkflowProto.Answered.newBuilder()
+                  .setRequestId(a.requestId())
+                  .setResult(Result.encode(a.result())));
+      case Cancelled c ->
+          builder.setCancelled(WorkflowProto.Cancelled.newBuilder().setReason(c.reason()));
       case Forked f ->
-          builder.setForked(WorkflowProto.Forked.newBuilder().setJoin(join(f.join())).setChildren(f.children()));
+          builder.setForked(
+              WorkflowProto.Forked.newBuilder().setJoin(join(f.join())).setChildren(f.children()));
       case Joined j -> {
         WorkflowProto.Joined.Builder joined = WorkflowProto.Joined.newBuilder();
         builder.setJoined(j.decidedBy() < 0 ? joined : joined.setDecidedBy(j.decidedBy()));
       }
       case BranchEnded b ->
-          builder.setBranchEnded(WorkflowProto.BranchEnded.newBuilder().setResult(Result.encode(b.result())));
+          builder.setBranchEnded(
+              WorkflowProto.BranchEnded.newBuilder().setResult(Result.encode(b.result())));
       case ChildStarted c -> builder.setChildStarted(child(c.start()));
       case ChildEnded c -> builder.setChildEnded(toProto(c));
       case VersionMarked v ->
           builder.setVersionMarked(
-              WorkflowProto.VersionMarked.newBuilder().setChangeId(v.changeId()).setVersion(v.version()));
+              WorkflowProto.VersionMarked.newBuilder()
+                  .setChangeId(v.changeId())
+                  .setVersion(v.version()));
     }
     return builder.build();
   }
@@ -133,7 +153,8 @@ public final class OutcomeCodec {
     try {
       outcome = RecordCodec.parse(WorkflowProto.Outcome.parser(), bytes);
     } catch (InvalidProtocolBufferException malformed) {
-      throw new UnknownCommandException("an outcome that cannot be read (" + malformed.getMessage() + ")");
+      throw new UnknownCommandException(
+          "an outcome that cannot be read (" + malformed.getMessage() + ")");
     }
     return switch (outcome.getKindCase()) {
       case ASSIGNED -> {
@@ -182,31 +203,46 @@ public final class OutcomeCodec {
         WorkflowProto.Received r = outcome.getReceived();
         yield new Received(
             new InboxEntry(
-                r.getSequence(), r.getRequestId(), r.getName(), r.getValue().toByteArray(), r.getUpdate(), r.getStrict(),
+                r.getSequence(),
+                r.getRequestId(),
+                r.getName(),
+                r.getValue().toByteArray(),
+                r.getUpdate(),
+                r.getStrict(),
                 r.getValidated()),
             r.getUnreadable());
       }
       case NOTHING_RECEIVED -> new NothingReceived(outcome.getNothingReceived().getName());
       case ANSWERED ->
-          new Answered(outcome.getAnswered().getRequestId(), Result.decode(outcome.getAnswered().getResult()));
+          new Answered(
+              outcome.getAnswered().getRequestId(),
+              Result.decode(outcome.getAnswered().getResult()));
       case CANCELLED -> new Cancelled(outcome.getCancelled().getReason());
-      case FORKED -> new Forked(join(outcome.getForked().getJoin()), outcome.getForked().getChildren());
-      case JOINED -> new Joined(outcome.getJoined().hasDecidedBy() ? outcome.getJoined().getDecidedBy() : -1);
+      case FORKED ->
+          new Forked(join(outcome.getForked().getJoin()), outcome.getForked().getChildren());
+      case JOINED ->
+          new Joined(outcome.getJoined().hasDecidedBy() ? outcome.getJoined().getDecidedBy() : -1);
       case BRANCH_ENDED -> new BranchEnded(Result.decode(outcome.getBranchEnded().getResult()));
       case CHILD_STARTED -> new ChildStarted(child(outcome.getChildStarted()));
       case CHILD_ENDED -> childEnded(outcome.getChildEnded());
       case VERSION_MARKED ->
-          new VersionMarked(outcome.getVersionMarked().getChangeId(), outcome.getVersionMarked().getVersion());
+          new VersionMarked(
+              outcome.getVersionMarked().getChangeId(), outcome.getVersionMarked().getVersion());
       case KIND_NOT_SET -> throw new UnknownCommandException("a kind of outcome");
     };
   }
 
   private static WorkflowProto.ChildStarted child(ChildStart c) {
     Command.Start start =
-        new Command.Start(0, c.workflowId(), c.type(), c.version(), c.input(), c.timeoutMs(), Map.of());
+        new Command.Start(
+            0, c.workflowId(), c.type(), c.version(), c.input(), c.timeoutMs(), Map.of());
     WorkflowProto.ChildStarted.Builder builder =
-        WorkflowProto.ChildStarted.newBuilder().setStart(CommandCodec.start(start)).setOnParentClose(RecordCodec.onParentClose(c.onParentClose()));
-    return c.queue() == null ? builder.build() : builder.setQueue(QueueCodec.encode(c.queue())).build();
+        WorkflowProto.ChildStarted.newBuilder()
+            .setStart(CommandCodec.start(start))
+            .setOnParentClose(RecordCodec.onParentClose(c.onParentClose()));
+    return c.queue() == null
+        ? builder.build()
+        : builder.setQueue(QueueCodec.encode(c.queue())).build();
   }
 
   private static ChildStart child(WorkflowProto.ChildStarted c) {
@@ -239,30 +275,47 @@ public final class OutcomeCodec {
   }
 
   private static WorkflowProto.Ended.Builder toProto(Reencrypted values) {
-    WorkflowProto.Ended.Builder out = WorkflowProto.Ended.newBuilder().setStartInput(UnsafeByteOperations.unsafeWrap(values.startInput()));
-    values.signals().forEach((sequence, value) ->
-        out.addSignals(WorkflowProto.Ended.SignalValue.newBuilder().setSequence(sequence).setValue(UnsafeByteOperations.unsafeWrap(value))));
+    WorkflowProto.Ended.Builder out =
+        WorkflowProto.Ended.newBuilder()
+            .setStartInput(UnsafeByteOperations.unsafeWrap(values.startInput()));
+    values
+        .signals()
+        .forEach(
+            (sequence, value) ->
+                out.addSignals(
+                    WorkflowProto.Ended.SignalValue.newBuilder()
+                        .setSequence(sequence)
+                        .setValue(UnsafeByteOperations.unsafeWrap(value))));
     return out;
   }
 
   private static Reencrypted reencrypted(WorkflowProto.Ended in) {
     Map<Long, byte[]> signals = new TreeMap<>();
-    in.getSignalsList().forEach(signal -> signals.put(signal.getSequence(), signal.getValue().toByteArray()));
+    in.getSignalsList()
+        .forEach(signal -> signals.put(signal.getSequence(), signal.getValue().toByteArray()));
     return Reencrypted.of(in.getStartInput().toByteArray(), signals);
   }
 
   private static WorkflowProto.ChildEnded.Builder toProto(ChildEnded child) {
     RunStatus status = child.status();
-    WorkflowProto.ChildEnded.Builder out = WorkflowProto.ChildEnded.newBuilder().setWorkflowId(child.workflowId()).setResult(Result.encode(child.result()));
-    return status == RunStatus.COMPLETED || status == RunStatus.FAILED ? out : out.setStatus(RecordCodec.status(status));
+    WorkflowProto.ChildEnded.Builder out =
+        WorkflowProto.ChildEnded.newBuilder()
+            .setWorkflowId(child.workflowId())
+            .setResult(Result.encode(child.result()));
+    return status == RunStatus.COMPLETED || status == RunStatus.FAILED
+        ? out
+        : out.setStatus(RecordCodec.status(status));
   }
 
   private static ChildEnded childEnded(WorkflowProto.ChildEnded in) {
     Result result = Result.decode(in.getResult());
-    return in.hasStatus() ? new ChildEnded(in.getWorkflowId(), result, RecordCodec.status(in.getStatus())) : new ChildEnded(in.getWorkflowId(), result);
+    return in.hasStatus()
+        ? new ChildEnded(in.getWorkflowId(), result, RecordCodec.status(in.getStatus()))
+        : new ChildEnded(in.getWorkflowId(), result);
   }
 
-  private static WorkflowProto.EffectDone.Builder effectBuilder(@Nullable FailureHandling handling) {
+  private static WorkflowProto.EffectDone.Builder effectBuilder(
+      @Nullable FailureHandling handling) {
     WorkflowProto.EffectDone.Builder effect = WorkflowProto.EffectDone.newBuilder();
     if (handling == null) {
       return effect;

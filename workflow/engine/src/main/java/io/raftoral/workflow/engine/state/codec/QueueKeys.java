@@ -6,7 +6,8 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
 /**
- * The layout of one queue's keys in the state store, below the queue's prefix; see {@link KeyLayout}.
+ * The layout of one queue's keys in the state store, below the queue's prefix; see {@link
+ * KeyLayout}.
  *
  * <pre>
  * 1 ticket:8                          run:8 slot:2, or node:8 generation:8 number:8: the waiters, in log order
@@ -19,11 +20,15 @@ import java.nio.charset.StandardCharsets;
  * 8 number:8                          QueueKey, for a numbered key: see {@code ConcurrencyKeyTable}
  * </pre>
  *
- * <p>Tickets, round-robin positions, permits, numbered keys and the per-key queues of the empty key are stored in
- * {@link RecordPage}s. Other per-key queues are not, because two of their records would rarely share a page.
+ * <p>Tickets, round-robin positions, permits, numbered keys and the per-key queues of the empty key
+ * are stored in {@link RecordPage}s. Other per-key queues are not, because two of their records
+ * would rarely share a page.
  */
 public final class QueueKeys {
-  /** The placeholder process that holds all parked waiters. It sends no heartbeats and never times out. */
+  /**
+   * The placeholder process that holds all parked waiters. It sends no heartbeats and never times
+   * out.
+   */
   public static final Holder PARKED_HOLDER = Holder.NOBODY;
 
   private static final byte TICKET = 1;
@@ -144,6 +149,10 @@ public final class QueueKeys {
 
   /** Returns the reference by which a queue identifies a permit request of a side effect. */
   public static byte[] effectRef(Holder holder, long number) {
-    return ByteBuffer.allocate(3 * Long.BYTES).putLong(holder.node()).putLong(holder.life()).putLong(number).array();
+    return ByteBuffer.allocate(3 * Long.BYTES)
+        .putLong(holder.node())
+        .putLong(holder.life())
+        .putLong(number)
+        .array();
   }
 }

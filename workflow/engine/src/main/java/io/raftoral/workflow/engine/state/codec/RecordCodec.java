@@ -32,7 +32,10 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Encodes and decodes the records in the state store, and the messages that they share with commands. */
+/**
+ * Encodes and decodes the records in the state store, and the messages that they share with
+ * commands.
+ */
 public final class RecordCodec {
   private RecordCodec() {}
 
@@ -44,8 +47,12 @@ public final class RecordCodec {
     }
   }
 
-  /** Parses without copying: byte strings in the message alias {@code bytes}, which must never be modified. */
-  public static <M> M parse(Parser<M> parser, ByteString bytes) throws InvalidProtocolBufferException {
+  /**
+   * Parses without copying: byte strings in the message alias {@code bytes}, which must never be
+   * modified.
+   */
+  public static <M> M parse(Parser<M> parser, ByteString bytes)
+      throws InvalidProtocolBufferException {
     CodedInputStream in = bytes.newCodedInput();
     in.enableAliasing(true);
     M message = parser.parseFrom(in);
@@ -58,7 +65,8 @@ public final class RecordCodec {
     batch.put(key, record.sizeBytes(), record::write);
   }
 
-  // ------------------------------------------------------------------------------------------ group records
+  // ------------------------------------------------------------------------------------------
+  // group records
 
   public static byte[] meta(GroupMetadata meta) {
     ConfState members = meta.applied().confState();
@@ -119,7 +127,10 @@ public final class RecordCodec {
   }
 
   public static WorkflowProto.TypeVersion type(TypeVersion type) {
-    return WorkflowProto.TypeVersion.newBuilder().setType(type.type()).setVersion(type.version()).build();
+    return WorkflowProto.TypeVersion.newBuilder()
+        .setType(type.type())
+        .setVersion(type.version())
+        .build();
   }
 
   public static TypeVersion type(WorkflowProto.TypeVersion type) {
@@ -133,16 +144,17 @@ public final class RecordCodec {
         node.getTypesList().stream().map(RecordCodec::type).toList());
   }
 
-  // -------------------------------------------------------------------------------------------- run records
+  // --------------------------------------------------------------------------------------------
+  // run records
 
   public static byte[] encodeInfo(RunInfo info) {
     WorkflowProto.RunInfo.Builder builder =
         WorkflowProto.RunInfo.newBuilder()
-        .setWorkflowId(info.workflowId())
-        .setType(info.type())
-        .setTypeVersion(info.version())
-        .setInput(UnsafeByteOperations.unsafeWrap(info.input()))
-        .setStartedMs(info.startedMs());
+            .setWorkflowId(info.workflowId())
+            .setType(info.type())
+            .setTypeVersion(info.version())
+            .setInput(UnsafeByteOperations.unsafeWrap(info.input()))
+            .setStartedMs(info.startedMs());
     RunInfo.Origin origin = info.origin();
     if (origin.deadlineMs() != RunInfo.Origin.NO_DEADLINE) {
       builder.setDeadlineMs(origin.deadlineMs());
@@ -152,7 +164,10 @@ public final class RecordCodec {
     }
     if (origin.parent() != RunInfo.Origin.NO_RUN) {
       builder
-          .setParent(WorkflowProto.RunRef.newBuilder().setRun(origin.parent()).setSlot(origin.parentSlot()))
+          .setParent(
+              WorkflowProto.RunRef.newBuilder()
+                  .setRun(origin.parent())
+                  .setSlot(origin.parentSlot()))
           .setOnParentClose(onParentClose(origin.onParentClose()));
     }
     builder
@@ -172,11 +187,18 @@ public final class RecordCodec {
     RunInfo.Queued queued = origin.queued();
     if (queued != null) {
       WorkflowProto.Queued.Builder queuedProto =
-          WorkflowProto.Queued.newBuilder().setEntry(QueueCodec.encode(queued.entry())).setTicket(queued.ticket());
-      builder.setQueued(queued.timeoutMs() == RunInfo.Origin.NO_DEADLINE ? queuedProto : queuedProto.setTimeoutMs(queued.timeoutMs()));
+          WorkflowProto.Queued.newBuilder()
+              .setEntry(QueueCodec.encode(queued.entry()))
+              .setTicket(queued.ticket());
+      builder.setQueued(
+          queued.timeoutMs() == RunInfo.Origin.NO_DEADLINE
+              ? queuedProto
+              : queuedProto.setTimeoutMs(queued.timeoutMs()));
     }
     byte[] startInput = origin.startInput();
-    return (startInput == null ? builder : builder.setStartInput(UnsafeByteOperations.unsafeWrap(startInput)))
+    return (startInput == null
+            ? builder
+            : builder.setStartInput(UnsafeByteOperations.unsafeWrap(startInput)))
         .build()
         .toByteArray();
   }
@@ -214,7 +236,12 @@ public final class RecordCodec {
   /** Encodes effect counters in the map's iteration order. */
   public static List<WorkflowProto.Count> counts(Map<String, Long> counts) {
     return counts.entrySet().stream()
-        .map(each -> WorkflowProto.Count.newBuilder().setName(each.getKey()).setAmount(each.getValue()).build())
+        .map(
+            each ->
+                WorkflowProto.Count.newBuilder()
+                    .setName(each.getKey())
+                    .setAmount(each.getValue())
+                    .build())
         .toList();
   }
 
@@ -281,8 +308,8 @@ public final class RecordCodec {
   }
 
   /**
-   * Brings a stored head up to date with the last record of the main branch's journal. This is needed because plain
-   * steps change a run without rewriting its head.
+   * Brings a stored head up to date with the last record of the main branch's journal. This is
+   * needed because plain steps change a run without rewriting its head.
    *
    * @param last the record's last position
    */
@@ -334,19 +361,30 @@ public final class RecordCodec {
         head.hasTimerDeadlineMs() ? head.getTimerDeadlineMs() : BranchHead.NO_TIMER);
   }
 
-  // ---------------------------------------------------------------------------- journal, inbox and requests
+  // ---------------------------------------------------------------------------- journal, inbox and
+  // requests
 
-  /** Decodes up to {@code limit} of a record's entries in {@code [from, to)}. {@code last} is its last position. */
-  public static List<JournalEntry> decodeJournalEntries(long last, byte[] bytes, long from, long to, int limit) {
+  /**
+   * Decodes up to {@code limit} of a record's entries in {@code [from, to)}. {@code last} is its
+   * last position.
+   */
+  public static List<JournalEntry> decodeJournalEntries(
+      long last, byte[] bytes, long from, long to, int limit) {
     WorkflowProto.JournalRecord record = parse(WorkflowProto.JournalRecord.parser(), bytes);
     long first = last - record.getOutcomeCount() + 1;
     long end = Math.min(to, last + 1);
     List<JournalEntry> entries = new ArrayList<>();
-    for (long position = Math.max(from, first); position < end && entries.size() < limit; position++) {
+    for (long position = Math.max(from, first);
+        position < end && entries.size() < limit;
+        position++) {
       ByteString outcome = record.getOutcome((int) (position - first));
       entries.add(
           new JournalEntry(
-              position, decodeAuthor(record.getBy()), record.getTimeMs(), OutcomeCodec.decode(outcome), outcome.size()));
+              position,
+              decodeAuthor(record.getBy()),
+              record.getTimeMs(),
+              OutcomeCodec.decode(outcome),
+              outcome.size()));
     }
     return entries;
   }
@@ -372,7 +410,12 @@ public final class RecordCodec {
 
   static InboxEntry decodeInbox(long sequence, WorkflowProto.InboxRecord record) {
     return new InboxEntry(
-        sequence, record.getRequestId(), record.getName(), record.getValue().toByteArray(), record.getUpdate(), record.getStrict(),
+        sequence,
+        record.getRequestId(),
+        record.getName(),
+        record.getValue().toByteArray(),
+        record.getUpdate(),
+        record.getStrict(),
         record.getValidated());
   }
 
@@ -380,22 +423,33 @@ public final class RecordCodec {
    * The deduplication record of an applied request.
    *
    * @param appliedMs when it was applied, on the group's clock
-   * @param run the run of the same workflow ID that received the request and stores the response, or {@link #THIS_RUN}
+   * @param run the run of the same workflow ID that received the request and stores the response,
+   *     or {@link #THIS_RUN}
    * @param answer the response to an update; null until there is one
    * @param audit the audit entry; null if the request named no requester
    * @param fingerprint its {@code RequestFingerprint}
    */
-  public record RequestRecord(long appliedMs, long run, @Nullable Result answer, @Nullable AuditEntry audit, int fingerprint) {
+  public record RequestRecord(
+      long appliedMs,
+      long run,
+      @Nullable Result answer,
+      @Nullable AuditEntry audit,
+      int fingerprint) {
     /** Refers to the run with which the record is stored. */
     public static final long THIS_RUN = 0;
 
-    /** Returns the copy that a later run stores, which points to the run that received the request. */
+    /**
+     * Returns the copy that a later run stores, which points to the run that received the request.
+     */
     public RequestRecord inheritedFrom(long holder) {
       return new RequestRecord(appliedMs, run == THIS_RUN ? holder : run, null, null, fingerprint);
     }
   }
 
-  /** The audit entry of a request to a run: its kind, its subject (a signal name or a reason) and the requester. */
+  /**
+   * The audit entry of a request to a run: its kind, its subject (a signal name or a reason) and
+   * the requester.
+   */
   public record AuditEntry(String kind, String subject, String requester) {
     /** Returns an entry, or null if the requester is empty. */
     public static @Nullable AuditEntry of(String kind, String about, String by) {
@@ -405,19 +459,26 @@ public final class RecordCodec {
 
   public static byte[] request(RequestRecord request) {
     WorkflowProto.RequestRecord.Builder builder =
-        WorkflowProto.RequestRecord.newBuilder().setAppliedMs(request.appliedMs()).setRun(request.run()).setPrint(request.fingerprint());
+        WorkflowProto.RequestRecord.newBuilder()
+            .setAppliedMs(request.appliedMs())
+            .setRun(request.run())
+            .setPrint(request.fingerprint());
     AuditEntry deed = request.audit();
     if (deed != null) {
       builder.setKind(deed.kind()).setAbout(deed.subject()).setBy(deed.requester());
     }
     Result answer = request.answer();
-    return (answer == null ? builder : builder.setAnswer(Result.encode(answer))).build().toByteArray();
+    return (answer == null ? builder : builder.setAnswer(Result.encode(answer)))
+        .build()
+        .toByteArray();
   }
 
   public static RequestRecord request(byte[] bytes) {
     WorkflowProto.RequestRecord record = parse(WorkflowProto.RequestRecord.parser(), bytes);
     return new RequestRecord(
-        record.getAppliedMs(), record.getRun(), record.hasAnswer() ? Result.decode(record.getAnswer()) : null,
+        record.getAppliedMs(),
+        record.getRun(),
+        record.hasAnswer() ? Result.decode(record.getAnswer()) : null,
         AuditEntry.of(record.getKind(), record.getAbout(), record.getBy()),
         record.getPrint());
   }
@@ -443,7 +504,8 @@ public final class RecordCodec {
     return parse(WorkflowProto.VariableRef.parser(), bytes);
   }
 
-  // ---------------------------------------------------------------------------------------- shared messages
+  // ---------------------------------------------------------------------------------------- shared
+  // messages
 
   public static WorkflowProto.RunRef ref(Command.RunRef run) {
     return WorkflowProto.RunRef.newBuilder().setRun(run.run()).setSlot(run.slot()).build();
@@ -454,7 +516,10 @@ public final class RecordCodec {
   }
 
   static WorkflowProto.By encodeAuthor(Author author) {
-    return WorkflowProto.By.newBuilder().setTerm(author.epoch()).setIncarnation(author.incarnation()).build();
+    return WorkflowProto.By.newBuilder()
+        .setTerm(author.epoch())
+        .setIncarnation(author.incarnation())
+        .build();
   }
 
   static Author decodeAuthor(WorkflowProto.By by) {
@@ -462,7 +527,9 @@ public final class RecordCodec {
   }
 
   static ByteString branch(BranchPath branch) {
-    return branch.path().isEmpty() ? ByteString.EMPTY : UnsafeByteOperations.unsafeWrap(branch.encode());
+    return branch.path().isEmpty()
+        ? ByteString.EMPTY
+        : UnsafeByteOperations.unsafeWrap(branch.encode());
   }
 
   public static BranchPath branch(ByteString encoded) {
@@ -511,7 +578,9 @@ public final class RecordCodec {
     };
   }
 
-  /** Returns the token that identifies a queue's configuration, for optimistic concurrency control. */
+  /**
+   * Returns the token that identifies a queue's configuration, for optimistic concurrency control.
+   */
   public static String queueRevision(long createdMs, long changes) {
     return Long.toString(createdMs, Character.MAX_RADIX) + "-" + changes;
   }

@@ -7,12 +7,12 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Up to 16 records whose keys differ only in the last four bits, stored under a single key. Queue tickets and permits
- * are numbered consecutively and mostly deleted within milliseconds; writing them individually would cost more than
- * all other work of a queue.
+ * Up to 16 records whose keys differ only in the last four bits, stored under a single key. Queue
+ * tickets and permits are numbered consecutively and mostly deleted within milliseconds; writing
+ * them individually would cost more than all other work of a queue.
  *
- * <p>The encoding is a two-byte bitmap of the records that are present, followed by each record as length:4 and its
- * bytes. An empty page is not stored.
+ * <p>The encoding is a two-byte bitmap of the records that are present, followed by each record as
+ * length:4 and its bytes. An empty page is not stored.
  */
 public final class RecordPage {
   /** The maximum number of records in a page. */
@@ -61,14 +61,19 @@ public final class RecordPage {
     records[indexOf(recordKey)] = record;
   }
 
-  /** Visits the records within a range, each with its own key. Returns false if the visitor stopped the scan. */
+  /**
+   * Visits the records within a range, each with its own key. Returns false if the visitor stopped
+   * the scan.
+   */
   public boolean visit(Range range, StateStore.Visitor visitor) {
     for (int i = 0; i < CAPACITY; i++) {
       byte[] record = records[i];
       if (record != null) {
         byte[] recordKey = key.clone();
         recordKey[key.length - 1] |= (byte) i;
-        boolean within = Arrays.compareUnsigned(recordKey, range.from()) >= 0 && Arrays.compareUnsigned(recordKey, range.to()) < 0;
+        boolean within =
+            Arrays.compareUnsigned(recordKey, range.from()) >= 0
+                && Arrays.compareUnsigned(recordKey, range.to()) < 0;
         if (within && !visitor.visit(recordKey, record)) {
           return false;
         }

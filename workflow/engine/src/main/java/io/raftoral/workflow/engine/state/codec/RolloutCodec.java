@@ -17,8 +17,11 @@ public final class RolloutCodec {
 
   /** Encodes the record identically on every node. */
   public static byte[] encode(Rollouts rollouts) {
-    WorkflowProto.Rollouts.Builder out = WorkflowProto.Rollouts.newBuilder().addAllBuilds(rollouts.builds());
-    rollouts.types().forEach((type, rollout) -> out.addTypes(encode(rollout).setType(RecordCodec.type(type))));
+    WorkflowProto.Rollouts.Builder out =
+        WorkflowProto.Rollouts.newBuilder().addAllBuilds(rollouts.builds());
+    rollouts
+        .types()
+        .forEach((type, rollout) -> out.addTypes(encode(rollout).setType(RecordCodec.type(type))));
     return out.build().toByteArray();
   }
 
@@ -38,7 +41,10 @@ public final class RolloutCodec {
   }
 
   private static WorkflowProto.Rollouts.Since encode(Since since) {
-    return WorkflowProto.Rollouts.Since.newBuilder().setTimeMs(since.timeMs()).setFirstRun(since.firstRun()).build();
+    return WorkflowProto.Rollouts.Since.newBuilder()
+        .setTimeMs(since.timeMs())
+        .setFirstRun(since.firstRun())
+        .build();
   }
 
   /** Decodes the result of {@link #encode(Rollouts)}. */
@@ -48,10 +54,14 @@ public final class RolloutCodec {
     for (WorkflowProto.Rollouts.Type type : in.getTypesList()) {
       SortedMap<String, NavigableMap<Integer, Since>> markers = new TreeMap<>();
       for (WorkflowProto.Rollouts.Marker marker : type.getMarkersList()) {
-        markers.computeIfAbsent(marker.getChangeId(), _ -> new TreeMap<>()).put(marker.getVersion(), decode(marker.getSince()));
+        markers
+            .computeIfAbsent(marker.getChangeId(), _ -> new TreeMap<>())
+            .put(marker.getVersion(), decode(marker.getSince()));
       }
       Since codeSince = type.hasCodeSince() ? decode(type.getCodeSince()) : null;
-      types.put(RecordCodec.type(type.getType()), new TypeRollout(type.getFingerprint(), codeSince, markers));
+      types.put(
+          RecordCodec.type(type.getType()),
+          new TypeRollout(type.getFingerprint(), codeSince, markers));
     }
     return new Rollouts(types, List.copyOf(in.getBuildsList()));
   }

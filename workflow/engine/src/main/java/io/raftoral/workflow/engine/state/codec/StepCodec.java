@@ -24,19 +24,22 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A fast codec for the few messages that every workflow step needs. It produces the same bytes as the generated
- * protobuf builders, which would account for a tenth of a step's CPU time and a third of its allocation. For rare
- * messages and unexpected layouts its methods return null, and the caller falls back to the generated classes.
+ * A fast codec for the few messages that every workflow step needs. It produces the same bytes as
+ * the generated protobuf builders, which would account for a tenth of a step's CPU time and a third
+ * of its allocation. For rare messages and unexpected layouts its methods return null, and the
+ * caller falls back to the generated classes.
  */
 public final class StepCodec {
   private StepCodec() {}
 
-  // ------------------------------------------------------------------------------------------- commands
+  // -------------------------------------------------------------------------------------------
+  // commands
 
   static byte[] encode(int version, Command.Checkpoint c) {
     return OrderedFieldWriter.encode(
         out -> {
-          int checkpoint = beginCommand(out, version, c.timeMs(), WorkflowProto.Command.CHECKPOINT_FIELD_NUMBER);
+          int checkpoint =
+              beginCommand(out, version, c.timeMs(), WorkflowProto.Command.CHECKPOINT_FIELD_NUMBER);
           writeRunRef(out, Checkpoint.RUN_FIELD_NUMBER, c.run(), c.slot());
           if (!c.branch().path().isEmpty()) {
             out.writeBytes(Checkpoint.BRANCH_FIELD_NUMBER, c.branch().encode());
@@ -52,7 +55,8 @@ public final class StepCodec {
   static byte[] encode(int version, Command.RequestPermit a) {
     return OrderedFieldWriter.encode(
         out -> {
-          int ask = beginCommand(out, version, a.timeMs(), WorkflowProto.Command.ASK_PLACE_FIELD_NUMBER);
+          int ask =
+              beginCommand(out, version, a.timeMs(), WorkflowProto.Command.ASK_PLACE_FIELD_NUMBER);
           int holder = out.beginMessage(AskPlace.HOLDER_FIELD_NUMBER);
           out.writeNumber(WorkflowProto.Holder.NODE_FIELD_NUMBER, a.holder().node());
           out.writeNumber(WorkflowProto.Holder.LIFE_FIELD_NUMBER, a.holder().life());
@@ -62,7 +66,9 @@ public final class StepCodec {
           out.writeString(WorkflowProto.QueueEntry.QUEUE_FIELD_NUMBER, a.entry().queue());
           out.writeString(WorkflowProto.QueueEntry.KEY_FIELD_NUMBER, a.entry().key());
           out.writeNumber(WorkflowProto.QueueEntry.PRIORITY_FIELD_NUMBER, a.entry().priority());
-          out.writeString(WorkflowProto.QueueEntry.DEDUPLICATION_KEY_FIELD_NUMBER, a.entry().deduplicationKey());
+          out.writeString(
+              WorkflowProto.QueueEntry.DEDUPLICATION_KEY_FIELD_NUMBER,
+              a.entry().deduplicationKey());
           out.endMessage(entry);
           writeRunRef(out, AskPlace.RUN_FIELD_NUMBER, a.run().run(), a.run().slot());
           out.writeString(AskPlace.EFFECT_FIELD_NUMBER, a.effect());
@@ -73,7 +79,8 @@ public final class StepCodec {
         });
   }
 
-  private static int beginCommand(OrderedFieldWriter out, int version, long timeMs, int kind) throws IOException {
+  private static int beginCommand(OrderedFieldWriter out, int version, long timeMs, int kind)
+      throws IOException {
     out.writeNumber(WorkflowProto.Command.VERSION_FIELD_NUMBER, version);
     out.writeSigned(WorkflowProto.Command.TIME_MS_FIELD_NUMBER, timeMs);
     return out.beginMessage(kind);
@@ -90,18 +97,22 @@ public final class StepCodec {
       if (in.hasLengthDelimited(WorkflowProto.Command.CHECKPOINT_FIELD_NUMBER)) {
         return decodeCheckpoint(in, timeMs);
       }
-      return in.hasLengthDelimited(WorkflowProto.Command.ASK_PLACE_FIELD_NUMBER) ? decodePermitRequest(in, timeMs) : null;
+      return in.hasLengthDelimited(WorkflowProto.Command.ASK_PLACE_FIELD_NUMBER)
+          ? decodePermitRequest(in, timeMs)
+          : null;
     } catch (IOException malformed) {
       return null;
     }
   }
 
-  private static @Nullable Command decodeCheckpoint(OrderedFieldReader in, long timeMs) throws IOException {
+  private static @Nullable Command decodeCheckpoint(OrderedFieldReader in, long timeMs)
+      throws IOException {
     int outer = in.beginMessage(WorkflowProto.Command.CHECKPOINT_FIELD_NUMBER);
     Command.RunRef run = readRunRef(in, Checkpoint.RUN_FIELD_NUMBER);
     byte[] branch = in.readBytes(Checkpoint.BRANCH_FIELD_NUMBER);
     int checkpoint = in.beginMessage(Checkpoint.BY_FIELD_NUMBER);
-    Author author = new Author(in.readNumber(By.TERM_FIELD_NUMBER), in.readNumber(By.INCARNATION_FIELD_NUMBER));
+    Author author =
+        new Author(in.readNumber(By.TERM_FIELD_NUMBER), in.readNumber(By.INCARNATION_FIELD_NUMBER));
     in.endMessage(checkpoint);
     long base = in.readNumber(Checkpoint.BASE_FIELD_NUMBER);
     long first = in.readNumber(Checkpoint.FIRST_FIELD_NUMBER);
@@ -110,10 +121,14 @@ public final class StepCodec {
       outcomes.add(in.readAliasedBytes(Checkpoint.OUTCOMES_FIELD_NUMBER));
     }
     in.endMessage(outer);
-    return in.isFullyRead() ? new Command.Checkpoint(timeMs, run.run(), run.slot(), BranchPath.decode(branch), author, base, first, outcomes) : null;
+    return in.isFullyRead()
+        ? new Command.Checkpoint(
+            timeMs, run.run(), run.slot(), BranchPath.decode(branch), author, base, first, outcomes)
+        : null;
   }
 
-  private static @Nullable Command decodePermitRequest(OrderedFieldReader in, long timeMs) throws IOException {
+  private static @Nullable Command decodePermitRequest(OrderedFieldReader in, long timeMs)
+      throws IOException {
     int outer = in.beginMessage(WorkflowProto.Command.ASK_PLACE_FIELD_NUMBER);
     int ask = in.beginMessage(AskPlace.HOLDER_FIELD_NUMBER);
     long node = in.readNumber(WorkflowProto.Holder.NODE_FIELD_NUMBER);
@@ -133,11 +148,19 @@ public final class StepCodec {
     }
     in.endMessage(outer);
     return in.isFullyRead()
-        ? new Command.RequestPermit(timeMs, new Holder(node, life), number, new QueueEntry(queue, key, priority, ""), run, effect, returned)
+        ? new Command.RequestPermit(
+            timeMs,
+            new Holder(node, life),
+            number,
+            new QueueEntry(queue, key, priority, ""),
+            run,
+            effect,
+            returned)
         : null;
   }
 
-  // ------------------------------------------------------------------------------------------- outcomes
+  // -------------------------------------------------------------------------------------------
+  // outcomes
 
   public static byte @Nullable [] encode(Outcome outcome) {
     return switch (outcome) {
@@ -149,7 +172,8 @@ public final class StepCodec {
                 writeValue(out, Assigned.RESULT_FIELD_NUMBER, value);
                 out.endMessage(assigned);
               });
-      case Outcome.EffectDone e when e.result() instanceof Result.Value value && e.counts().isEmpty() ->
+      case Outcome.EffectDone e
+          when e.result() instanceof Result.Value value && e.counts().isEmpty() ->
           OrderedFieldWriter.encode(
               out -> {
                 int effect = out.beginMessage(WorkflowProto.Outcome.EFFECT_FIELD_NUMBER);
@@ -170,7 +194,9 @@ public final class StepCodec {
       if (in.hasLengthDelimited(WorkflowProto.Outcome.ASSIGNED_FIELD_NUMBER)) {
         return decodeAssigned(in);
       }
-      return in.hasLengthDelimited(WorkflowProto.Outcome.EFFECT_FIELD_NUMBER) ? decodeEffect(in) : null;
+      return in.hasLengthDelimited(WorkflowProto.Outcome.EFFECT_FIELD_NUMBER)
+          ? decodeEffect(in)
+          : null;
     } catch (IOException malformed) {
       return null;
     }
@@ -196,7 +222,12 @@ public final class StepCodec {
       return null;
     }
     return new Outcome.EffectDone(
-        name, attempt, value, arguments.length == 0 ? ArgumentPrints.UNKNOWN : arguments, input.length == 0 ? Outcome.EffectDone.NO_INPUT : input, Map.of());
+        name,
+        attempt,
+        value,
+        arguments.length == 0 ? ArgumentPrints.UNKNOWN : arguments,
+        input.length == 0 ? Outcome.EffectDone.NO_INPUT : input,
+        Map.of());
   }
 
   // ------------------------------------------------------------------------------------------------ journal
@@ -204,10 +235,11 @@ public final class StepCodec {
   /**
    * Prepares a journal record: outcomes at consecutive positions, by one author.
    *
-   * @param stepped the run after these outcomes if they are a plain step, which does not rewrite its head; otherwise
-   *     null
+   * @param stepped the run after these outcomes if they are a plain step, which does not rewrite
+   *     its head; otherwise null
    */
-  public static OrderedFieldWriter journalRecord(Author author, long timeMs, List<ByteString> outcomes, @Nullable RunCounters stepped) {
+  public static OrderedFieldWriter journalRecord(
+      Author author, long timeMs, List<ByteString> outcomes, @Nullable RunCounters stepped) {
     return OrderedFieldWriter.measure(
         out -> {
           writeAuthor(out, JournalRecord.BY_FIELD_NUMBER, author);
@@ -220,9 +252,11 @@ public final class StepCodec {
         });
   }
 
-  // ---------------------------------------------------------------------------------------- nested messages
+  // ---------------------------------------------------------------------------------------- nested
+  // messages
 
-  private static void writeRunRef(OrderedFieldWriter out, int field, long run, int slot) throws IOException {
+  private static void writeRunRef(OrderedFieldWriter out, int field, long run, int slot)
+      throws IOException {
     int ref = out.beginMessage(field);
     out.writeNumber(RunRef.RUN_FIELD_NUMBER, run);
     out.writeNumber(RunRef.SLOT_FIELD_NUMBER, slot);
@@ -231,25 +265,30 @@ public final class StepCodec {
 
   private static Command.RunRef readRunRef(OrderedFieldReader in, int field) throws IOException {
     int outer = in.beginMessage(field);
-    Command.RunRef run = new Command.RunRef(in.readNumber(RunRef.RUN_FIELD_NUMBER), (int) in.readNumber(RunRef.SLOT_FIELD_NUMBER));
+    Command.RunRef run =
+        new Command.RunRef(
+            in.readNumber(RunRef.RUN_FIELD_NUMBER), (int) in.readNumber(RunRef.SLOT_FIELD_NUMBER));
     in.endMessage(outer);
     return run;
   }
 
-  private static void writeAuthor(OrderedFieldWriter out, int field, Author author) throws IOException {
+  private static void writeAuthor(OrderedFieldWriter out, int field, Author author)
+      throws IOException {
     int by = out.beginMessage(field);
     out.writeNumber(By.TERM_FIELD_NUMBER, author.epoch());
     out.writeNumber(By.INCARNATION_FIELD_NUMBER, author.incarnation());
     out.endMessage(by);
   }
 
-  private static void writeOutcomes(OrderedFieldWriter out, int field, List<ByteString> outcomes) throws IOException {
+  private static void writeOutcomes(OrderedFieldWriter out, int field, List<ByteString> outcomes)
+      throws IOException {
     for (int i = 0; i < outcomes.size(); i++) {
       out.writeElement(field, outcomes.get(i));
     }
   }
 
-  private static void writeValue(OrderedFieldWriter out, int field, Result.Value value) throws IOException {
+  private static void writeValue(OrderedFieldWriter out, int field, Result.Value value)
+      throws IOException {
     int result = out.beginMessage(field);
     out.writeOneofBytes(WorkflowProto.Result.VALUE_FIELD_NUMBER, value.json());
     out.endMessage(result);
@@ -257,7 +296,10 @@ public final class StepCodec {
 
   private static @Nullable Result readValue(OrderedFieldReader in, int field) throws IOException {
     int outer = in.beginMessage(field);
-    Result value = in.hasLengthDelimited(WorkflowProto.Result.VALUE_FIELD_NUMBER) ? new Result.Value(in.readBytes(WorkflowProto.Result.VALUE_FIELD_NUMBER)) : null;
+    Result value =
+        in.hasLengthDelimited(WorkflowProto.Result.VALUE_FIELD_NUMBER)
+            ? new Result.Value(in.readBytes(WorkflowProto.Result.VALUE_FIELD_NUMBER))
+            : null;
     in.endMessage(outer);
     return value;
   }

@@ -1,5 +1,6 @@
 /**
- * The stored and replicated encodings of the state model, and the layout of keys. These bytes must stay compatible.
+ * The stored and replicated encodings of the state model, and the layout of keys. These bytes must
+ * stay compatible.
  */
 @ApiStatus.Internal
 @NullMarked

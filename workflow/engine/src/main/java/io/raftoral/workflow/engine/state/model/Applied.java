@@ -10,8 +10,9 @@ import io.raftoral.workflow.wire.Result;
 import java.util.List;
 
 /**
- * An event that reports the result of applying a command, for the local node to act on. The state is the same on every
- * replica, but the reaction is not: only one replica has the thread that proposed the command.
+ * An event that reports the result of applying a command, for the local node to act on. The state
+ * is the same on every replica, but the reaction is not: only one replica has the thread that
+ * proposed the command.
  */
 public sealed interface Applied {
 
@@ -27,14 +28,20 @@ public sealed interface Applied {
   }
 
   /** Outcomes were appended to a journal. {@code head} is the branch's head after them. */
-  record Advanced(RunInfo info, BranchPath branch, Author author, List<JournalEntry> entries, BranchHead head)
+  record Advanced(
+      RunInfo info, BranchPath branch, Author author, List<JournalEntry> entries, BranchHead head)
       implements Applied {}
 
   /** An intent was accepted. */
-  record IntentHeld(RunInfo info, BranchPath branch, Author author, long position) implements Applied {}
+  record IntentHeld(RunInfo info, BranchPath branch, Author author, long position)
+      implements Applied {}
 
-  /** A checkpoint or intent was rejected and changed nothing. {@code position} is its first position. */
-  record Rejected(long run, BranchPath branch, Author author, long position, RejectionReason reason) implements Applied {}
+  /**
+   * A checkpoint or intent was rejected and changed nothing. {@code position} is its first
+   * position.
+   */
+  record Rejected(long run, BranchPath branch, Author author, long position, RejectionReason reason)
+      implements Applied {}
 
   /** An in-flight side effect reported progress. */
   record ProgressReported(long run, BranchPath branch, long atMs) implements Applied {}
@@ -46,7 +53,8 @@ public sealed interface Applied {
   record RequestsChanged(RunInfo info, RunHead.Requests requests) implements Applied {}
 
   /** A client request was applied or rejected. */
-  record RequestHandled(String workflowId, String requestId, RequestStatus status) implements Applied {}
+  record RequestHandled(String workflowId, String requestId, RequestStatus status)
+      implements Applied {}
 
   /** The owner table changed. */
   record OwnersChanged(OwnerTable owners) implements Applied {}
@@ -70,9 +78,13 @@ public sealed interface Applied {
    * @param failing whether its latest runs failed
    * @param missingQueue the name of its queue if that does not exist, otherwise empty
    */
-  record ScheduleChanged(String id, String zone, boolean failing, String missingQueue) implements Applied {}
+  record ScheduleChanged(String id, String zone, boolean failing, String missingQueue)
+      implements Applied {}
 
-  /** A queue may be able to dispatch at {@code dueMs} without any other event; {@code Long.MAX_VALUE} means never. */
+  /**
+   * A queue may be able to dispatch at {@code dueMs} without any other event; {@code
+   * Long.MAX_VALUE} means never.
+   */
   record QueueDue(String queue, long dueMs) implements Applied {}
 
   /**
@@ -80,28 +92,42 @@ public sealed interface Applied {
    *
    * @param lastHeartbeatMs the time of its last heartbeat
    * @param timeoutMs its heartbeat timeout; infinite if it has no permits left
-   * @param unconfirmedExpiryMs when the permits that it may not use yet are revoked, unless a heartbeat arrives first; never if
-   *     it has none
+   * @param unconfirmedExpiryMs when the permits that it may not use yet are revoked, unless a
+   *     heartbeat arrives first; never if it has none
    */
-  record HolderHeartbeat(Holder holder, long lastHeartbeatMs, long timeoutMs, long unconfirmedExpiryMs) implements Applied {
+  record HolderHeartbeat(
+      Holder holder, long lastHeartbeatMs, long timeoutMs, long unconfirmedExpiryMs)
+      implements Applied {
     /** How long a process retains a permit that it may not use until its next heartbeat. */
     public static final long UNCONFIRMED_TIMEOUT_MS = 2_000;
 
-    public static HolderHeartbeat of(Holder holder, long seenMs, long keptMs, long unconfirmedSinceMs) {
-      return new HolderHeartbeat(holder, seenMs, keptMs, unconfirmedSinceMs == RunHead.NEVER ? RunHead.NEVER : unconfirmedSinceMs + UNCONFIRMED_TIMEOUT_MS);
+    public static HolderHeartbeat of(
+        Holder holder, long seenMs, long keptMs, long unconfirmedSinceMs) {
+      return new HolderHeartbeat(
+          holder,
+          seenMs,
+          keptMs,
+          unconfirmedSinceMs == RunHead.NEVER
+              ? RunHead.NEVER
+              : unconfirmedSinceMs + UNCONFIRMED_TIMEOUT_MS);
     }
 
     /** Returns when the process next loses permits, unless a heartbeat arrives first. */
     public long expiryMs() {
-      return unconfirmedExpiryMs != RunHead.NEVER || timeoutMs == RunHead.NEVER ? unconfirmedExpiryMs : lastHeartbeatMs + timeoutMs;
+      return unconfirmedExpiryMs != RunHead.NEVER || timeoutMs == RunHead.NEVER
+          ? unconfirmedExpiryMs
+          : lastHeartbeatMs + timeoutMs;
     }
 
     /**
-     * Returns the expiry time under a leader that was elected at {@code ledMs}. No heartbeat could be committed
-     * without a leader, so every process gets additional time.
+     * Returns the expiry time under a leader that was elected at {@code ledMs}. No heartbeat could
+     * be committed without a leader, so every process gets additional time.
      */
     public long expiryMs(long leaderSinceMs) {
-      return Math.max(expiryMs(), leaderSinceMs + (unconfirmedExpiryMs == RunHead.NEVER ? timeoutMs / 2 : UNCONFIRMED_TIMEOUT_MS));
+      return Math.max(
+          expiryMs(),
+          leaderSinceMs
+              + (unconfirmedExpiryMs == RunHead.NEVER ? timeoutMs / 2 : UNCONFIRMED_TIMEOUT_MS));
     }
   }
 
@@ -109,9 +135,12 @@ public sealed interface Applied {
    * A side effect's permit request was granted or rejected.
    *
    * @param reuse whether the process may reuse the permit for other effects
-   * @param requiredHeartbeatMs the permit may be used once the process has a heartbeat at or after this time
+   * @param requiredHeartbeatMs the permit may be used once the process has a heartbeat at or after
+   *     this time
    */
-  record PermitDecision(Holder holder, long number, boolean granted, PermitReuse reuse, long requiredHeartbeatMs) implements Applied {
+  record PermitDecision(
+      Holder holder, long number, boolean granted, PermitReuse reuse, long requiredHeartbeatMs)
+      implements Applied {
     public static PermitDecision refused(Holder holder, long number) {
       return new PermitDecision(holder, number, false, PermitReuse.NONE, 0);
     }
@@ -123,7 +152,8 @@ public sealed interface Applied {
   /**
    * A process lost permits and queue positions because its heartbeat timed out.
    *
-   * @param numbers the affected requests; empty if the group has no record of any permit of the process
+   * @param numbers the affected requests; empty if the group has no record of any permit of the
+   *     process
    */
   record PermitsRevoked(Holder holder, List<Long> numbers) implements Applied {}
 
@@ -161,7 +191,9 @@ public sealed interface Applied {
     STILL_OPEN,
     /** The run cannot be deleted, because its parent is open. */
     AWAITED,
-    /** The run cannot be deleted, because the latest run of its ID finds its children through it. */
+    /**
+     * The run cannot be deleted, because the latest run of its ID finds its children through it.
+     */
     HOLDS_CHILDREN,
     /** The run's inbox is full. */
     FULL,
@@ -186,11 +218,16 @@ public sealed interface Applied {
    *
    * @param term the term of the entry that ended the run
    * @param durationMs how long the run was open, on the group's clock
-   * @param release the release of the service whose code ended the run; empty if no code did, or if it is unknown
+   * @param release the release of the service whose code ended the run; empty if no code did, or if
+   *     it is unknown
    */
-  record Ended(RunInfo info, RunStatus status, Result result, long term, long durationMs, String release) implements Applied {}
+  record Ended(
+      RunInfo info, RunStatus status, Result result, long term, long durationMs, String release)
+      implements Applied {}
 
-  /** A run went to sleep: it needs no threads until {@code wakeMs} or until a command changes it. */
+  /**
+   * A run went to sleep: it needs no threads until {@code wakeMs} or until a command changes it.
+   */
   record FellAsleep(RunInfo info, long wakeMs) implements Applied {}
 
   /** A sleeping run was woken and needs threads again. Precedes the event that woke it. */
@@ -198,7 +235,10 @@ public sealed interface Applied {
 
   /** Why a checkpoint or intent was rejected. */
   enum RejectionReason {
-    /** The command was computed in a term other than its entry's, or by a process that no longer owns the run. */
+    /**
+     * The command was computed in a term other than its entry's, or by a process that no longer
+     * owns the run.
+     */
     FENCE,
     /** The command does not continue the journal. */
     CHAIN,

@@ -6,8 +6,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Identifies a branch within its run by the forks that lead to it. The main branch has the empty path. A path does not
- * depend on thread scheduling.
+ * Identifies a branch within its run by the forks that lead to it. The main branch has the empty
+ * path. A path does not depend on thread scheduling.
  */
 public record BranchPath(List<Fork> path) implements Comparable<BranchPath> {
   /** The branch in which a run starts. */
@@ -39,7 +39,10 @@ public record BranchPath(List<Fork> path) implements Comparable<BranchPath> {
     return new BranchPath(longer);
   }
 
-  /** Returns the string form: empty for the main branch, otherwise {@code position.child.} for each step. */
+  /**
+   * Returns the string form: empty for the main branch, otherwise {@code position.child.} for each
+   * step.
+   */
   public String label() {
     StringBuilder label = new StringBuilder();
     for (Fork fork : path) {

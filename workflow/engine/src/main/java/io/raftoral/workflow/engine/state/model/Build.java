@@ -15,16 +15,18 @@ import java.util.regex.Pattern;
 import java.util.zip.CRC32C;
 
 /**
- * The workflow code of one node. A node announces it as entries among its workflow types, under names that no type can
- * have, so that older releases replicate it without understanding it.
+ * The workflow code of one node. A node announces it as entries among its workflow types, under
+ * names that no type can have, so that older releases replicate it without understanding it.
  */
 public record Build(SortedMap<TypeVersion, Code> types) {
   /** Orders types by name, then by version. */
   public static final Comparator<TypeVersion> TYPE_ORDER =
       Comparator.comparing(TypeVersion::type).thenComparingInt(TypeVersion::version);
 
-  private static final Pattern CODE = Pattern.compile("#code ([0-9a-f]{8}) ([0-9a-f]{8}) (every|some) (.+)");
-  private static final Pattern MARKER = Pattern.compile("#marker (\\S+) ([0-9a-f]{8}) (.+)", Pattern.DOTALL);
+  private static final Pattern CODE =
+      Pattern.compile("#code ([0-9a-f]{8}) ([0-9a-f]{8}) (every|some) (.+)");
+  private static final Pattern MARKER =
+      Pattern.compile("#marker (\\S+) ([0-9a-f]{8}) (.+)", Pattern.DOTALL);
 
   /**
    * The code of one version of a workflow type.
@@ -34,12 +36,16 @@ public record Build(SortedMap<TypeVersion, Code> types) {
    * @param limited whether only some nodes need to have it
    * @param markers the newest version of each constant change ID
    */
-  public record Code(int fingerprint, int signature, boolean limited, SortedMap<String, Integer> markers) {
+  public record Code(
+      int fingerprint, int signature, boolean limited, SortedMap<String, Integer> markers) {
     /** The code of a type on a node whose release announces no builds. */
     public static final Code UNKNOWN = new Code(0, 0, false, Collections.emptySortedMap());
   }
 
-  /** Reads the build from an announcement. Ignores malformed entries, because the applier must not fail on them. */
+  /**
+   * Reads the build from an announcement. Ignores malformed entries, because the applier must not
+   * fail on them.
+   */
   public static Build fromAnnouncement(List<TypeVersion> announced) {
     SortedMap<TypeVersion, Code> types = new TreeMap<>(TYPE_ORDER);
     for (TypeVersion entry : announced) {
@@ -48,9 +54,14 @@ public record Build(SortedMap<TypeVersion, Code> types) {
       if (code.matches()) {
         types.put(
             new TypeVersion(code.group(4), entry.version()),
-            new Code(parse(code.group(1)), parse(code.group(2)), code.group(3).equals("some"), new TreeMap<>()));
+            new Code(
+                parse(code.group(1)),
+                parse(code.group(2)),
+                code.group(3).equals("some"),
+                new TreeMap<>()));
       } else if (marker.matches()) {
-        Code owner = types.getOrDefault(new TypeVersion(marker.group(1), entry.version()), Code.UNKNOWN);
+        Code owner =
+            types.getOrDefault(new TypeVersion(marker.group(1), entry.version()), Code.UNKNOWN);
         if (!owner.equals(Code.UNKNOWN)) {
           owner.markers().put(marker.group(3), parse(marker.group(2)));
         }
@@ -67,23 +78,31 @@ public record Build(SortedMap<TypeVersion, Code> types) {
     types.forEach(
         (type, code) -> {
           String nodes = code.limited ? "some" : "every";
-          String name = String.join(" ", "#code", hex(code.fingerprint), hex(code.signature), nodes, type.type());
+          String name =
+              String.join(
+                  " ", "#code", hex(code.fingerprint), hex(code.signature), nodes, type.type());
           entries.add(new TypeVersion(name, type.version()));
           for (Map.Entry<String, Integer> marker : code.markers.entrySet()) {
-            String markerName = String.join(" ", "#marker", type.type(), hex(marker.getValue()), marker.getKey());
+            String markerName =
+                String.join(" ", "#marker", type.type(), hex(marker.getValue()), marker.getKey());
             entries.add(new TypeVersion(markerName, type.version()));
           }
         });
     return entries;
   }
 
-  /** Identifies the build by its types and their fingerprints. Empty if the node's release announces no builds. */
+  /**
+   * Identifies the build by its types and their fingerprints. Empty if the node's release announces
+   * no builds.
+   */
   public String id() {
     if (types.containsValue(Code.UNKNOWN)) {
       return "";
     }
     StringBuilder text = new StringBuilder();
-    types.forEach((type, code) -> text.append(type.type() + " " + type.version() + " " + hex(code.fingerprint) + "\n"));
+    types.forEach(
+        (type, code) ->
+            text.append(type.type() + " " + type.version() + " " + hex(code.fingerprint) + "\n"));
     return hex(hash(text.toString()));
   }
 

@@ -43,7 +43,13 @@ public sealed interface Command {
       implements Command {
     /** Creates a start without a delay. */
     public Start(
-        long timeMs, String workflowId, String type, int version, byte[] input, long timeoutMs, Map<String, String> headers) {
+        long timeMs,
+        String workflowId,
+        String type,
+        int version,
+        byte[] input,
+        long timeoutMs,
+        Map<String, String> headers) {
       this(timeMs, workflowId, type, version, input, timeoutMs, headers, 0);
     }
 
@@ -54,13 +60,15 @@ public sealed interface Command {
   }
 
   /**
-   * Starts a run with options: an ID reuse policy that may replace a finished run, an initial signal, and a queue.
+   * Starts a run with options: an ID reuse policy that may replace a finished run, an initial
+   * signal, and a queue.
    *
    * @param requestId deduplicates retries
    * @param signal the signal's name; empty for none
    * @param value the signal's value as JSON; must not be modified
    * @param strict see {@link Signal}
-   * @param queue the queue in which the run waits; null if it starts immediately, and always before format 3
+   * @param queue the queue in which the run waits; null if it starts immediately, and always before
+   *     format 3
    * @param validated see {@link Signal}
    */
   record StartWithOptions(
@@ -75,12 +83,19 @@ public sealed interface Command {
       implements Command {
     /** Creates a start whose signal is not validated. */
     public StartWithOptions(
-        Start start, String requestId, IdReuse reuse, String signal, byte[] value, boolean strict, @Nullable QueueEntry queue) {
+        Start start,
+        String requestId,
+        IdReuse reuse,
+        String signal,
+        byte[] value,
+        boolean strict,
+        @Nullable QueueEntry queue) {
       this(start, requestId, reuse, signal, value, strict, queue, false);
     }
 
     /** Creates a start without a queue, with a signal that is not strict. */
-    public StartWithOptions(Start start, String requestId, IdReuse reuse, String signal, byte[] value) {
+    public StartWithOptions(
+        Start start, String requestId, IdReuse reuse, String signal, byte[] value) {
       this(start, requestId, reuse, signal, value, false, null);
     }
 
@@ -96,11 +111,12 @@ public sealed interface Command {
    * @param requestId deduplicates retries
    * @param value JSON; must not be modified
    * @param update whether a client waits for the run's response
-   * @param run the target run, or {@link #ANY_RUN}; the command has no effect if a restart or a new start has replaced
-   *     that run
+   * @param run the target run, or {@link #ANY_RUN}; the command has no effect if a restart or a new
+   *     start has replaced that run
    * @param strict whether the run ignores a value with a field that its type does not declare
    * @param requester the requester; empty if it is not to be recorded
-   * @param validated whether the accepting node could decode the value; always false before format 4
+   * @param validated whether the accepting node could decode the value; always false before format
+   *     4
    */
   record Signal(
       long timeMs,
@@ -116,12 +132,26 @@ public sealed interface Command {
       implements Command {
     /** Creates a signal that is not validated. */
     public Signal(
-        long timeMs, String workflowId, String requestId, String name, byte[] value, boolean update, long run, boolean strict, String requester) {
+        long timeMs,
+        String workflowId,
+        String requestId,
+        String name,
+        byte[] value,
+        boolean update,
+        long run,
+        boolean strict,
+        String requester) {
       this(timeMs, workflowId, requestId, name, value, update, run, strict, requester, false);
     }
 
     /** Creates a signal for the current run of the ID. */
-    public Signal(long timeMs, String workflowId, String requestId, String name, byte[] value, boolean update) {
+    public Signal(
+        long timeMs,
+        String workflowId,
+        String requestId,
+        String name,
+        byte[] value,
+        boolean update) {
       this(timeMs, workflowId, requestId, name, value, update, ANY_RUN, false, "", false);
     }
   }
@@ -131,34 +161,50 @@ public sealed interface Command {
    *
    * @param run the target run; see {@link Signal}
    */
-  record Cancel(long timeMs, String workflowId, String requestId, String reason, boolean terminate, long run, String requester)
+  record Cancel(
+      long timeMs,
+      String workflowId,
+      String requestId,
+      String reason,
+      boolean terminate,
+      long run,
+      String requester)
       implements Command {
     /** Creates a request for the current run of the ID. */
-    public Cancel(long timeMs, String workflowId, String requestId, String reason, boolean terminate) {
+    public Cancel(
+        long timeMs, String workflowId, String requestId, String reason, boolean terminate) {
       this(timeMs, workflowId, requestId, reason, terminate, ANY_RUN, "");
     }
   }
 
   /**
-   * Times out a run that has passed its deadline. If {@code compensate} is set, the run is cancelled instead, so that it can
-   * compensate.
+   * Times out a run that has passed its deadline. If {@code compensate} is set, the run is
+   * cancelled instead, so that it can compensate.
    *
-   * @param epoch the {@link Author#epoch} under which this was decided; under another owner the run may have started
-   *     work that needs compensation. 0 in older formats
+   * @param epoch the {@link Author#epoch} under which this was decided; under another owner the run
+   *     may have started work that needs compensation. 0 in older formats
    */
-  record Expire(long timeMs, long run, int slot, boolean compensate, long epoch) implements Command {}
+  record Expire(long timeMs, long run, int slot, boolean compensate, long epoch)
+      implements Command {}
 
   /**
    * Assigns slots to processes.
    *
-   * @param baseVersion the table version on which the change is based; slots that have changed since then keep their owners
+   * @param baseVersion the table version on which the change is based; slots that have changed
+   *     since then keep their owners
    * @param types the types that get dedicated slots, if they have none yet
    * @param marked replaces {@link OwnerTable#marked}; null leaves it unchanged. Needs format 4
    */
-  record AssignSlots(long timeMs, long baseVersion, List<AssignSlots.Assignment> assignments, List<TypeVersion> types, @Nullable BitSet marked)
+  record AssignSlots(
+      long timeMs,
+      long baseVersion,
+      List<AssignSlots.Assignment> assignments,
+      List<TypeVersion> types,
+      @Nullable BitSet marked)
       implements Command {
     /** Creates a command that leaves the marked slots unchanged. */
-    public AssignSlots(long timeMs, long from, List<AssignSlots.Assignment> parts, List<TypeVersion> types) {
+    public AssignSlots(
+        long timeMs, long from, List<AssignSlots.Assignment> parts, List<TypeVersion> types) {
       this(timeMs, from, parts, types, null);
     }
 
@@ -188,29 +234,52 @@ public sealed interface Command {
    * @param outcomes the encoded outcomes, at least one
    */
   record Checkpoint(
-      long timeMs, long run, int slot, BranchPath branch, Author author, long base, long first, List<ByteString> outcomes)
+      long timeMs,
+      long run,
+      int slot,
+      BranchPath branch,
+      Author author,
+      long base,
+      long first,
+      List<ByteString> outcomes)
       implements Command {}
 
   /**
-   * Puts a run to sleep because all of its branches are in long waits. No node needs threads for it until a command
-   * changes or wakes it.
+   * Puts a run to sleep because all of its branches are in long waits. No node needs threads for it
+   * until a command changes or wakes it.
    *
    * @param epoch the epoch under which the run was seen waiting
    * @param revision the run's revision at that time; the run stays awake if it has changed since
    * @param wakeMs when to wake the run; {@link RunHead#NEVER} if it is not waiting for a time
-   * @param activities what the branches are waiting for, truncated if there are many; empty in format 1
+   * @param activities what the branches are waiting for, truncated if there are many; empty in
+   *     format 1
    * @param holder the process that saw the run waiting
-   * @param permitRequests the numbers of that process's permit requests for the run's effects; the run stays awake unless all
-   *     are still pending
+   * @param permitRequests the numbers of that process's permit requests for the run's effects; the
+   *     run stays awake unless all are still pending
    */
   record Sleep(
-      long timeMs, long run, int slot, long epoch, long revision, long wakeMs, List<RunActivity> activities, Holder holder, List<Long> permitRequests)
+      long timeMs,
+      long run,
+      int slot,
+      long epoch,
+      long revision,
+      long wakeMs,
+      List<RunActivity> activities,
+      Holder holder,
+      List<Long> permitRequests)
       implements Command {
     /** Creates the command for a run without pending permit requests. */
-    public Sleep(long timeMs, long run, int slot, long term, long revision, long wakeMs, List<RunActivity> activities) {
+    public Sleep(
+        long timeMs,
+        long run,
+        int slot,
+        long term,
+        long revision,
+        long wakeMs,
+        List<RunActivity> activities) {
       this(timeMs, run, slot, term, revision, wakeMs, activities, Holder.NOBODY, List.of());
     }
-}
+  }
 
   /**
    * Removes finished runs with all their data, which frees their workflow IDs.
@@ -218,9 +287,11 @@ public sealed interface Command {
    * @param endedBeforeMs only runs that ended before this time on the group's clock are removed
    * @param keepAwaited whether to keep children of open parents; false in logs of older releases
    * @param runs a bounded batch, so that the command is applied quickly
-   * @param next the likely next batch, which nodes prefetch so that the applier does not wait for the disk
+   * @param next the likely next batch, which nodes prefetch so that the applier does not wait for
+   *     the disk
    */
-  record RemoveFinished(long timeMs, long endedBeforeMs, boolean keepAwaited, List<RunRef> runs, List<RunRef> next)
+  record RemoveFinished(
+      long timeMs, long endedBeforeMs, boolean keepAwaited, List<RunRef> runs, List<RunRef> next)
       implements Command {}
 
   /** Deletes one finished run, if it still exists and no other run needs it. Needs format 4. */
@@ -238,12 +309,14 @@ public sealed interface Command {
   /**
    * Restarts a workflow from a journal position, as a new run with the same ID.
    *
-   * @param sourceRun the number of the source run; the command has no effect if that is no longer the latest run
+   * @param sourceRun the number of the source run; the command has no effect if that is no longer
+   *     the latest run
    * @param version the type version of the new run
    * @param prefixes the journal prefixes to copy, the main branch first
-   * @param signals the signals that the source run received after that position or has not received yet
-   * @param signalCount the source run's signal count when it was read, or {@link #SOURCE_ENDED}; the command has no effect if this
-   *     has changed
+   * @param signals the signals that the source run received after that position or has not received
+   *     yet
+   * @param signalCount the source run's signal count when it was read, or {@link #SOURCE_ENDED};
+   *     the command has no effect if this has changed
    * @param input the source run's input, re-encrypted; empty to keep it. Needs format 4
    * @param startInput the same for the ID's first input, if the source run continues another run
    */
@@ -270,7 +343,18 @@ public sealed interface Command {
         List<InboxEntry> signals,
         long sent,
         String requestId) {
-      this(timeMs, workflowId, source, version, parts, signals, sent, requestId, "", Outcome.Reencrypted.UNCHANGED, Outcome.Reencrypted.UNCHANGED);
+      this(
+          timeMs,
+          workflowId,
+          source,
+          version,
+          parts,
+          signals,
+          sent,
+          requestId,
+          "",
+          Outcome.Reencrypted.UNCHANGED,
+          Outcome.Reencrypted.UNCHANGED);
     }
 
     /** The signal count of a source run that had ended, and so accepts no more signals. */
@@ -293,11 +377,24 @@ public sealed interface Command {
    * @param first the position of the first attempt
    * @param json must not be modified
    */
-  record Progress(long timeMs, long run, int slot, BranchPath branch, long epoch, long position, long first, byte[] json)
+  record Progress(
+      long timeMs,
+      long run,
+      int slot,
+      BranchPath branch,
+      long epoch,
+      long position,
+      long first,
+      byte[] json)
       implements Command {}
 
-  /** Records that a node's replica of a run diverged from the journal. The run may be open or finished. */
-  record Diverged(long timeMs, String workflowId, long run, RunDivergence divergence, String requestId) implements Command {}
+  /**
+   * Records that a node's replica of a run diverged from the journal. The run may be open or
+   * finished.
+   */
+  record Diverged(
+      long timeMs, String workflowId, long run, RunDivergence divergence, String requestId)
+      implements Command {}
 
   /** Announces the workflow types that a node can execute. */
   record Announce(long timeMs, NodeTypes node, String requestId) implements Command {}
@@ -325,7 +422,8 @@ public sealed interface Command {
   }
 
   /**
-   * Raises the group's {@link Format}, after which the log and the state may use its features. Never lowers it.
+   * Raises the group's {@link Format}, after which the log and the state may use its features.
+   * Never lowers it.
    *
    * @param clusterId becomes the cluster's ID, unless it already has one
    */
@@ -335,9 +433,12 @@ public sealed interface Command {
    * Creates or replaces a schedule.
    *
    * @param replace whether to replace an existing schedule with this ID; false before format 3
-   * @param expectedRevision the revision that the schedule must still have; empty for any, and always before format 3
+   * @param expectedRevision the revision that the schedule must still have; empty for any, and
+   *     always before format 3
    */
-  record CreateSchedule(long timeMs, Schedule schedule, String requestId, boolean replace, String expectedRevision) implements Command {
+  record CreateSchedule(
+      long timeMs, Schedule schedule, String requestId, boolean replace, String expectedRevision)
+      implements Command {
     /** Creates a command that does not replace an existing schedule. */
     public CreateSchedule(long timeMs, Schedule schedule, String requestId) {
       this(timeMs, schedule, requestId, false, "");
@@ -350,10 +451,18 @@ public sealed interface Command {
    * @param nextMs the next due time of a resumed schedule; {@link Schedule#NEVER} if there is none
    * @param timesMs the times to backfill
    * @param version the type version to start; 0 leaves it unchanged
-   * @param expectedRevision the revision that the schedule must still have; empty for any, and always before format 3
+   * @param expectedRevision the revision that the schedule must still have; empty for any, and
+   *     always before format 3
    */
   record ChangeSchedule(
-      long timeMs, String id, String requestId, ScheduleAction action, long nextMs, List<Long> timesMs, int version, String expectedRevision)
+      long timeMs,
+      String id,
+      String requestId,
+      ScheduleAction action,
+      long nextMs,
+      List<Long> timesMs,
+      int version,
+      String expectedRevision)
       implements Command {}
 
   /** The operation of a {@link ChangeSchedule}. */
@@ -368,11 +477,12 @@ public sealed interface Command {
    * Fires a schedule that is due.
    *
    * @param nextMs the next due time; {@link Schedule#NEVER} if there is none
-   * @param passedMs the last due time before {@code nextMs}; equals {@code dueMs} unless further times were missed
-   *     beyond the catch-up window
+   * @param passedMs the last due time before {@code nextMs}; equals {@code dueMs} unless further
+   *     times were missed beyond the catch-up window
    * @param missedCount the number of those further missed times
    */
-  record ScheduleDue(long timeMs, String id, long dueMs, long nextMs, int version, long passedMs, long missedCount)
+  record ScheduleDue(
+      long timeMs, String id, long dueMs, long nextMs, int version, long passedMs, long missedCount)
       implements Command {
     /** Creates the command for a schedule without further missed times. */
     public ScheduleDue(long timeMs, String id, long dueMs, long nextMs, int version) {
@@ -381,7 +491,8 @@ public sealed interface Command {
   }
 
   /**
-   * Moves a schedule's due time from {@code dueMs} to {@code nextMs}, because the rules of its time zone have changed.
+   * Moves a schedule's due time from {@code dueMs} to {@code nextMs}, because the rules of its time
+   * zone have changed.
    */
   record RetimeSchedule(long timeMs, String id, long dueMs, long nextMs) implements Command {}
 
@@ -400,18 +511,28 @@ public sealed interface Command {
    * @param number the process's sequence number for the request
    * @param released the permits to release first
    */
-  record RequestPermit(long timeMs, Holder holder, long number, QueueEntry entry, RunRef run, String effect, List<Long> released) implements Command {}
+  record RequestPermit(
+      long timeMs,
+      Holder holder,
+      long number,
+      QueueEntry entry,
+      RunRef run,
+      String effect,
+      List<Long> released)
+      implements Command {}
 
   /** Releases the permits of side effects that have returned or will not run. */
   record ReleasePermits(long timeMs, Holder holder, List<Long> numbers) implements Command {}
 
   /**
-   * Records which side effect last used a cached permit that a process passes between its effects. Also applies to a
-   * pending permit request.
+   * Records which side effect last used a cached permit that a process passes between its effects.
+   * Also applies to a pending permit request.
    *
    * @param transfers how often the permit has been passed on since it was granted
    */
-  record TransferPermit(long timeMs, Holder holder, long number, RunRef run, String effect, long transfers) implements Command {}
+  record TransferPermit(
+      long timeMs, Holder holder, long number, RunRef run, String effect, long transfers)
+      implements Command {}
 
   /** The heartbeat of a process that holds permits. */
   record RenewPermits(long timeMs, Holder holder) implements Command {}
@@ -420,5 +541,7 @@ public sealed interface Command {
   record RevokePermits(long timeMs, List<Holder> holders) implements Command {}
 
   /** Records that an at-most-once effect is about to run. */
-  record Intent(long timeMs, long run, int slot, BranchPath branch, Author author, long base, long position) implements Command {}
+  record Intent(
+      long timeMs, long run, int slot, BranchPath branch, Author author, long base, long position)
+      implements Command {}
 }

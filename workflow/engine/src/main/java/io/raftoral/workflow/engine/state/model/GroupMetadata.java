@@ -18,36 +18,63 @@ import org.jspecify.annotations.Nullable;
  * @param clusterId distinguishes the cluster from others with the same name; empty in format 1
  */
 public record GroupMetadata(
-    int format, SnapshotMetadata applied, long clockMs, long nextRun, long openRuns, long endedRuns, long asleepRuns,
+    int format,
+    SnapshotMetadata applied,
+    long clockMs,
+    long nextRun,
+    long openRuns,
+    long endedRuns,
+    long asleepRuns,
     String clusterId) {
-  public static final GroupMetadata EMPTY = new GroupMetadata(Format.FIRST, SnapshotMetadata.EMPTY, 0, 1, 0, 0, 0, "");
+  public static final GroupMetadata EMPTY =
+      new GroupMetadata(Format.FIRST, SnapshotMetadata.EMPTY, 0, 1, 0, 0, 0, "");
 
   public GroupMetadata withApplied(SnapshotMetadata changed) {
-    return new GroupMetadata(format, changed, clockMs, nextRun, openRuns, endedRuns, asleepRuns, clusterId);
+    return new GroupMetadata(
+        format, changed, clockMs, nextRun, openRuns, endedRuns, asleepRuns, clusterId);
   }
 
-  /** Advances the group's clock, which stays monotonic even if leaders' clocks differ or go backwards. */
+  /**
+   * Advances the group's clock, which stays monotonic even if leaders' clocks differ or go
+   * backwards.
+   */
   public GroupMetadata withClockAdvanced(long timeMs) {
     return timeMs <= clockMs
         ? this
-        : new GroupMetadata(format, applied, timeMs, nextRun, openRuns, endedRuns, asleepRuns, clusterId);
+        : new GroupMetadata(
+            format, applied, timeMs, nextRun, openRuns, endedRuns, asleepRuns, clusterId);
   }
 
   /** Counts a new open run, which takes the next run number. */
   public GroupMetadata withRunStarted() {
-    return new GroupMetadata(format, applied, clockMs, nextRun + 1, openRuns + 1, endedRuns, asleepRuns, clusterId);
+    return new GroupMetadata(
+        format, applied, clockMs, nextRun + 1, openRuns + 1, endedRuns, asleepRuns, clusterId);
   }
 
   /** Adds these differences to the run counts. */
   public GroupMetadata plusRuns(long open, long ended, long asleep) {
     return new GroupMetadata(
-        format, applied, clockMs, nextRun, openRuns + open, endedRuns + ended, asleepRuns + asleep, clusterId);
+        format,
+        applied,
+        clockMs,
+        nextRun,
+        openRuns + open,
+        endedRuns + ended,
+        asleepRuns + asleep,
+        clusterId);
   }
 
   /** Raises the format, and sets the cluster ID if there is none yet. */
   public GroupMetadata withFormat(int higher, String id) {
     return new GroupMetadata(
-        higher, applied, clockMs, nextRun, openRuns, endedRuns, asleepRuns, clusterId.isEmpty() ? id : clusterId);
+        higher,
+        applied,
+        clockMs,
+        nextRun,
+        openRuns,
+        endedRuns,
+        asleepRuns,
+        clusterId.isEmpty() ? id : clusterId);
   }
 
   /**

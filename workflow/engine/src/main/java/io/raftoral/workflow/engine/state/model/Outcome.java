@@ -16,9 +16,11 @@ public sealed interface Outcome {
   /**
    * Identifies the incarnation that computed an outcome.
    *
-   * @param epoch the epoch of the run's slot, or the leader's term if there is no owner table; at least 1
-   * @param incarnation the run's incarnation on that node, which changes when its threads are rebuilt. Only one
-   *     process executes a run in each epoch, so the pair is unique within the run
+   * @param epoch the epoch of the run's slot, or the leader's term if there is no owner table; at
+   *     least 1
+   * @param incarnation the run's incarnation on that node, which changes when its threads are
+   *     rebuilt. Only one process executes a run in each epoch, so the pair is unique within the
+   *     run
    */
   record Author(long epoch, long incarnation) {
     @Override
@@ -45,11 +47,18 @@ public sealed interface Outcome {
    * @param value JSON; must not be modified
    * @param update whether a client waits for the run's response
    * @param strict whether the run ignores a value with a field that its type does not declare
-   * @param validated whether the node that accepted the signal could decode it. Code that cannot must not ignore it
+   * @param validated whether the node that accepted the signal could decode it. Code that cannot
+   *     must not ignore it
    */
   @SuppressWarnings("ArrayRecordComponent") // never compared
   record InboxEntry(
-      long sequence, String requestId, String name, byte[] value, boolean update, boolean strict, boolean validated) {
+      long sequence,
+      String requestId,
+      String name,
+      byte[] value,
+      boolean update,
+      boolean strict,
+      boolean validated) {
     /** Returns a copy with another encoding of the same value. */
     public InboxEntry withValue(byte[] changed) {
       return new InboxEntry(sequence, requestId, name, changed, update, strict, validated);
@@ -70,7 +79,13 @@ public sealed interface Outcome {
    */
   @SuppressWarnings("ArrayRecordComponent") // never compared
   record ChildStart(
-      String workflowId, String type, int version, byte[] input, long timeoutMs, ParentClosePolicy onParentClose, @Nullable QueueEntry queue) {}
+      String workflowId,
+      String type,
+      int version,
+      byte[] input,
+      long timeoutMs,
+      ParentClosePolicy onParentClose,
+      @Nullable QueueEntry queue) {}
 
   /** A replicated variable was assigned. A failure means that the value was rejected. */
   record Assigned(String variable, Result result) implements Outcome {}
@@ -78,11 +93,12 @@ public sealed interface Outcome {
   /**
    * One attempt of a side effect finished.
    *
-   * @param arguments the {@linkplain ArgumentPrints#prints fingerprints} of its arguments;
-   *     {@link ArgumentPrints#UNKNOWN} if they were not recorded
-   * @param input the arguments as JSON, for display; {@link #NO_INPUT} unless the effect records them. Replicas do not
-   *     compare it
-   * @param counts the {@linkplain io.raftoral.workflow.EffectCounts counters} that it reported, sorted by name
+   * @param arguments the {@linkplain ArgumentPrints#prints fingerprints} of its arguments; {@link
+   *     ArgumentPrints#UNKNOWN} if they were not recorded
+   * @param input the arguments as JSON, for display; {@link #NO_INPUT} unless the effect records
+   *     them. Replicas do not compare it
+   * @param counts the {@linkplain io.raftoral.workflow.EffectCounts counters} that it reported,
+   *     sorted by name
    * @param handling null unless the attempt failed, and before format 4
    */
   @SuppressWarnings("ArrayRecordComponent") // never compared
@@ -99,7 +115,13 @@ public sealed interface Outcome {
     public static final byte[] NO_INPUT = {};
 
     /** Creates an attempt without a recorded failure handling. */
-    public EffectDone(String name, int attempt, Result result, byte[] arguments, byte[] input, Map<String, Long> counts) {
+    public EffectDone(
+        String name,
+        int attempt,
+        Result result,
+        byte[] arguments,
+        byte[] input,
+        Map<String, Long> counts) {
       this(name, attempt, result, arguments, input, counts, null);
     }
 
@@ -110,7 +132,8 @@ public sealed interface Outcome {
   }
 
   /**
-   * What the build that recorded a failed attempt decided. Replay follows it, even if the code has changed since.
+   * What the build that recorded a failed attempt decided. Replay follows it, even if the code has
+   * changed since.
    *
    * @param backoffMs the delay before the next attempt, or {@link #NO_RETRY}
    * @param deadlineMs the deadline for all attempts, on the group's clock, or {@link #NO_DEADLINE}
@@ -144,11 +167,15 @@ public sealed interface Outcome {
   /** A random UUID was generated. */
   record UuidDrawn(UUID uuid) implements Outcome {}
 
-  /** The journal is full. This operation was rejected, as is every later one except the end of the run. */
+  /**
+   * The journal is full. This operation was rejected, as is every later one except the end of the
+   * run.
+   */
   record LimitReached(String message) implements Outcome {}
 
   /**
-   * Replacements for stored values that a run hands to its continuation: the same values, encrypted with the current key. Needs format 4.
+   * Replacements for stored values that a run hands to its continuation: the same values, encrypted
+   * with the current key. Needs format 4.
    *
    * @param startInput replaces {@link RunInfo#startInput}, unless it is {@link #UNCHANGED}
    * @param signals values of pending signals by their inbox numbers, in ascending order
@@ -163,7 +190,9 @@ public sealed interface Outcome {
 
     /** Returns these replacements, or {@link #NONE} if there are none. */
     public static Reencrypted of(byte[] startInput, Map<Long, byte[]> signals) {
-      return startInput.length == 0 && signals.isEmpty() ? NONE : new Reencrypted(startInput, signals);
+      return startInput.length == 0 && signals.isEmpty()
+          ? NONE
+          : new Reencrypted(startInput, signals);
     }
   }
 
@@ -171,13 +200,20 @@ public sealed interface Outcome {
    * The run ended. This is always the last position of the main branch.
    *
    * @param nextVersion for continue-as-new, the type version of the next run
-   * @param release the release of the service whose code ended the run; empty if no code did, or if it is unknown
+   * @param release the release of the service whose code ended the run; empty if no code did, or if
+   *     it is unknown
    * @param transfersChildren for continue-as-new, whether the next run inherits the children
    * @param counts for continue-as-new, the effect counters of this run and its predecessors
    * @param reencrypted for continue-as-new, the inherited values that were encrypted with a new key
    */
   record Ended(
-      RunStatus status, Result result, int nextVersion, String release, boolean transfersChildren, Map<String, Long> counts, Reencrypted reencrypted)
+      RunStatus status,
+      Result result,
+      int nextVersion,
+      String release,
+      boolean transfersChildren,
+      Map<String, Long> counts,
+      Reencrypted reencrypted)
       implements Outcome {
     /** The {@code nextVersion} that keeps the run's current version. */
     public static final int SAME_VERSION = 0;
@@ -192,19 +228,28 @@ public sealed interface Outcome {
 
     /** Returns the end of a run that continues as new with this input. */
     public static Ended continued(byte[] input, boolean handsOnChildren) {
-      return new Ended(RunStatus.CONTINUED_AS_NEW, new Result.Value(input), SAME_VERSION, "", handsOnChildren, Map.of(), Reencrypted.NONE);
+      return new Ended(
+          RunStatus.CONTINUED_AS_NEW,
+          new Result.Value(input),
+          SAME_VERSION,
+          "",
+          handsOnChildren,
+          Map.of(),
+          Reencrypted.NONE);
     }
 
     /** Returns the end of a run whose code returned or threw. */
     public static Ended of(Result result) {
-      return new Ended(result instanceof Result.Value ? RunStatus.COMPLETED : RunStatus.FAILED, result);
+      return new Ended(
+          result instanceof Result.Value ? RunStatus.COMPLETED : RunStatus.FAILED, result);
     }
   }
 
   /**
    * A signal or update was taken from the inbox.
    *
-   * @param decodeError why the run could not decode the signal and therefore ignored it; empty if it was decoded
+   * @param decodeError why the run could not decode the signal and therefore ignored it; empty if
+   *     it was decoded
    */
   record Received(InboxEntry entry, String decodeError) implements Outcome {
     /** Creates the outcome for a signal that was decoded. */
@@ -236,8 +281,8 @@ public sealed interface Outcome {
   record Forked(Join join, int children) implements Outcome {}
 
   /**
-   * The branches forked at the previous position were joined. {@code decidedBy} is the index of the branch that
-   * determined the result, or negative if all of them did.
+   * The branches forked at the previous position were joined. {@code decidedBy} is the index of the
+   * branch that determined the result, or negative if all of them did.
    */
   record Joined(int decidedBy) implements Outcome {}
 
@@ -249,9 +294,15 @@ public sealed interface Outcome {
 
   /** A child ended. */
   record ChildEnded(String workflowId, Result result, RunStatus status) implements Outcome {
-    /** A child that completed or failed, as its result says. Formats before the fourth record nothing else. */
+    /**
+     * A child that completed or failed, as its result says. Formats before the fourth record
+     * nothing else.
+     */
     public ChildEnded(String workflowId, Result result) {
-      this(workflowId, result, result instanceof Result.Value ? RunStatus.COMPLETED : RunStatus.FAILED);
+      this(
+          workflowId,
+          result,
+          result instanceof Result.Value ? RunStatus.COMPLETED : RunStatus.FAILED);
     }
   }
 
@@ -283,7 +334,10 @@ public sealed interface Outcome {
     };
   }
 
-  /** Returns the name of the variable, effect, computation, signal, child or change; empty for other outcomes. */
+  /**
+   * Returns the name of the variable, effect, computation, signal, child or change; empty for other
+   * outcomes.
+   */
   default String name() {
     return switch (this) {
       case Assigned a -> a.variable();
@@ -294,8 +348,18 @@ public sealed interface Outcome {
       case ChildStarted c -> c.start().workflowId();
       case ChildEnded c -> c.workflowId();
       case VersionMarked v -> v.changeId();
-      case TimerSet _, TimerFired _, TimeRead _, UuidDrawn _, LimitReached _, Ended _, Answered _, Cancelled _, Forked _,
-          Joined _, BranchEnded _ -> "";
+      case TimerSet _,
+          TimerFired _,
+          TimeRead _,
+          UuidDrawn _,
+          LimitReached _,
+          Ended _,
+          Answered _,
+          Cancelled _,
+          Forked _,
+          Joined _,
+          BranchEnded _ ->
+          "";
     };
   }
 }

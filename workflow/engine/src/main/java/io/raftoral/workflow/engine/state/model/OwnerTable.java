@@ -18,22 +18,25 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The immutable table that maps each slot to its owner and epoch. The epoch is the version of the table that assigned
- * the slot to that owner. A process's outcomes are accepted only under the slot's current epoch (rule <b>Fence</b>).
+ * The immutable table that maps each slot to its owner and epoch. The epoch is the version of the
+ * table that assigned the slot to that owner. A process's outcomes are accepted only under the
+ * slot's current epoch (rule <b>Fence</b>).
  *
- * <p>A slot belongs to a process, not to a node (rule <b>One life</b>). A restarted node owns nothing, and commands
- * from its previous process generation can be distinguished from its own.
+ * <p>A slot belongs to a process, not to a node (rule <b>One life</b>). A restarted node owns
+ * nothing, and commands from its previous process generation can be distinguished from its own.
  *
- * <p>A type that not every node can execute has dedicated slots, which are assigned only to nodes that can. They are
- * numbered after the slots of workflow IDs and follow the same rules. A run keeps the slot in which it started
- * ({@link RunInfo#ownerSlot}).
+ * <p>A type that not every node can execute has dedicated slots, which are assigned only to nodes
+ * that can. They are numbered after the slots of workflow IDs and follow the same rules. A run
+ * keeps the slot in which it started ({@link RunInfo#ownerSlot}).
  *
- * <p>The version increases with every change and is at least the term of the entry that made the change. Versions can
- * therefore serve as fencing tokens, even in a group that used the leader's term as its token before it had a table.
+ * <p>The version increases with every change and is at least the term of the entry that made the
+ * change. Versions can therefore serve as fencing tokens, even in a group that used the leader's
+ * term as its token before it had a table.
  */
 public final class OwnerTable {
   /** The absence of a table: the leader executes all workflows. */
-  public static final OwnerTable NONE = new OwnerTable(0, new Holder[0], new long[0], List.of(), new BitSet());
+  public static final OwnerTable NONE =
+      new OwnerTable(0, new Holder[0], new long[0], List.of(), new BitSet());
 
   /** The number of slots for workflow IDs. */
   public static final int SLOTS = 4096;
@@ -41,7 +44,9 @@ public final class OwnerTable {
   /** The number of dedicated slots of a type that not every node can execute. */
   public static final int SLOTS_PER_TYPE = 16;
 
-  /** The maximum number of type versions with dedicated slots. Dedicated slots are never released. */
+  /**
+   * The maximum number of type versions with dedicated slots. Dedicated slots are never released.
+   */
   public static final int MAX_TYPES = 256;
 
   private final long version;
@@ -56,10 +61,14 @@ public final class OwnerTable {
   /** Never modified. */
   private final BitSet marked;
 
-  /** The slots of each process. Precomputed, because the leader needs them for every lease that it grants. */
+  /**
+   * The slots of each process. Precomputed, because the leader needs them for every lease that it
+   * grants.
+   */
   private final Map<Holder, BitSet> slots = new LinkedHashMap<>();
 
-  private OwnerTable(long version, Holder[] holders, long[] epochs, List<TypeVersion> types, BitSet marked) {
+  private OwnerTable(
+      long version, Holder[] holders, long[] epochs, List<TypeVersion> types, BitSet marked) {
     this.version = version;
     this.marked = marked;
     this.types = types;
@@ -75,7 +84,10 @@ public final class OwnerTable {
     return version > 0;
   }
 
-  /** Returns the version, which increases with every change of owners or types; 0 if there is no table. */
+  /**
+   * Returns the version, which increases with every change of owners or types; 0 if there is no
+   * table.
+   */
   public long version() {
     return version;
   }
@@ -85,9 +97,14 @@ public final class OwnerTable {
     return (BitSet) marked.clone();
   }
 
-  /** Returns the table with exactly these slots {@link #marked}. Its version is the same, because no owner changes. */
+  /**
+   * Returns the table with exactly these slots {@link #marked}. Its version is the same, because no
+   * owner changes.
+   */
   public OwnerTable withMarked(BitSet slots) {
-    return isInEffect() ? new OwnerTable(version, owners, epochs, types, slots.get(0, owners.length)) : this;
+    return isInEffect()
+        ? new OwnerTable(version, owners, epochs, types, slots.get(0, owners.length))
+        : this;
   }
 
   /** Returns the types that have dedicated slots. */
@@ -113,7 +130,9 @@ public final class OwnerTable {
 
   /** Returns the type to which a slot is dedicated; null if it is a slot for workflow IDs. */
   public @Nullable TypeVersion type(int slot) {
-    return slot < SLOTS || slot >= owners.length ? null : types.get((slot - SLOTS) / SLOTS_PER_TYPE);
+    return slot < SLOTS || slot >= owners.length
+        ? null
+        : types.get((slot - SLOTS) / SLOTS_PER_TYPE);
   }
 
   /** Returns the slot that determines the owner of a run that starts now. */
@@ -124,9 +143,9 @@ public final class OwnerTable {
   }
 
   /**
-   * Returns a slot's owner; {@link Holder#NOBODY} if no suitable node is up, and null if there is no table. A slot
-   * that exists only in a later table has no owner: a reader of the state may find a run in it before this node has
-   * been notified of that table.
+   * Returns a slot's owner; {@link Holder#NOBODY} if no suitable node is up, and null if there is
+   * no table. A slot that exists only in a later table has no owner: a reader of the state may find
+   * a run in it before this node has been notified of that table.
    */
   public @Nullable Holder owner(int slot) {
     return !isInEffect() ? null : slot < owners.length ? owners[slot] : Holder.NOBODY;
@@ -165,11 +184,13 @@ public final class OwnerTable {
    * Returns the table with these assignments applied.
    *
    * @param assignments the assignments; those for the first table must cover every slot
-   * @param baseVersion the version on which the change is based; slots that have changed since then keep their owners
+   * @param baseVersion the version on which the change is based; slots that have changed since then
+   *     keep their owners
    * @param term the term of the entry that contains the change
    * @return this table if nothing changes
    */
-  public OwnerTable withAssignments(List<Command.AssignSlots.Assignment> assignments, long baseVersion, long term) {
+  public OwnerTable withAssignments(
+      List<Command.AssignSlots.Assignment> assignments, long baseVersion, long term) {
     long next = Math.max(version + 1, term);
     Holder[] changedHolders = isInEffect() ? owners.clone() : new Holder[SLOTS];
     long[] changedEpochs = isInEffect() ? epochs.clone() : new long[SLOTS];
@@ -186,11 +207,14 @@ public final class OwnerTable {
       }
     }
     boolean whole = isInEffect() || Arrays.stream(changedHolders).noneMatch(Objects::isNull);
-    return changed && whole ? new OwnerTable(next, changedHolders, changedEpochs, types, marked) : this;
+    return changed && whole
+        ? new OwnerTable(next, changedHolders, changedEpochs, types, marked)
+        : this;
   }
 
   /**
-   * Returns the table with dedicated slots for these types, up to {@link #MAX_TYPES}. The new slots have no owner.
+   * Returns the table with dedicated slots for these types, up to {@link #MAX_TYPES}. The new slots
+   * have no owner.
    *
    * @param term the term of the entry that contains the change
    * @return this table if nothing changes
@@ -215,20 +239,26 @@ public final class OwnerTable {
   }
 
   /**
-   * Returns the table for a cluster that is restored from a backup. The version skips {@code gap}, so that its fencing
-   * tokens exceed any that the old cluster may have issued after the backup.
+   * Returns the table for a cluster that is restored from a backup. The version skips {@code gap},
+   * so that its fencing tokens exceed any that the old cluster may have issued after the backup.
    */
   public OwnerTable forRestoredCluster(long gap) {
     return isInEffect() ? new OwnerTable(version + gap, owners, epochs, types, new BitSet()) : this;
   }
 
-  // ------------------------------------------------------------------------------------------ serialization
+  // ------------------------------------------------------------------------------------------
+  // serialization
 
   public WorkflowProto.Owners encode() {
     List<Holder> distinct = new ArrayList<>(owners());
     WorkflowProto.Owners.Builder out = WorkflowProto.Owners.newBuilder().setVersion(version);
     distinct.forEach(holder -> out.addHolders(holder.encode()));
-    types.forEach(type -> out.addTypes(WorkflowProto.TypeVersion.newBuilder().setType(type.type()).setVersion(type.version())));
+    types.forEach(
+        type ->
+            out.addTypes(
+                WorkflowProto.TypeVersion.newBuilder()
+                    .setType(type.type())
+                    .setVersion(type.version())));
     out.setMarked(ByteString.copyFrom(marked.toByteArray()));
     int from = 0;
     while (from < owners.length) {
@@ -247,7 +277,10 @@ public final class OwnerTable {
   }
 
   public static OwnerTable decode(WorkflowProto.Owners in) {
-    List<TypeVersion> types = in.getTypesList().stream().map(type -> new TypeVersion(type.getType(), type.getVersion())).toList();
+    List<TypeVersion> types =
+        in.getTypesList().stream()
+            .map(type -> new TypeVersion(type.getType(), type.getVersion()))
+            .toList();
     int slots = SLOTS + types.size() * SLOTS_PER_TYPE;
     Holder[] holders = new Holder[slots];
     long[] epochs = new long[slots];
@@ -260,9 +293,11 @@ public final class OwnerTable {
       from = to;
     }
     if (from != slots) {
-      throw new IllegalStateException("the table of owners names " + from + " of " + slots + " slots; the state is damaged");
+      throw new IllegalStateException(
+          "the table of owners names " + from + " of " + slots + " slots; the state is damaged");
     }
-    return new OwnerTable(in.getVersion(), holders, epochs, types, BitSet.valueOf(in.getMarked().toByteArray()));
+    return new OwnerTable(
+        in.getVersion(), holders, epochs, types, BitSet.valueOf(in.getMarked().toByteArray()));
   }
 
   @Override

@@ -4,14 +4,17 @@ import io.raftoral.proto.v1.WorkflowProto;
 import io.raftoral.workflow.QueueDescription;
 
 /**
- * Counts a queue's starts in a sliding window of one-second buckets on the group's clock. Buckets expire on access, so
- * no command is needed to age them.
+ * Counts a queue's starts in a sliding window of one-second buckets on the group's clock. Buckets
+ * expire on access, so no command is needed to age them.
  */
 public final class RecentStarts {
   private static final long SECOND_MS = 1_000;
   private static final int SECONDS = (int) QueueDescription.RATE_WINDOW.toSeconds();
 
-  /** Newest bucket first. Index 0 is the current {@link #second}, which is incomplete and excluded from the rate. */
+  /**
+   * Newest bucket first. Index 0 is the current {@link #second}, which is incomplete and excluded
+   * from the rate.
+   */
   private final long[] counts = new long[SECONDS + 1];
 
   private long second;
@@ -48,8 +51,8 @@ public final class RecentStarts {
   }
 
   /**
-   * Returns the mean rate over the complete seconds before {@code nowMs} during which the queue existed. This advances
-   * the window, so call it only on a copy of the replicated state.
+   * Returns the mean rate over the complete seconds before {@code nowMs} during which the queue
+   * existed. This advances the window, so call it only on a copy of the replicated state.
    */
   public double perSecond(long createdMs, long nowMs) {
     moveTo(nowMs);

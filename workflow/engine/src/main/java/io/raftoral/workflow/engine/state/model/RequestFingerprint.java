@@ -4,12 +4,13 @@ import io.raftoral.workflow.payload.Envelopes;
 import java.nio.charset.StandardCharsets;
 
 /**
- * A hash of a request's content, stored with its request ID to distinguish a retry from the reuse of the ID for a
- * different request.
+ * A hash of a request's content, stored with its request ID to distinguish a retry from the reuse
+ * of the ID for a different request.
  *
- * <p>The hash ignores the order of a value's JSON tokens, because sets and maps may be serialized in a different order
- * on a retry. It omits encrypted values, which differ every time. It also allows for a request that first reaches a
- * node that encrypts, and is retried on one that does not yet.
+ * <p>The hash ignores the order of a value's JSON tokens, because sets and maps may be serialized
+ * in a different order on a retry. It omits encrypted values, which differ every time. It also
+ * allows for a request that first reaches a node that encrypts, and is retried on one that does not
+ * yet.
  */
 public final class RequestFingerprint {
   /** The fingerprint of requests that were applied in an older format. It matches every request. */
@@ -19,8 +20,8 @@ public final class RequestFingerprint {
   private static final int MAX_HASHED_BYTES = 64 << 10;
 
   /**
-   * The bits of the value's hash, which are 0 if it is unknown. The higher bits hash the kind and name; the lowest bit
-   * is always set.
+   * The bits of the value's hash, which are 0 if it is unknown. The higher bits hash the kind and
+   * name; the lowest bit is always set.
    */
   private static final int VALUE_MASK = 0xFFFE;
 
@@ -31,7 +32,10 @@ public final class RequestFingerprint {
   /** Returns the fingerprint of a signal or update. */
   public static int of(boolean update, String name, byte[] value) {
     int what = hash(update ? "update" : "signal") + 31 * hash(name);
-    return withoutValue(what) | (Envelopes.isSealed(value) ? 0 : Math.max(2, foldTo16Bits(hashTokens(value)) & VALUE_MASK));
+    return withoutValue(what)
+        | (Envelopes.isSealed(value)
+            ? 0
+            : Math.max(2, foldTo16Bits(hashTokens(value)) & VALUE_MASK));
   }
 
   /** Returns the fingerprint of a request that is identified by its kind alone. */
@@ -39,7 +43,9 @@ public final class RequestFingerprint {
     return withoutValue(hash(kind));
   }
 
-  /** Whether two fingerprints belong to different requests, judging by the parts that both contain. */
+  /**
+   * Whether two fingerprints belong to different requests, judging by the parts that both contain.
+   */
   public static boolean differ(int one, int other) {
     boolean values = (one & VALUE_MASK) != 0 && (other & VALUE_MASK) != 0;
     return one != UNKNOWN && other != UNKNOWN && ((one ^ other) & (values ? ~0 : ~VALUE_MASK)) != 0;

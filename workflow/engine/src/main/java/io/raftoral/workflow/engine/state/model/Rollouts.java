@@ -14,13 +14,15 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The replicated record of completed rollouts: since when all members have continuously had each fingerprint and each
- * version marker. Members that are down count. Members that have never announced a build do not, and neither do those
- * that lack the workflow type altogether, because they cannot execute its runs.
+ * The replicated record of completed rollouts: since when all members have continuously had each
+ * fingerprint and each version marker. Members that are down count. Members that have never
+ * announced a build do not, and neither do those that lack the workflow type altogether, because
+ * they cannot execute its runs.
  *
- * <p>Journal entries already carry the group clock at which they were applied. That clock never decreases, so comparing
- * it with a {@link Since} shows whether an entry was applied after a rollout completed, at no cost per entry. When a
- * rollback interrupts a rollout, its {@code Since} is dropped, and the next one is later. Instances are immutable.
+ * <p>Journal entries already carry the group clock at which they were applied. That clock never
+ * decreases, so comparing it with a {@link Since} shows whether an entry was applied after a
+ * rollout completed, at no cost per entry. When a rollback interrupts a rollout, its {@code Since}
+ * is dropped, and the next one is later. Instances are immutable.
  *
  * @param builds the IDs of the most recent builds that were deployed on all members, newest last
  */
@@ -41,7 +43,10 @@ public record Rollouts(SortedMap<TypeVersion, TypeRollout> types, List<String> b
     /** Precedes every run. */
     public static final Since ALWAYS = new Since(0, 0);
 
-    /** Whether an event of a run is certain to be later. An event in the same millisecond may have been earlier. */
+    /**
+     * Whether an event of a run is certain to be later. An event in the same millisecond may have
+     * been earlier.
+     */
     public boolean precedes(long run, long eventMs) {
       return run >= firstRun || eventMs > timeMs;
     }
@@ -54,7 +59,9 @@ public record Rollouts(SortedMap<TypeVersion, TypeRollout> types, List<String> b
    * @param markers by change ID, since when all members have had at least each version
    */
   public record TypeRollout(
-      int fingerprint, @Nullable Since codeSince, SortedMap<String, NavigableMap<Integer, Since>> markers) {
+      int fingerprint,
+      @Nullable Since codeSince,
+      SortedMap<String, NavigableMap<Integer, Since>> markers) {
     private static final TypeRollout NONE = new TypeRollout(0, null, Collections.emptySortedMap());
 
     private TypeRollout update(List<Build.Code> members, Since now, Since newMarkers) {
@@ -63,11 +70,13 @@ public record Rollouts(SortedMap<TypeVersion, TypeRollout> types, List<String> b
       Set<String> ids = new TreeSet<>(markers.keySet());
       ids.addAll(first.markers().keySet());
       for (String id : ids) {
-        int common = members.stream().mapToInt(code -> code.markers().getOrDefault(id, 0)).min().orElse(0);
+        int common =
+            members.stream().mapToInt(code -> code.markers().getOrDefault(id, 0)).min().orElse(0);
         if (common == 0) {
           active.remove(id);
         } else {
-          NavigableMap<Integer, Since> before = markers.getOrDefault(id, Collections.emptyNavigableMap());
+          NavigableMap<Integer, Since> before =
+              markers.getOrDefault(id, Collections.emptyNavigableMap());
           NavigableMap<Integer, Since> after = new TreeMap<>(before.headMap(common, false));
           Map.Entry<Integer, Since> covering = before.ceilingEntry(common);
           after.put(common, covering == null ? newMarkers : covering.getValue());
@@ -90,7 +99,8 @@ public record Rollouts(SortedMap<TypeVersion, TypeRollout> types, List<String> b
   /**
    * Returns the record after the members or their builds have changed.
    *
-   * @param members the builds of the members that have announced one, in the order of their node IDs
+   * @param members the builds of the members that have announced one, in the order of their node
+   *     IDs
    * @param newMarkers since when the markers count that all members have for the first time
    */
   public Rollouts update(List<Build> members, Since now, Since newMarkers) {
@@ -102,12 +112,18 @@ public record Rollouts(SortedMap<TypeVersion, TypeRollout> types, List<String> b
     }
     boolean complete =
         updated.entrySet().stream()
-            .allMatch(type -> type.getValue().codeSince != null && isOnAllNodesThatNeedIt(type.getKey(), members));
+            .allMatch(
+                type ->
+                    type.getValue().codeSince != null
+                        && isOnAllNodesThatNeedIt(type.getKey(), members));
     return new Rollouts(updated, complete ? buildsWith(members) : builds);
   }
 
   private static List<Build.Code> codeOf(TypeVersion type, List<Build> members) {
-    return members.stream().map(member -> member.types().get(type)).filter(Objects::nonNull).toList();
+    return members.stream()
+        .map(member -> member.types().get(type))
+        .filter(Objects::nonNull)
+        .toList();
   }
 
   private static boolean isOnAllNodesThatNeedIt(TypeVersion type, List<Build> members) {
@@ -117,10 +133,13 @@ public record Rollouts(SortedMap<TypeVersion, TypeRollout> types, List<String> b
 
   /** Members with different limited types have different builds, so one rollout may add several. */
   private List<String> buildsWith(List<Build> members) {
-    List<String> current = members.stream().map(Build::id).filter(id -> !id.isEmpty()).distinct().toList();
+    List<String> current =
+        members.stream().map(Build::id).filter(id -> !id.isEmpty()).distinct().toList();
     List<String> all = new ArrayList<>(builds);
     all.removeAll(current);
     all.addAll(current);
-    return List.copyOf(all.subList(Math.max(0, all.size() - MAX_BUILDS * Math.max(1, current.size())), all.size()));
+    return List.copyOf(
+        all.subList(
+            Math.max(0, all.size() - MAX_BUILDS * Math.max(1, current.size())), all.size()));
   }
 }

@@ -15,12 +15,12 @@ import org.jspecify.annotations.Nullable;
  * @param revision the number of changes applied to the run
  * @param wakeMs when to wake the run if it is sleeping, otherwise {@link #AWAKE}
  * @param requests its signal counts and cancellation state
- * @param activities what the branches of a sleeping run are waiting for, truncated if there are many; empty in format
- *     1
- * @param release the release of the service whose code ended the run; empty while it is open, if no code ended it, and
- *     before format 3
- * @param parkedWaiters the numbers of the queue positions that its side effects have kept since it went
- *     to sleep
+ * @param activities what the branches of a sleeping run are waiting for, truncated if there are
+ *     many; empty in format 1
+ * @param release the release of the service whose code ended the run; empty while it is open, if no
+ *     code ended it, and before format 3
+ * @param parkedWaiters the numbers of the queue positions that its side effects have kept since it
+ *     went to sleep
  */
 public record RunHead(
     RunStatus status,
@@ -40,7 +40,18 @@ public record RunHead(
   public static final long NEVER = Long.MAX_VALUE;
 
   /** The head of a newly started run. */
-  public static final RunHead NEW = new RunHead(RunStatus.RUNNING, 0, 0, BranchHead.EMPTY, 0, AWAKE, Requests.NONE, List.of(), "", List.of());
+  public static final RunHead NEW =
+      new RunHead(
+          RunStatus.RUNNING,
+          0,
+          0,
+          BranchHead.EMPTY,
+          0,
+          AWAKE,
+          Requests.NONE,
+          List.of(),
+          "",
+          List.of());
 
   /**
    * The state of the external requests to a run: signals, cancellation and timeout.
@@ -52,7 +63,11 @@ public record RunHead(
    * @param timedOut whether the run has passed its deadline and was given extra time to compensate
    */
   public record Requests(
-      long signals, long pending, @Nullable String cancelReason, boolean cancelObserved, boolean timedOut) {
+      long signals,
+      long pending,
+      @Nullable String cancelReason,
+      boolean cancelObserved,
+      boolean timedOut) {
     public static final Requests NONE = new Requests(0, 0, null, false, false);
 
     public Requests withSignalAdded() {
@@ -64,7 +79,8 @@ public record RunHead(
     }
 
     public Requests withCancelRequested(String reason) {
-      return new Requests(signals, pending, cancelReason == null ? reason : cancelReason, cancelObserved, timedOut);
+      return new Requests(
+          signals, pending, cancelReason == null ? reason : cancelReason, cancelObserved, timedOut);
     }
 
     public Requests withCancelObserved() {
@@ -75,7 +91,9 @@ public record RunHead(
       return new Requests(signals, pending, cancelReason, cancelObserved, true);
     }
 
-    /** Returns the reason of a cancellation that the workflow code has not observed yet, or null. */
+    /**
+     * Returns the reason of a cancellation that the workflow code has not observed yet, or null.
+     */
     public @Nullable String unobservedCancelReason() {
       return cancelObserved ? null : cancelReason;
     }
@@ -92,9 +110,11 @@ public record RunHead(
    * @param next the next empty position, starting at 1
    * @param lastAuthor the author of the last outcome; null if there is none
    * @param intent the holder of the intent for the next position; null if there is none
-   * @param timerDeadlineMs the deadline of the timer that the last outcome set; negative if it set none
+   * @param timerDeadlineMs the deadline of the timer that the last outcome set; negative if it set
+   *     none
    */
-  public record BranchHead(long next, @Nullable Author lastAuthor, @Nullable Author intent, long timerDeadlineMs) {
+  public record BranchHead(
+      long next, @Nullable Author lastAuthor, @Nullable Author intent, long timerDeadlineMs) {
     public static final long NO_TIMER = -1;
 
     /** The head of a branch without outcomes. */

@@ -18,11 +18,12 @@ import org.jspecify.annotations.Nullable;
  * @param slot the slot of its workflow ID
  * @param input JSON; must not be modified
  * @param origin how the run was started, and its deadline
- * @param format the group's {@link Format} when the run started, which determines how it encodes values
- * @param ownerSlot the {@link OwnerTable} slot whose owner executes the run; equals {@code slot} unless the type had
- *     dedicated slots
- * @param omittedInputBytes the size of the input if this is a copy {@linkplain #withoutLargeInput without it},
- *     otherwise {@link #COMPLETE}
+ * @param format the group's {@link Format} when the run started, which determines how it encodes
+ *     values
+ * @param ownerSlot the {@link OwnerTable} slot whose owner executes the run; equals {@code slot}
+ *     unless the type had dedicated slots
+ * @param omittedInputBytes the size of the input if this is a copy {@linkplain #withoutLargeInput
+ *     without it}, otherwise {@link #COMPLETE}
  */
 public record RunInfo(
     long run,
@@ -38,7 +39,10 @@ public record RunInfo(
     int omittedInputBytes) {
   private static final int COMPLETE = -1;
 
-  /** Inputs up to this size stay in memory with their runs; reading them again would cost more than they take. */
+  /**
+   * Inputs up to this size stay in memory with their runs; reading them again would cost more than
+   * they take.
+   */
   private static final int MAX_RETAINED_INPUT_BYTES = 512;
 
   private static final byte[] OMITTED = new byte[0];
@@ -49,22 +53,27 @@ public record RunInfo(
   /**
    * How a run was started, and what it inherited from earlier runs.
    *
-   * @param deadlineMs when the run times out, on the group's clock; {@link #NO_DEADLINE} if it never does
+   * @param deadlineMs when the run times out, on the group's clock; {@link #NO_DEADLINE} if it
+   *     never does
    * @param parent the number of the parent run; {@link #NO_RUN} if it has none
    * @param parentSlot the parent's slot
    * @param onParentClose what happens to the run when its parent ends
    * @param previous the run that this one continues; {@link #NO_RUN} if there is none
    * @param schedule the ID of the schedule that started the run; empty if none did
-   * @param restartOf the run from whose journal this one was restarted; {@link #NO_RUN} if there is none
-   * @param startInput the input of the first run in the chain if this run continues another, otherwise null
+   * @param restartOf the run from whose journal this one was restarted; {@link #NO_RUN} if there is
+   *     none
+   * @param startInput the input of the first run in the chain if this run continues another,
+   *     otherwise null
    * @param headers propagated to everything that the run starts
-   * @param delayMs the start delay, which is a timer that precedes the workflow code; 0 if there is none
-   * @param family the earlier run under whose number this run's children are stored, because it inherited that run's
-   *     children; {@link #NO_RUN} if it inherited none
+   * @param delayMs the start delay, which is a timer that precedes the workflow code; 0 if there is
+   *     none
+   * @param family the earlier run under whose number this run's children are stored, because it
+   *     inherited that run's children; {@link #NO_RUN} if it inherited none
    * @param queued the run's queue entry; null if it was not started in a queue
-   * @param counts the {@linkplain io.raftoral.workflow.EffectCounts effect counters} of the runs that this one
-   *     continues
-   * @param timeoutMs the original timeout, for restarts; {@link #NO_DEADLINE} if there is none, and before format 4
+   * @param counts the {@linkplain io.raftoral.workflow.EffectCounts effect counters} of the runs
+   *     that this one continues
+   * @param timeoutMs the original timeout, for restarts; {@link #NO_DEADLINE} if there is none, and
+   *     before format 4
    */
   public record Origin(
       long deadlineMs,
@@ -88,65 +97,250 @@ public record RunInfo(
     public static final long NO_RUN = 0;
 
     /** The origin of a run that a client started without a timeout. */
-    public static final Origin CLIENT = new Origin(NO_DEADLINE, NO_RUN, 0, ParentClosePolicy.ABANDON, NO_RUN, "", NO_RUN, null, Map.of(), 0, NO_RUN, null, Map.of(), NO_DEADLINE);
+    public static final Origin CLIENT =
+        new Origin(
+            NO_DEADLINE,
+            NO_RUN,
+            0,
+            ParentClosePolicy.ABANDON,
+            NO_RUN,
+            "",
+            NO_RUN,
+            null,
+            Map.of(),
+            0,
+            NO_RUN,
+            null,
+            Map.of(),
+            NO_DEADLINE);
 
     /** Returns a copy with another deadline. */
     public Origin withDeadlineMs(long changed) {
-      return new Origin(changed, parent, parentSlot, onParentClose, previous, schedule, restartOf, startInput, headers, delayMs, family, queued, counts, timeoutMs);
+      return new Origin(
+          changed,
+          parent,
+          parentSlot,
+          onParentClose,
+          previous,
+          schedule,
+          restartOf,
+          startInput,
+          headers,
+          delayMs,
+          family,
+          queued,
+          counts,
+          timeoutMs);
     }
 
     public Origin withTimeoutMs(long changed) {
-      return new Origin(deadlineMs, parent, parentSlot, onParentClose, previous, schedule, restartOf, startInput, headers, delayMs, family, queued, counts, changed);
+      return new Origin(
+          deadlineMs,
+          parent,
+          parentSlot,
+          onParentClose,
+          previous,
+          schedule,
+          restartOf,
+          startInput,
+          headers,
+          delayMs,
+          family,
+          queued,
+          counts,
+          changed);
     }
 
     /** Returns the origin of the run that continues {@code run}, which has this origin. */
     public Origin forContinuationOf(RunInfo run) {
       return new Origin(
-          deadlineMs, parent, parentSlot, onParentClose, run.run(), schedule, restartOf, run.startInput(), headers, 0, NO_RUN, queued, counts, timeoutMs);
+          deadlineMs,
+          parent,
+          parentSlot,
+          onParentClose,
+          run.run(),
+          schedule,
+          restartOf,
+          run.startInput(),
+          headers,
+          0,
+          NO_RUN,
+          queued,
+          counts,
+          timeoutMs);
     }
 
     /** Returns a copy for a run that this schedule started. */
     public Origin withSchedule(String changed) {
-      return new Origin(deadlineMs, parent, parentSlot, onParentClose, previous, changed, restartOf, startInput, headers, delayMs, family, queued, counts, timeoutMs);
+      return new Origin(
+          deadlineMs,
+          parent,
+          parentSlot,
+          onParentClose,
+          previous,
+          changed,
+          restartOf,
+          startInput,
+          headers,
+          delayMs,
+          family,
+          queued,
+          counts,
+          timeoutMs);
     }
 
     /** Returns a copy for a run that was restarted from this earlier run. */
     public Origin withRestartOf(long changed) {
-      return new Origin(deadlineMs, parent, parentSlot, onParentClose, previous, schedule, changed, startInput, headers, delayMs, family, queued, counts, timeoutMs);
+      return new Origin(
+          deadlineMs,
+          parent,
+          parentSlot,
+          onParentClose,
+          previous,
+          schedule,
+          changed,
+          startInput,
+          headers,
+          delayMs,
+          family,
+          queued,
+          counts,
+          timeoutMs);
     }
 
     /** Returns a copy that inherits the children of another run. */
     public Origin withFamily(long changed) {
-      return new Origin(deadlineMs, parent, parentSlot, onParentClose, previous, schedule, restartOf, startInput, headers, delayMs, changed, queued, counts, timeoutMs);
+      return new Origin(
+          deadlineMs,
+          parent,
+          parentSlot,
+          onParentClose,
+          previous,
+          schedule,
+          restartOf,
+          startInput,
+          headers,
+          delayMs,
+          changed,
+          queued,
+          counts,
+          timeoutMs);
     }
 
     public Origin withDelayMs(long changed) {
-      return new Origin(deadlineMs, parent, parentSlot, onParentClose, previous, schedule, restartOf, startInput, headers, changed, family, queued, counts, timeoutMs);
+      return new Origin(
+          deadlineMs,
+          parent,
+          parentSlot,
+          onParentClose,
+          previous,
+          schedule,
+          restartOf,
+          startInput,
+          headers,
+          changed,
+          family,
+          queued,
+          counts,
+          timeoutMs);
     }
 
     public Origin withQueued(@Nullable Queued changed) {
-      return new Origin(deadlineMs, parent, parentSlot, onParentClose, previous, schedule, restartOf, startInput, headers, delayMs, family, changed, counts, timeoutMs);
+      return new Origin(
+          deadlineMs,
+          parent,
+          parentSlot,
+          onParentClose,
+          previous,
+          schedule,
+          restartOf,
+          startInput,
+          headers,
+          delayMs,
+          family,
+          changed,
+          counts,
+          timeoutMs);
     }
 
     public Origin withCounts(Map<String, Long> changed) {
-      return new Origin(deadlineMs, parent, parentSlot, onParentClose, previous, schedule, restartOf, startInput, headers, delayMs, family, queued, changed, timeoutMs);
+      return new Origin(
+          deadlineMs,
+          parent,
+          parentSlot,
+          onParentClose,
+          previous,
+          schedule,
+          restartOf,
+          startInput,
+          headers,
+          delayMs,
+          family,
+          queued,
+          changed,
+          timeoutMs);
     }
 
-    /** Returns a copy with a re-encrypted first input, unless that is {@link Outcome.Reencrypted#UNCHANGED}. */
+    /**
+     * Returns a copy with a re-encrypted first input, unless that is {@link
+     * Outcome.Reencrypted#UNCHANGED}.
+     */
     public Origin withReencryptedStartInput(byte[] changed) {
       return changed.length == 0
           ? this
-          : new Origin(deadlineMs, parent, parentSlot, onParentClose, previous, schedule, restartOf, changed, headers, delayMs, family, queued, counts, timeoutMs);
+          : new Origin(
+              deadlineMs,
+              parent,
+              parentSlot,
+              onParentClose,
+              previous,
+              schedule,
+              restartOf,
+              changed,
+              headers,
+              delayMs,
+              family,
+              queued,
+              counts,
+              timeoutMs);
     }
 
     private Origin withoutStartInput() {
       return startInput == null
           ? this
-          : new Origin(deadlineMs, parent, parentSlot, onParentClose, previous, schedule, restartOf, null, headers, delayMs, family, queued, counts, timeoutMs);
+          : new Origin(
+              deadlineMs,
+              parent,
+              parentSlot,
+              onParentClose,
+              previous,
+              schedule,
+              restartOf,
+              null,
+              headers,
+              delayMs,
+              family,
+              queued,
+              counts,
+              timeoutMs);
     }
 
     public Origin withHeaders(Map<String, String> changed) {
-      return new Origin(deadlineMs, parent, parentSlot, onParentClose, previous, schedule, restartOf, startInput, changed, delayMs, family, queued, counts, timeoutMs);
+      return new Origin(
+          deadlineMs,
+          parent,
+          parentSlot,
+          onParentClose,
+          previous,
+          schedule,
+          restartOf,
+          startInput,
+          changed,
+          delayMs,
+          family,
+          queued,
+          counts,
+          timeoutMs);
     }
   }
 
@@ -154,35 +348,86 @@ public record RunInfo(
    * The queue entry with which a run was started.
    *
    * @param ticket its sequence number in the queue, in start order
-   * @param timeoutMs the run timeout, counted from dispatch; {@link Origin#NO_DEADLINE} if there is none
+   * @param timeoutMs the run timeout, counted from dispatch; {@link Origin#NO_DEADLINE} if there is
+   *     none
    */
   public record Queued(QueueEntry entry, long ticket, long timeoutMs) {}
 
   /** Creates a record that includes the input. */
   public RunInfo(
-      long run, int slot, String workflowId, String type, int version, byte[] input, long startedMs, Origin origin, int format, int ownerSlot) {
-    this(run, slot, workflowId, type, version, input, startedMs, origin, format, ownerSlot, COMPLETE);
+      long run,
+      int slot,
+      String workflowId,
+      String type,
+      int version,
+      byte[] input,
+      long startedMs,
+      Origin origin,
+      int format,
+      int ownerSlot) {
+    this(
+        run,
+        slot,
+        workflowId,
+        type,
+        version,
+        input,
+        startedMs,
+        origin,
+        format,
+        ownerSlot,
+        COMPLETE);
   }
 
   /** Creates the record of a run that a client started in format 1. */
-  public RunInfo(long run, int slot, String workflowId, String type, int version, byte[] input, long startedMs) {
+  public RunInfo(
+      long run,
+      int slot,
+      String workflowId,
+      String type,
+      int version,
+      byte[] input,
+      long startedMs) {
     this(run, slot, workflowId, type, version, input, startedMs, Origin.CLIENT, Format.FIRST, slot);
   }
 
   /** Returns a copy with a deadline. The timeout of a queued run starts when it is dispatched. */
   public RunInfo withDeadlineMs(long deadlineMs) {
-    return new RunInfo(run, slot, workflowId, type, version, input, startedMs, origin.withDeadlineMs(deadlineMs), format, ownerSlot, omittedInputBytes);
+    return new RunInfo(
+        run,
+        slot,
+        workflowId,
+        type,
+        version,
+        input,
+        startedMs,
+        origin.withDeadlineMs(deadlineMs),
+        format,
+        ownerSlot,
+        omittedInputBytes);
   }
 
   /**
-   * Returns a copy without {@link #input} and {@link #startInput} if they are large, otherwise this. Everything that keeps many runs in
-   * memory keeps them in this form, and reads the store when it needs an input.
+   * Returns a copy without {@link #input} and {@link #startInput} if they are large, otherwise
+   * this. Everything that keeps many runs in memory keeps them in this form, and reads the store
+   * when it needs an input.
    */
   public RunInfo withoutLargeInput() {
     if (retainedInputBytes() <= MAX_RETAINED_INPUT_BYTES) {
       return this;
     }
-    return new RunInfo(run, slot, workflowId, type, version, OMITTED, startedMs, origin.withoutStartInput(), format, ownerSlot, input.length);
+    return new RunInfo(
+        run,
+        slot,
+        workflowId,
+        type,
+        version,
+        OMITTED,
+        startedMs,
+        origin.withoutStartInput(),
+        format,
+        ownerSlot,
+        input.length);
   }
 
   /** Whether {@link #input} and {@link #startInput} may be called. */
@@ -190,11 +435,14 @@ public record RunInfo(
     return omittedInputBytes == COMPLETE;
   }
 
-  /** The input as JSON; must not be changed. Throws if this copy {@linkplain #hasInput lacks it}. */
+  /**
+   * The input as JSON; must not be changed. Throws if this copy {@linkplain #hasInput lacks it}.
+   */
   @Override
   public byte[] input() {
     if (!hasInput()) {
-      throw new IllegalStateException("the input of " + this + " is not in memory, and has to be read from the store");
+      throw new IllegalStateException(
+          "the input of " + this + " is not in memory, and has to be read from the store");
     }
     return input;
   }
@@ -222,10 +470,14 @@ public record RunInfo(
     if (before == Origin.NO_RUN || parent == Origin.NO_RUN) {
       return false;
     }
-    // A family has the children of several runs. Run numbers increase, so they show which run started a child.
+    // A family has the children of several runs. Run numbers increase, so they show which run
+    // started a child.
     return origin.family == Origin.NO_RUN
         ? parent == before
-        : parent == origin.family && origin.previous == before && child.run > before && child.run < run;
+        : parent == origin.family
+            && origin.previous == before
+            && child.run > before
+            && child.run < run;
   }
 
   /** Returns the input of the first run in this chain of continuations; must not be modified. */
@@ -234,7 +486,9 @@ public record RunInfo(
     return first == null ? input() : first;
   }
 
-  /** Returns the scheduled time, parsed from the workflow ID; empty if no schedule started the run. */
+  /**
+   * Returns the scheduled time, parsed from the workflow ID; empty if no schedule started the run.
+   */
   public Optional<Instant> dueTime() {
     String before = scheduledWorkflowId(origin.schedule(), "");
     return origin.schedule().isEmpty() || !workflowId.startsWith(before)
@@ -247,9 +501,14 @@ public record RunInfo(
     return schedule + "@" + time;
   }
 
-  /** Compares a start request's type and input with this run's, as far as is possible without encryption keys. */
+  /**
+   * Compares a start request's type and input with this run's, as far as is possible without
+   * encryption keys.
+   */
   public Envelopes.Comparison compareStart(String otherType, byte[] otherInput) {
-    return type.equals(otherType) ? Envelopes.compare(startInput(), otherInput) : Envelopes.Comparison.DIFFERENT;
+    return type.equals(otherType)
+        ? Envelopes.compare(startInput(), otherInput)
+        : Envelopes.Comparison.DIFFERENT;
   }
 
   @Override
@@ -275,10 +534,12 @@ public record RunInfo(
   public static void checkId(String id) {
     int bytes = id.getBytes(StandardCharsets.UTF_8).length;
     if (bytes == 0 || bytes > MAX_ID_BYTES) {
-      throw refused("a workflow id has 1 to " + MAX_ID_BYTES + " bytes of UTF-8, but this one has " + bytes);
+      throw refused(
+          "a workflow id has 1 to " + MAX_ID_BYTES + " bytes of UTF-8, but this one has " + bytes);
     }
     if (!StandardCharsets.UTF_8.newEncoder().canEncode(id)) {
-      // UTF-8 encoding would replace the surrogate with a question mark, and so store a different ID.
+      // UTF-8 encoding would replace the surrogate with a question mark, and so store a different
+      // ID.
       throw refused("a workflow id is text, but \"" + id + "\" holds half of a surrogate pair");
     }
   }

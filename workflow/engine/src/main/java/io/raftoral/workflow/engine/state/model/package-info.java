@@ -1,5 +1,6 @@
 /**
- * The values of the replicated state: commands, outcomes, run records, and the events that applying a command produces.
+ * The values of the replicated state: commands, outcomes, run records, and the events that applying
+ * a command produces.
  */
 @ApiStatus.Internal
 @NullMarked

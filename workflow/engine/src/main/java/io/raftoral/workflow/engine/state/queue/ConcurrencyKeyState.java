@@ -8,14 +8,19 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The in-memory state of one concurrency key of a queue. The stored fields are documented at {@code QueueKey} in
- * {@code workflow.proto}.
+ * The in-memory state of one concurrency key of a queue. The stored fields are documented at {@code
+ * QueueKey} in {@code workflow.proto}.
  */
 public final class ConcurrencyKeyState {
-  /** The maximum number of a per-key queue's first tickets that are stored in the key's own record. */
+  /**
+   * The maximum number of a per-key queue's first tickets that are stored in the key's own record.
+   */
   public static final int MAX_INLINE_TICKETS = 32;
 
-  /** Special values of {@link #number}: the key is not in use, or (next constant) it is stored under its name. */
+  /**
+   * Special values of {@link #number}: the key is not in use, or (next constant) it is stored under
+   * its name.
+   */
   static final long UNUSED = 0;
 
   static final long STORED_BY_NAME = -1;

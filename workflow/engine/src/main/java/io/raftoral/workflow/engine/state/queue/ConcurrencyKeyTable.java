@@ -2,17 +2,17 @@ package io.raftoral.workflow.engine.state.queue;
 
 import io.raftoral.proto.v1.WorkflowProto.QueueKey;
 import io.raftoral.workflow.engine.state.codec.QueueKeys;
-import io.raftoral.workflow.engine.state.codec.RecordPage;
 import io.raftoral.workflow.engine.state.codec.RecordCodec;
+import io.raftoral.workflow.engine.state.codec.RecordPage;
 import io.raftoral.workflow.engine.state.store.StateWriter;
 
 /**
  * Stores and looks up the concurrency keys of all queues.
  *
- * <p>Most keys live only briefly, for a single run or side effect. Storing each under its name would cost a failed
- * lookup and two random writes, which is more than all the rest of queueing. Keys are therefore numbered sequentially,
- * stored on {@link RecordPage}s and looked up in memory. A new key is stored under its name only while
- * {@value #MAX_NUMBERED} numbered keys exist.
+ * <p>Most keys live only briefly, for a single run or side effect. Storing each under its name
+ * would cost a failed lookup and two random writes, which is more than all the rest of queueing.
+ * Keys are therefore numbered sequentially, stored on {@link RecordPage}s and looked up in memory.
+ * A new key is stored under its name only while {@value #MAX_NUMBERED} numbered keys exist.
  */
 public final class ConcurrencyKeyTable {
   /** The limit on numbered keys across all queues. Part of the state machine. */
@@ -36,28 +36,36 @@ public final class ConcurrencyKeyTable {
         queue.keys.numberedKeys(),
         (at, value) -> {
           QueueKey stored = RecordCodec.parse(QueueKey.parser(), value);
-          queue.numberedKeys.put(stored.getName(), ConcurrencyKeyState.decode(stored.getName(), QueueKeys.trailingNumber(at), stored));
+          queue.numberedKeys.put(
+              stored.getName(),
+              ConcurrencyKeyState.decode(stored.getName(), QueueKeys.trailingNumber(at), stored));
         });
     numberedCount += queue.numberedKeys.size();
   }
 
   /**
-   * Returns the state of a key, which is empty if the key is not in use. A caller that modifies it must call
-   * {@link #markChanged}.
+   * Returns the state of a key, which is empty if the key is not in use. A caller that modifies it
+   * must call {@link #markChanged}.
    */
   ConcurrencyKeyState get(LiveQueue queue, String name) {
     ConcurrencyKeyState key = queue.numberedKeys.get(name);
     if (key == null && queue.namedKeyCount > 0) {
       key = queue.changedNamedKeys.get(name);
       byte[] stored = key == null ? writer.get(queue.keys.key(name)) : null;
-      key = stored == null ? key : ConcurrencyKeyState.decode(name, ConcurrencyKeyState.STORED_BY_NAME, RecordCodec.parse(QueueKey.parser(), stored));
+      key =
+          stored == null
+              ? key
+              : ConcurrencyKeyState.decode(
+                  name,
+                  ConcurrencyKeyState.STORED_BY_NAME,
+                  RecordCodec.parse(QueueKey.parser(), stored));
     }
     return key == null ? new ConcurrencyKeyState(name) : key;
   }
 
   /**
-   * Marks a key as changed. Keys are added and removed immediately, because their numbers must not depend on batch
-   * boundaries.
+   * Marks a key as changed. Keys are added and removed immediately, because their numbers must not
+   * depend on batch boundaries.
    */
   void markChanged(LiveQueue queue, ConcurrencyKeyState key) {
     if (key.isUnused()) {
@@ -100,13 +108,19 @@ public final class ConcurrencyKeyTable {
       queue.numberedKeys.remove(key.name);
     }
     if (key.isWritten) {
-      writer.delete(key.number == ConcurrencyKeyState.STORED_BY_NAME ? queue.keys.key(key.name) : queue.keys.key(key.number));
+      writer.delete(
+          key.number == ConcurrencyKeyState.STORED_BY_NAME
+              ? queue.keys.key(key.name)
+              : queue.keys.key(key.number));
     }
     key.isWritten = false;
     key.number = ConcurrencyKeyState.UNUSED;
   }
 
-  /** Writes the keys that the batch has changed. A busy key changes with every run, but is written only once. */
+  /**
+   * Writes the keys that the batch has changed. A busy key changes with every run, but is written
+   * only once.
+   */
   void write(LiveQueue queue) {
     for (ConcurrencyKeyState key : queue.changedKeys) {
       key.isChanged = false;
@@ -116,7 +130,8 @@ public final class ConcurrencyKeyTable {
         writer.put(named, key.encode().build().toByteArray());
         writer.retainInCache(named);
       } else if (key.isWritten) {
-        writer.put(queue.keys.key(key.number), key.encode().setName(key.name).build().toByteArray());
+        writer.put(
+            queue.keys.key(key.number), key.encode().setName(key.name).build().toByteArray());
       }
     }
     queue.changedKeys.clear();

@@ -13,9 +13,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * The applier's in-memory state of one side effect's permit, either requested or granted.
  *
- * <p>It is stored as two records: the request, under its process, and while the permit is held, the grant, under its
- * queue. The fields are documented at {@code AskedPlace} and {@code QueuePlace} in {@code workflow.proto}. A caller
- * that modifies it must call {@link EffectPermitTable#markChanged}.
+ * <p>It is stored as two records: the request, under its process, and while the permit is held, the
+ * grant, under its queue. The fields are documented at {@code AskedPlace} and {@code QueuePlace} in
+ * {@code workflow.proto}. A caller that modifies it must call {@link
+ * EffectPermitTable#markChanged}.
  */
 public final class EffectPermit {
   final Holder holder;
@@ -33,7 +34,8 @@ public final class EffectPermit {
   public long minHeartbeatMs;
 
   /**
-   * The queue that counts the permit as held, or null while the request waits. A deleted queue no longer counts it.
+   * The queue that counts the permit as held, or null while the request waits. A deleted queue no
+   * longer counts it.
    */
   @Nullable LiveQueue grantingQueue;
 
@@ -49,7 +51,13 @@ public final class EffectPermit {
   boolean isRequestWritten;
   boolean isGrantWritten;
 
-  EffectPermit(Holder holder, long number, QueueEntry entry, Command.RunRef run, String effect, long sinceMs) {
+  EffectPermit(
+      Holder holder,
+      long number,
+      QueueEntry entry,
+      Command.RunRef run,
+      String effect,
+      long sinceMs) {
     this.holder = holder;
     this.number = number;
     this.entry = entry;
@@ -73,7 +81,9 @@ public final class EffectPermit {
     return holder.equals(QueueKeys.PARKED_HOLDER);
   }
 
-  /** Whether the permit was granted by a queue that has since been deleted, and possibly recreated. */
+  /**
+   * Whether the permit was granted by a queue that has since been deleted, and possibly recreated.
+   */
   boolean isFromDeletedQueue() {
     return granted && (grantingQueue == null || grantingQueue.isDeleted);
   }
@@ -86,7 +96,8 @@ public final class EffectPermit {
     inUseSinceMs = nowMs;
   }
 
-  // --------------------------------------------------------------------------- references stored in queues
+  // --------------------------------------------------------------------------- references stored
+  // in queues
 
   byte[] ref() {
     return QueueKeys.effectRef(holder, number);
@@ -97,11 +108,19 @@ public final class EffectPermit {
     return new Holder(in.getLong(), in.getLong());
   }
 
-  // --------------------------------------------------------------------------------------- stored records
+  // --------------------------------------------------------------------------------------- stored
+  // records
 
   public static EffectPermit decodeRequest(Holder holder, long number, byte[] stored) {
     WorkflowProto.AskedPlace in = RecordCodec.parse(WorkflowProto.AskedPlace.parser(), stored);
-    EffectPermit permit = new EffectPermit(holder, number, QueueCodec.decode(in.getEntry()), RecordCodec.ref(in.getRun()), in.getEffect(), in.getSinceMs());
+    EffectPermit permit =
+        new EffectPermit(
+            holder,
+            number,
+            QueueCodec.decode(in.getEntry()),
+            RecordCodec.ref(in.getRun()),
+            in.getEffect(),
+            in.getSinceMs());
     permit.ticket = in.getTicket();
     permit.granted = in.getGiven();
     permit.reuseCount = in.getPasses();

@@ -13,8 +13,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Stores and caches the {@link EffectPermit}s of one process.
  *
- * <p>Most permits are released within milliseconds, before their batch is written, and are never serialized. Written
- * ones also stay cached, up to a limit, so a million waiting effects use disk rather than memory.
+ * <p>Most permits are released within milliseconds, before their batch is written, and are never
+ * serialized. Written ones also stay cached, up to a limit, so a million waiting effects use disk
+ * rather than memory.
  */
 public final class EffectPermitTable implements StateWriter.RecordBuffer {
   /** The maximum number of permits that stay cached between batches. */
@@ -30,10 +31,16 @@ public final class EffectPermitTable implements StateWriter.RecordBuffer {
   /** Permits that may have changes not yet flushed to their pages. */
   private final List<EffectPermit> changed = new ArrayList<>();
 
-  /** No stored request has a higher number. This saves the lookup for new requests, which nearly all are. */
+  /**
+   * No stored request has a higher number. This saves the lookup for new requests, which nearly all
+   * are.
+   */
   private long highestWritten;
 
-  /** Creates a table. No stored request has a number above {@code highestWritten}, which may be {@link #UNKNOWN}. */
+  /**
+   * Creates a table. No stored request has a number above {@code highestWritten}, which may be
+   * {@link #UNKNOWN}.
+   */
   EffectPermitTable(StateWriter writer, QueueState queues, Holder holder, long highestWritten) {
     this.writer = writer;
     this.queues = queues;
@@ -50,7 +57,9 @@ public final class EffectPermitTable implements StateWriter.RecordBuffer {
   private long highestWritten() {
     if (highestWritten == UNKNOWN) {
       highestWritten = 0;
-      writer.forEach(writer.keys.permitRequests(holder), (key, value) -> highestWritten = Math.max(highestWritten, QueueKeys.trailingNumber(key)));
+      writer.forEach(
+          writer.keys.permitRequests(holder),
+          (key, value) -> highestWritten = Math.max(highestWritten, QueueKeys.trailingNumber(key)));
     }
     return highestWritten;
   }
@@ -71,7 +80,8 @@ public final class EffectPermitTable implements StateWriter.RecordBuffer {
   }
 
   /**
-   * Adds a new permit. Either {@link #find} returned null for its number, or the number exceeds the known highest one.
+   * Adds a new permit. Either {@link #find} returned null for its number, or the number exceeds the
+   * known highest one.
    */
   void add(EffectPermit permit) {
     cached.put(permit.number, permit);
@@ -131,8 +141,8 @@ public final class EffectPermitTable implements StateWriter.RecordBuffer {
   }
 
   /**
-   * Flushes and clears the cache if it is too large. Call only at the end of a batch, when no caller references a
-   * permit.
+   * Flushes and clears the cache if it is too large. Call only at the end of a batch, when no
+   * caller references a permit.
    */
   void trimCache() {
     if (cached.size() > MAX_CACHED_PERMITS) {

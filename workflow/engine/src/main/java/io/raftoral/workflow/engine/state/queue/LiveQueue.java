@@ -20,8 +20,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The applier's in-memory state of one queue: its counters, limits, first queue positions and
- * some of its keys. The stored fields are documented at {@code Queue} in {@code workflow.proto}.
+ * The applier's in-memory state of one queue: its counters, limits, first queue positions and some
+ * of its keys. The stored fields are documented at {@code Queue} in {@code workflow.proto}.
  */
 public final class LiveQueue {
   /** The due time of a queue that needs no attention until something changes it. */
@@ -62,8 +62,8 @@ public final class LiveQueue {
   boolean isDeleted;
 
   /**
-   * The unflushed tickets of side effects. Tickets of runs go directly to their pages, where other code checks whether
-   * a run is queued.
+   * The unflushed tickets of side effects. Tickets of runs go directly to their pages, where other
+   * code checks whether a run is queued.
    */
   final UnflushedRecords<byte[]> unflushedTickets;
 
@@ -79,16 +79,16 @@ public final class LiveQueue {
   public static final int MAX_CACHED_POSITIONS = 256;
 
   /**
-   * The number of permits that side effects hold, by key. Not stored: it is rebuilt from the permit records, of which
-   * there is only one per running side effect.
+   * The number of permits that side effects hold, by key. Not stored: it is rebuilt from the permit
+   * records, of which there is only one per running side effect.
    */
   private final Map<String, Integer> effectsByKey = new HashMap<>();
 
   private long effects;
 
   /**
-   * The cached first queue positions of each priority, in order, with their keys. One scan fills the cache for many
-   * dispatches. Not stored.
+   * The cached first queue positions of each priority, in order, with their keys. One scan fills
+   * the cache for many dispatches. Not stored.
    */
   private final List<LinkedHashMap<Long, String>> cachedPositions =
       Stream.generate(() -> new LinkedHashMap<Long, String>()).limit(QueueEntry.LAST + 1).toList();
@@ -96,12 +96,18 @@ public final class LiveQueue {
   /** The queue's numbered keys, by name. */
   final Map<String, ConcurrencyKeyState> numberedKeys = new HashMap<>();
 
-  /** The keys that the current batch has changed. The next field indexes the unnumbered ones by name. */
+  /**
+   * The keys that the current batch has changed. The next field indexes the unnumbered ones by
+   * name.
+   */
   final List<ConcurrencyKeyState> changedKeys = new ArrayList<>();
 
   final Map<String, ConcurrencyKeyState> changedNamedKeys = new HashMap<>();
 
-  /** For each priority, where the next scan starts: all earlier queue positions are removed or cached. */
+  /**
+   * For each priority, where the next scan starts: all earlier queue positions are removed or
+   * cached.
+   */
   private final long[] scanPositionsFrom = new long[QueueEntry.LAST + 1];
 
   /** Creates an empty queue. */
@@ -111,11 +117,15 @@ public final class LiveQueue {
     this.limits = limits;
     this.createdMs = createdMs;
     unflushedTickets = new UnflushedRecords<>((ticket, _) -> keys.ticket(ticket), ref -> ref);
-    unflushedPositions = new UnflushedRecords<>((number, position) -> keys.position(position.priority, number), position -> position.key.getBytes(StandardCharsets.UTF_8));
+    unflushedPositions =
+        new UnflushedRecords<>(
+            (number, position) -> keys.position(position.priority, number),
+            position -> position.key.getBytes(StandardCharsets.UTF_8));
   }
 
   static LiveQueue decode(WorkflowProto.Queue in, QueueKeys keys) {
-    LiveQueue queue = new LiveQueue(in.getName(), keys, QueueCodec.decode(in.getLimits()), in.getCreatedMs());
+    LiveQueue queue =
+        new LiveQueue(in.getName(), keys, QueueCodec.decode(in.getLimits()), in.getCreatedMs());
     queue.declared = in.hasDeclared() ? QueueCodec.decode(in.getDeclared()) : null;
     queue.paused = in.getPaused();
     queue.draining = in.getDraining();
@@ -173,13 +183,19 @@ public final class LiveQueue {
     return (dueMs == NEVER ? out : out.setDueMs(dueMs)).build();
   }
 
-  // ------------------------------------------------------------------------------------------- revisions
+  // -------------------------------------------------------------------------------------------
+  // revisions
 
   /**
-   * Whether a queue, null if absent, is at the revision that the caller has seen. An empty revision always matches.
+   * Whether a queue, null if absent, is at the revision that the caller has seen. An empty revision
+   * always matches.
    */
   static boolean matchesRevision(String seen, @Nullable LiveQueue queue) {
-    return seen.isEmpty() || seen.equals(queue == null ? Queues.NO_QUEUE : RecordCodec.queueRevision(queue.createdMs, queue.changes));
+    return seen.isEmpty()
+        || seen.equals(
+            queue == null
+                ? Queues.NO_QUEUE
+                : RecordCodec.queueRevision(queue.createdMs, queue.changes));
   }
 
   /** Advances the revision after a configuration change. */
@@ -187,7 +203,8 @@ public final class LiveQueue {
     changes++;
   }
 
-  // --------------------------------------------------------------------------------------------- limits
+  // ---------------------------------------------------------------------------------------------
+  // limits
 
   QueueLimits limits() {
     return limits;
@@ -206,9 +223,11 @@ public final class LiveQueue {
   void updateLimits(QueueLimits changed, long nowMs) {
     long before = limits.period().toMillis();
     long after = changed.period().toMillis();
-    long ahead = limits.rate() == 0 ? 0 : Math.max(0, theoreticalArrivalTime - nowMs * limits.rate());
+    long ahead =
+        limits.rate() == 0 ? 0 : Math.max(0, theoreticalArrivalTime - nowMs * limits.rate());
     long used = ahead / before * after + Math.ceilDiv(ahead % before * after, before);
-    theoreticalArrivalTime = changed.rate() == 0 ? 0 : nowMs * changed.rate() + Math.min(used, changed.burst() * after);
+    theoreticalArrivalTime =
+        changed.rate() == 0 ? 0 : nowMs * changed.rate() + Math.min(used, changed.burst() * after);
     limits = changed;
   }
 
@@ -222,7 +241,9 @@ public final class LiveQueue {
     if (limits.rate() > 0 || paused || draining || overLimit || waiting > waitingEffects) {
       return PermitReuse.NONE;
     }
-    return waiting == 0 ? PermitReuse.UNLIMITED : totalPositions == 1 ? PermitReuse.ONE_BATCH : PermitReuse.BRIEF;
+    return waiting == 0
+        ? PermitReuse.UNLIMITED
+        : totalPositions == 1 ? PermitReuse.ONE_BATCH : PermitReuse.BRIEF;
   }
 
   /** Whether the queue can grant a permit now, ignoring per-key limits. */
@@ -236,18 +257,20 @@ public final class LiveQueue {
   }
 
   /**
-   * Whether a key is below its concurrency limit, counting its side effects and the {@code runsOfKey} runs that hold
-   * permits.
+   * Whether a key is below its concurrency limit, counting its side effects and the {@code
+   * runsOfKey} runs that hold permits.
    */
   boolean isBelowKeyLimit(String key, int runsOfKey) {
-    return !hasPerKeyLimit(key) || runsOfKey + effectsByKey.getOrDefault(key, 0) < limits.runningPerKey();
+    return !hasPerKeyLimit(key)
+        || runsOfKey + effectsByKey.getOrDefault(key, 0) < limits.runningPerKey();
   }
 
   /** Adjusts the number of permits that the side effects of a key hold. */
   void addEffectPermits(String key, int delta) {
     effects += delta;
     if (!key.isEmpty()) {
-      effectsByKey.merge(key, delta, (before, added) -> before + added == 0 ? null : before + added);
+      effectsByKey.merge(
+          key, delta, (before, added) -> before + added == 0 ? null : before + added);
     }
   }
 
@@ -264,11 +287,16 @@ public final class LiveQueue {
   /**
    * Returns the earliest time at which the rate limit allows the next start.
    *
-   * <p>This is the generic cell rate algorithm (GCRA) of the ATM Forum's Traffic Management 4.0. Its only state is the
-   * theoretical arrival time: when the next start would happen at a steady rate. A burst may run ahead of that time.
+   * <p>This is the generic cell rate algorithm (GCRA) of the ATM Forum's Traffic Management 4.0.
+   * Its only state is the theoretical arrival time: when the next start would happen at a steady
+   * rate. A burst may run ahead of that time.
    */
   long nextAllowedStartMs() {
-    return limits.rate() == 0 ? 0 : Math.ceilDiv(theoreticalArrivalTime - (limits.burst() - 1) * limits.period().toMillis(), (long) limits.rate());
+    return limits.rate() == 0
+        ? 0
+        : Math.ceilDiv(
+            theoreticalArrivalTime - (limits.burst() - 1) * limits.period().toMillis(),
+            (long) limits.rate());
   }
 
   /** Adds starts to the queue's statistics. */
@@ -282,11 +310,13 @@ public final class LiveQueue {
     recordStarts(1, nowMs);
     running++;
     if (limits.rate() > 0) {
-      theoreticalArrivalTime = Math.max(theoreticalArrivalTime, nowMs * limits.rate()) + limits.period().toMillis();
+      theoreticalArrivalTime =
+          Math.max(theoreticalArrivalTime, nowMs * limits.rate()) + limits.period().toMillis();
     }
   }
 
-  // ------------------------------------------------------------------------ tickets and queue positions
+  // ------------------------------------------------------------------------ tickets and queue
+  // positions
 
   /** Allocates the ticket for a new waiter. */
   long nextTicket() {
@@ -335,7 +365,10 @@ public final class LiveQueue {
     return cachedPositions.get(priority).firstEntry();
   }
 
-  /** Caches the queue position that follows the cached ones, if it fits. Returns whether the cache can take more. */
+  /**
+   * Caches the queue position that follows the cached ones, if it fits. Returns whether the cache
+   * can take more.
+   */
   boolean cachePosition(int priority, long position, String key) {
     Map<Long, String> known = cachedPositions.get(priority);
     if (known.size() < MAX_CACHED_POSITIONS) {

@@ -12,19 +12,20 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Preserves the queue positions of side effects whose runs are asleep. These parked waiters belong to their run rather
- * than to a process. They use no memory, and a node failure or slot handoff neither wakes the runs nor loses their
- * positions.
+ * Preserves the queue positions of side effects whose runs are asleep. These parked waiters belong
+ * to their run rather than to a process. They use no memory, and a node failure or slot handoff
+ * neither wakes the runs nor loses their positions.
  *
- * <p>When a run goes to sleep, its permit requests move to {@link QueueKeys#PARKED_HOLDER} and keep their tickets. When one is
- * dispatched, the queue counts the permit as held and wakes the run. The run's owner then replays up to the effect and
- * requests a permit. That request {@linkplain #claim claims} the permit, or the ticket if something else woke the run.
- * No effect runs under an unclaimed permit, so it can be revoked at any time.
+ * <p>When a run goes to sleep, its permit requests move to {@link QueueKeys#PARKED_HOLDER} and keep
+ * their tickets. When one is dispatched, the queue counts the permit as held and wakes the run. The
+ * run's owner then replays up to the effect and requests a permit. That request {@linkplain #claim
+ * claims} the permit, or the ticket if something else woke the run. No effect runs under an
+ * unclaimed permit, so it can be revoked at any time.
  */
 public final class ParkedWaiters {
   /**
-   * How long a granted permit waits to be claimed. The run must first replay its journal, possibly on a new owner.
-   * Part of the state machine.
+   * How long a granted permit waits to be claimed. The run must first replay its journal, possibly
+   * on a new owner. Part of the state machine.
    */
   static final long CLAIM_TIMEOUT_MS = 10_000;
 
@@ -33,7 +34,8 @@ public final class ParkedWaiters {
   private final QueueScheduler scheduler;
   private final PermitHolders holders;
 
-  ParkedWaiters(StateWriter writer, QueueState queues, QueueScheduler lines, PermitHolders holders) {
+  ParkedWaiters(
+      StateWriter writer, QueueState queues, QueueScheduler lines, PermitHolders holders) {
     this.writer = writer;
     this.queues = queues;
     this.scheduler = lines;
@@ -41,7 +43,8 @@ public final class ParkedWaiters {
   }
 
   /**
-   * Parks a process's waiting requests for a run that is going to sleep. The run must have no other parked waiters.
+   * Parks a process's waiting requests for a run that is going to sleep. The run must have no other
+   * parked waiters.
    */
   void park(OpenRun run, HolderState requester, List<EffectPermit> waiting) {
     HolderState known = holders.find(QueueKeys.PARKED_HOLDER);
@@ -57,28 +60,39 @@ public final class ParkedWaiters {
     run.parkedWaiters(numbers);
   }
 
-  /** Returns the parked waiter that matches a permit request, or null if the run has none for that effect. */
+  /**
+   * Returns the parked waiter that matches a permit request, or null if the run has none for that
+   * effect.
+   */
   @Nullable EffectPermit find(Command.RequestPermit request) {
     HolderState sleepers = holders.find(QueueKeys.PARKED_HOLDER);
-    OpenRun run = sleepers == null ? null : writer.openRun(request.run().slot(), request.run().run());
+    OpenRun run =
+        sleepers == null ? null : writer.openRun(request.run().slot(), request.run().run());
     // A request from a sleeping run is stale: nothing is waiting for the response.
     if (sleepers == null || run == null || run.isAsleep()) {
       return null;
     }
     for (long number : run.parkedWaiters()) {
       EffectPermit parked = sleepers.permits.find(number);
-      if (parked != null && parked.entry.equals(request.entry()) && parked.effect.equals(request.effect()) && !parked.isFromDeletedQueue()) {
+      if (parked != null
+          && parked.entry.equals(request.entry())
+          && parked.effect.equals(request.effect())
+          && !parked.isFromDeletedQueue()) {
         return parked;
       }
     }
     return null;
   }
 
-  /** Transfers a parked waiter to a process under the number of its request, and returns the transferred permit. */
+  /**
+   * Transfers a parked waiter to a process under the number of its request, and returns the
+   * transferred permit.
+   */
   EffectPermit claim(EffectPermit parked, HolderState requester, long number) {
     HolderState sleepers = holders.find(QueueKeys.PARKED_HOLDER);
     if (sleepers == null) {
-      throw new IllegalStateException("cannot claim parked waiter " + parked.number + ": no waiters are parked");
+      throw new IllegalStateException(
+          "cannot claim parked waiter " + parked.number + ": no waiters are parked");
     }
     detachFromRun(parked);
     EffectPermit claimed = parked.copyFor(requester.holder, number, parked.run);
@@ -105,14 +119,15 @@ public final class ParkedWaiters {
   }
 
   /**
-   * Detaches a parked waiter from its run. An open run that still lists it is woken, so that its effect requests a
-   * permit.
+   * Detaches a parked waiter from its run. An open run that still lists it is woken, so that its
+   * effect requests a permit.
    */
   void detachFromRun(EffectPermit parked) {
     OpenRun run = writer.openRun(parked.run.slot(), parked.run.run());
     if (run != null && run.parkedWaiters().contains(parked.number)) {
       writer.recordChangeAndWake(run);
-      run.parkedWaiters(run.parkedWaiters().stream().filter(number -> number != parked.number).toList());
+      run.parkedWaiters(
+          run.parkedWaiters().stream().filter(number -> number != parked.number).toList());
     }
   }
 
@@ -127,8 +142,12 @@ public final class ParkedWaiters {
         writer.scan(
             queue.keys.parkedPermits(),
             (key, value) -> {
-              long sinceMs = RecordCodec.parse(WorkflowProto.QueuePlace.parser(), value).getSinceMs();
-              found.add(new Unclaimed(QueueKeys.trailingNumber(key), writer.clockMs() - sinceMs >= CLAIM_TIMEOUT_MS));
+              long sinceMs =
+                  RecordCodec.parse(WorkflowProto.QueuePlace.parser(), value).getSinceMs();
+              found.add(
+                  new Unclaimed(
+                      QueueKeys.trailingNumber(key),
+                      writer.clockMs() - sinceMs >= CLAIM_TIMEOUT_MS));
               return found.size() < QueueState.MAX_WAITERS_PER_COMMAND;
             });
       }

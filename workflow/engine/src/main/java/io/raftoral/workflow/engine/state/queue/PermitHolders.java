@@ -13,8 +13,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the processes that hold or wait for side effect permits, and their last heartbeats. There are few of them and
- * they change with every permit, so all stay in memory and each is written once per batch.
+ * Tracks the processes that hold or wait for side effect permits, and their last heartbeats. There
+ * are few of them and they change with every permit, so all stay in memory and each is written once
+ * per batch.
  */
 final class PermitHolders {
   private final StateWriter writer;
@@ -22,7 +23,10 @@ final class PermitHolders {
   private final Map<Holder, HolderState> all = new HashMap<>();
   private final List<HolderState> changed = new ArrayList<>();
 
-  /** The state of one process. The stored fields are documented at {@code PlaceHolder} in {@code workflow.proto}. */
+  /**
+   * The state of one process. The stored fields are documented at {@code PlaceHolder} in {@code
+   * workflow.proto}.
+   */
   static final class HolderState {
     final Holder holder;
     final EffectPermitTable permits;
@@ -67,8 +71,12 @@ final class PermitHolders {
     writer.forEach(
         writer.keys.permitHolders(),
         (key, value) -> {
-          WorkflowProto.PlaceHolder stored = RecordCodec.parse(WorkflowProto.PlaceHolder.parser(), value);
-          HolderState held = add(KeyLayout.holder(key), stored.getNumbers() > 0 ? stored.getNumbers() : EffectPermitTable.UNKNOWN);
+          WorkflowProto.PlaceHolder stored =
+              RecordCodec.parse(WorkflowProto.PlaceHolder.parser(), value);
+          HolderState held =
+              add(
+                  KeyLayout.holder(key),
+                  stored.getNumbers() > 0 ? stored.getNumbers() : EffectPermitTable.UNKNOWN);
           held.lastParkedNumber = stored.getNumbers();
           held.requestCount = stored.getAsked();
           held.lastHeartbeatMs = stored.getSeenMs();
@@ -88,7 +96,8 @@ final class PermitHolders {
   }
 
   private HolderState add(Holder holder, long highestWritten) {
-    HolderState held = new HolderState(holder, new EffectPermitTable(writer, queues, holder, highestWritten));
+    HolderState held =
+        new HolderState(holder, new EffectPermitTable(writer, queues, holder, highestWritten));
     all.put(holder, held);
     return held;
   }
@@ -99,45 +108,83 @@ final class PermitHolders {
    * @param keptMs the heartbeat timeout of the requested permit's queue
    */
   void recordRequest(HolderState held, long keptMs) {
-    update(held, held.requestCount + 1, writer.clockMs(), Math.min(keptMs, held.timeoutMs), LiveQueue.NEVER);
+    update(
+        held,
+        held.requestCount + 1,
+        writer.clockMs(),
+        Math.min(keptMs, held.timeoutMs),
+        LiveQueue.NEVER);
   }
 
   /** Counts a new parked waiter and returns its number. */
   long allocateParkedNumber(HolderState sleepers) {
-    update(sleepers, sleepers.requestCount + 1, sleepers.lastHeartbeatMs, sleepers.timeoutMs, sleepers.unconfirmedSinceMs);
+    update(
+        sleepers,
+        sleepers.requestCount + 1,
+        sleepers.lastHeartbeatMs,
+        sleepers.timeoutMs,
+        sleepers.unconfirmedSinceMs);
     return ++sleepers.lastParkedNumber;
   }
 
   /** Records a check for unclaimed permits, and schedules another one if some remain. */
   void recordUnclaimedCheck(HolderState sleepers, boolean unclaimed) {
-    update(sleepers, sleepers.requestCount, sleepers.lastHeartbeatMs, sleepers.timeoutMs, unclaimed ? writer.clockMs() : LiveQueue.NEVER);
+    update(
+        sleepers,
+        sleepers.requestCount,
+        sleepers.lastHeartbeatMs,
+        sleepers.timeoutMs,
+        unclaimed ? writer.clockMs() : LiveQueue.NEVER);
   }
 
   /**
-   * Records a heartbeat that releases {@code reduceRequestCount} permits. Returns whether the process has permits or requests left.
+   * Records a heartbeat that releases {@code reduceRequestCount} permits. Returns whether the
+   * process has permits or requests left.
    */
   boolean recordHeartbeat(HolderState held, int released) {
-    return update(held, held.requestCount - released, writer.clockMs(), held.timeoutMs, LiveQueue.NEVER);
+    return update(
+        held, held.requestCount - released, writer.clockMs(), held.timeoutMs, LiveQueue.NEVER);
   }
 
-  /** Records that a process was granted a permit that it must confirm with a heartbeat before use. */
+  /**
+   * Records that a process was granted a permit that it must confirm with a heartbeat before use.
+   */
   void markUnconfirmed(HolderState held) {
-    update(held, held.requestCount, held.lastHeartbeatMs, held.timeoutMs, Math.min(held.unconfirmedSinceMs, writer.clockMs()));
+    update(
+        held,
+        held.requestCount,
+        held.lastHeartbeatMs,
+        held.timeoutMs,
+        Math.min(held.unconfirmedSinceMs, writer.clockMs()));
   }
 
-  /** Records the number of requests, and the timeout, that remain for an unresponsive process after a revocation. */
+  /**
+   * Records the number of requests, and the timeout, that remain for an unresponsive process after
+   * a revocation.
+   */
   void recordRemaining(HolderState held, long requestCount, long keptMs) {
     held.isPublished = false;
-    update(held, requestCount, held.lastHeartbeatMs, keptMs, held.isConfirmationOverdue(writer.clockMs()) ? LiveQueue.NEVER : held.unconfirmedSinceMs);
+    update(
+        held,
+        requestCount,
+        held.lastHeartbeatMs,
+        keptMs,
+        held.isConfirmationOverdue(writer.clockMs()) ? LiveQueue.NEVER : held.unconfirmedSinceMs);
   }
 
   /** Reduces a process's request count without recording a heartbeat. */
   void reduceRequestCount(HolderState held, int released) {
     held.isPublished = false;
-    update(held, held.requestCount - released, held.lastHeartbeatMs, held.timeoutMs, held.unconfirmedSinceMs);
+    update(
+        held,
+        held.requestCount - released,
+        held.lastHeartbeatMs,
+        held.timeoutMs,
+        held.unconfirmedSinceMs);
   }
 
-  private boolean update(HolderState held, long requestCount, long seenMs, long keptMs, long doubtedMs) {
+  private boolean update(
+      HolderState held, long requestCount, long seenMs, long keptMs, long doubtedMs) {
     if (!held.isChanged) {
       held.isChanged = true;
       changed.add(held);
@@ -145,10 +192,14 @@ final class PermitHolders {
     held.requestCount = requestCount;
     if (requestCount == 0) {
       all.remove(held.holder);
-      writer.events.add(Applied.HolderHeartbeat.of(held.holder, seenMs, LiveQueue.NEVER, LiveQueue.NEVER));
+      writer.events.add(
+          Applied.HolderHeartbeat.of(held.holder, seenMs, LiveQueue.NEVER, LiveQueue.NEVER));
       return false;
     }
-    if (!held.isPublished || held.lastHeartbeatMs != seenMs || held.timeoutMs != keptMs || held.unconfirmedSinceMs != doubtedMs) {
+    if (!held.isPublished
+        || held.lastHeartbeatMs != seenMs
+        || held.timeoutMs != keptMs
+        || held.unconfirmedSinceMs != doubtedMs) {
       writer.events.add(Applied.HolderHeartbeat.of(held.holder, seenMs, keptMs, doubtedMs));
     }
     held.isPublished = true;
@@ -159,8 +210,8 @@ final class PermitHolders {
   }
 
   /**
-   * Writes the holders that the batch has changed. If a process was removed and added again, its newer state is
-   * written last.
+   * Writes the holders that the batch has changed. If a process was removed and added again, its
+   * newer state is written last.
    */
   void write() {
     for (HolderState held : changed) {
@@ -170,8 +221,18 @@ final class PermitHolders {
         writer.delete(key);
       } else {
         WorkflowProto.PlaceHolder.Builder out =
-            WorkflowProto.PlaceHolder.newBuilder().setAsked(held.requestCount).setNumbers(held.lastParkedNumber).setSeenMs(held.lastHeartbeatMs).setKeptMs(held.timeoutMs);
-        writer.put(key, (held.unconfirmedSinceMs == LiveQueue.NEVER ? out : out.setDoubtedMs(held.unconfirmedSinceMs)).build().toByteArray());
+            WorkflowProto.PlaceHolder.newBuilder()
+                .setAsked(held.requestCount)
+                .setNumbers(held.lastParkedNumber)
+                .setSeenMs(held.lastHeartbeatMs)
+                .setKeptMs(held.timeoutMs);
+        writer.put(
+            key,
+            (held.unconfirmedSinceMs == LiveQueue.NEVER
+                    ? out
+                    : out.setDoubtedMs(held.unconfirmedSinceMs))
+                .build()
+                .toByteArray());
       }
     }
     changed.clear();

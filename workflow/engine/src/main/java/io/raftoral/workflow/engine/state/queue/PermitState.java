@@ -16,26 +16,31 @@ import org.jspecify.annotations.Nullable;
 /**
  * The part of the state machine that manages the queue permits of side effects.
  *
- * <p>A permit belongs to the process that runs the effect, not to the workflow. If another process takes over the
- * workflow, the effect may still be running in the old one, and the permit stays held until it returns. Each process
- * sends heartbeats, and loses its permits after a {@linkplain #heartbeatTimeoutMs timeout} on the group's clock.
+ * <p>A permit belongs to the process that runs the effect, not to the workflow. If another process
+ * takes over the workflow, the effect may still be running in the old one, and the permit stays
+ * held until it returns. Each process sends heartbeats, and loses its permits after a {@linkplain
+ * #heartbeatTimeoutMs timeout} on the group's clock.
  *
- * <p>A dead process still has waiting requests, and would be granted one permit after another, each retained for a
- * minute. A permit that is granted more than {@value #RECENT_HEARTBEAT_MS} ms after the process's last heartbeat is therefore
- * <i>unconfirmed</i>: it may not be used before the next heartbeat, which a live process sends immediately. Without
- * that heartbeat, no effect can have started, so the permit is released after two seconds and the process's waiting
- * requests are dropped.
+ * <p>A dead process still has waiting requests, and would be granted one permit after another, each
+ * retained for a minute. A permit that is granted more than {@value #RECENT_HEARTBEAT_MS} ms after
+ * the process's last heartbeat is therefore <i>unconfirmed</i>: it may not be used before the next
+ * heartbeat, which a live process sends immediately. Without that heartbeat, no effect can have
+ * started, so the permit is released after two seconds and the process's waiting requests are
+ * dropped.
  *
  * <p>The waiting effects of a sleeping run belong to no process; see {@link ParkedWaiters}.
  */
 public final class PermitState {
   /**
-   * A permit granted within this time of a heartbeat needs no confirmation, which saves a busy process a command. Part
-   * of the state machine.
+   * A permit granted within this time of a heartbeat needs no confirmation, which saves a busy
+   * process a command. Part of the state machine.
    */
   static final long RECENT_HEARTBEAT_MS = 100;
 
-  /** Passed instead of the number of waiters behind an effect, to forbid reuse of its permit by other effects. */
+  /**
+   * Passed instead of the number of waiters behind an effect, to forbid reuse of its permit by
+   * other effects.
+   */
   private static final long NOT_REUSABLE = -1;
 
   private final StateWriter writer;
@@ -53,8 +58,9 @@ public final class PermitState {
   }
 
   /**
-   * Returns how long after its last heartbeat a process loses its permits of this queue. An effect starts only in the
-   * first third of that time, so the remaining two thirds provide the retention time that the queue guarantees.
+   * Returns how long after its last heartbeat a process loses its permits of this queue. An effect
+   * starts only in the first third of that time, so the remaining two thirds provide the retention
+   * time that the queue guarantees.
    */
   private static long heartbeatTimeoutMs(LiveQueue queue) {
     return queue.limits().keptFor().toMillis() / 2 * 3;
@@ -70,7 +76,8 @@ public final class PermitState {
     holders.write();
   }
 
-  // ------------------------------------------------------------------------------------------- processes
+  // -------------------------------------------------------------------------------------------
+  // processes
 
   public void applyHeartbeat(Command.RenewPermits k) {
     HolderState held = holders.find(k.holder());
@@ -94,7 +101,8 @@ public final class PermitState {
   /** Revokes the permits that woken runs have not claimed in time. */
   private void revokeUnclaimed() {
     List<ParkedWaiters.Unclaimed> all = parked.unclaimed();
-    List<ParkedWaiters.Unclaimed> overdue = all.stream().filter(ParkedWaiters.Unclaimed::isOverdue).toList();
+    List<ParkedWaiters.Unclaimed> overdue =
+        all.stream().filter(ParkedWaiters.Unclaimed::isOverdue).toList();
     overdue.forEach(permit -> releaseParked(permit.number()));
     HolderState sleepers = holders.find(QueueKeys.PARKED_HOLDER);
     if (sleepers != null && overdue.size() < QueueState.MAX_WAITERS_PER_COMMAND) {
@@ -103,8 +111,8 @@ public final class PermitState {
   }
 
   /**
-   * Revokes the expired permits of an unresponsive process, unless a heartbeat has arrived in the meantime. One
-   * command revokes a limited number, since it delays all other commands.
+   * Revokes the expired permits of an unresponsive process, unless a heartbeat has arrived in the
+   * meantime. One command revokes a limited number, since it delays all other commands.
    */
   private void revokeExpired(Holder holder) {
     HolderState held = holders.find(holder);
@@ -122,10 +130,13 @@ public final class PermitState {
     writer.scan(
         writer.keys.permitRequests(holder),
         (key, value) -> {
-          EffectPermit permit = EffectPermit.decodeRequest(holder, QueueKeys.trailingNumber(key), value);
+          EffectPermit permit =
+              EffectPermit.decodeRequest(holder, QueueKeys.trailingNumber(key), value);
           LiveQueue queue = queues.find(permit.entry.queue());
           long keptMs = queue == null ? 0 : heartbeatTimeoutMs(queue);
-          if (timedOut && sinceHeartbeatMs >= keptMs || unconfirmed && (!permit.granted || held.lastHeartbeatMs() < permit.minHeartbeatMs)) {
+          if (timedOut && sinceHeartbeatMs >= keptMs
+              || unconfirmed
+                  && (!permit.granted || held.lastHeartbeatMs() < permit.minHeartbeatMs)) {
             lost.add(permit.number);
           } else {
             left[0]++;
@@ -140,13 +151,15 @@ public final class PermitState {
     if (lost.size() == QueueState.MAX_WAITERS_PER_COMMAND) {
       holders.reduceRequestCount(held, lost.size());
     } else {
-      // Until its timeout expires, the process relies on the timeout it was given, even if a queue's is shorter by
+      // Until its timeout expires, the process relies on the timeout it was given, even if a
+      // queue's is shorter by
       // now.
       holders.recordRemaining(held, left[0], timedOut ? left[1] : held.timeoutMs());
     }
   }
 
-  // --------------------------------------------------------------------------------------------- permits
+  // ---------------------------------------------------------------------------------------------
+  // permits
 
   public void applyRequest(Command.RequestPermit request) {
     HolderState known = releaseAll(holders.find(request.holder()), request.released());
@@ -169,7 +182,14 @@ public final class PermitState {
       }
       return;
     }
-    EffectPermit permit = new EffectPermit(held.holder, request.number(), entry, request.run(), request.effect(), writer.clockMs());
+    EffectPermit permit =
+        new EffectPermit(
+            held.holder,
+            request.number(),
+            entry,
+            request.run(),
+            request.effect(),
+            writer.clockMs());
     held.permits.add(permit);
     if (scheduler.tryGrantImmediately(queue, entry.key())) {
       grant(queue, permit, 0);
@@ -182,8 +202,8 @@ public final class PermitState {
   }
 
   /**
-   * Parks the given permit requests of a run that is about to sleep, so that the run keeps their queue positions.
-   * Returns false, and changes nothing, unless all of them are still waiting.
+   * Parks the given permit requests of a run that is about to sleep, so that the run keeps their
+   * queue positions. Returns false, and changes nothing, unless all of them are still waiting.
    */
   public boolean tryPark(OpenRun run, Holder holder, List<Long> numbers) {
     HolderState held = holders.find(holder);
@@ -195,7 +215,8 @@ public final class PermitState {
       }
       waiting.add(permit);
     }
-    // The workflow code has reached all of its waits and claimed what it needs, so earlier parked entries are unused.
+    // The workflow code has reached all of its waits and claimed what it needs, so earlier parked
+    // entries are unused.
     List<Long> unused = run.parkedWaiters();
     run.parkedWaiters(List.of());
     unused.forEach(this::releaseParked);
@@ -222,7 +243,13 @@ public final class PermitState {
     EffectPermit permit = held == null ? null : held.permits.find(number);
     if (held == null || permit == null) {
       throw new IllegalStateException(
-          "permit " + number + " of " + holder + " is in queue " + queue.name + " but was never requested");
+          "permit "
+              + number
+              + " of "
+              + holder
+              + " is in queue "
+              + queue.name
+              + " but was never requested");
     }
     if (permit.isParked()) {
       parked.wakeToClaim(permit);
@@ -235,20 +262,27 @@ public final class PermitState {
   }
 
   /**
-   * Grants a permit that the queue has already counted. {@code behind} waiters remain in the effect's per-key queue.
+   * Grants a permit that the queue has already counted. {@code behind} waiters remain in the
+   * effect's per-key queue.
    */
   private void grant(LiveQueue queue, EffectPermit permit, long behind) {
     permit.granted = true;
     permit.minHeartbeatMs = writer.clockMs() - RECENT_HEARTBEAT_MS;
     permit.assign(queue, permit.run, permit.effect, writer.clockMs());
     // Local reuse of the permit must not override the order that keys and priorities impose.
-    PermitReuse lending = behind == queue.waiting && permit.entry.key().isEmpty() ? queue.lending() : PermitReuse.NONE;
-    writer.events.add(new Applied.PermitDecision(permit.holder, permit.number, true, lending, permit.minHeartbeatMs));
+    PermitReuse lending =
+        behind == queue.waiting && permit.entry.key().isEmpty()
+            ? queue.lending()
+            : PermitReuse.NONE;
+    writer.events.add(
+        new Applied.PermitDecision(
+            permit.holder, permit.number, true, lending, permit.minHeartbeatMs));
   }
 
   /**
-   * Records that a process has reused a permit locally: counts the additional starts and records the current effect as
-   * its holder. If the request is still waiting, only the run and effect that it names are updated.
+   * Records that a process has reused a permit locally: counts the additional starts and records
+   * the current effect as its holder. If the request is still waiting, only the run and effect that
+   * it names are updated.
    */
   public void recordReuse(Command.TransferPermit p) {
     HolderState held = holders.find(p.holder());
@@ -284,7 +318,10 @@ public final class PermitState {
     return held;
   }
 
-  /** Rejects a waiting request because an operator has purged the queue. The effect then requests a permit again. */
+  /**
+   * Rejects a waiting request because an operator has purged the queue. The effect then requests a
+   * permit again.
+   */
   void rejectPurged(byte[] ref) {
     HolderState held = holders.find(EffectPermit.holder(ref));
     long number = QueueKeys.trailingNumber(ref);

@@ -4,8 +4,8 @@ import io.raftoral.proto.v1.WorkflowProto;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
 import io.raftoral.workflow.engine.state.codec.QueueKeys;
-import io.raftoral.workflow.engine.state.codec.RecordPage;
 import io.raftoral.workflow.engine.state.codec.RecordCodec;
+import io.raftoral.workflow.engine.state.codec.RecordPage;
 import io.raftoral.workflow.engine.state.store.StateWriter;
 import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashSet;
@@ -14,16 +14,18 @@ import java.util.Objects;
 import java.util.Set;
 
 /**
- * Tracks the waiters of all queues and decides which one gets the next permit. A waiter is an opaque reference to a
- * run or side effect.
+ * Tracks the waiters of all queues and decides which one gets the next permit. A waiter is an
+ * opaque reference to a run or side effect.
  *
- * <p>Waiters form <i>per-key queues</i>: one FIFO queue, in log order, for each key and priority. Permits go to the
- * per-key queues in round-robin order, in which each has a <i>queue position</i>. The lowest priority number is served
- * first. Within a priority, the per-key queue with the oldest position dispatches its first waiter and moves to the
- * back. A key with a million entries therefore alternates with a key that has two.
+ * <p>Waiters form <i>per-key queues</i>: one FIFO queue, in log order, for each key and priority.
+ * Permits go to the per-key queues in round-robin order, in which each has a <i>queue position</i>.
+ * The lowest priority number is served first. Within a priority, the per-key queue with the oldest
+ * position dispatches its first waiter and moves to the back. A key with a million entries
+ * therefore alternates with a key that has two.
  *
- * <p>To prevent starvation, every {@value #ANTI_STARVATION_INTERVAL}th permit goes to the oldest position of any priority. A key
- * that is at its concurrency limit has no positions, and costs nothing until one of its permits is released.
+ * <p>To prevent starvation, every {@value #ANTI_STARVATION_INTERVAL}th permit goes to the oldest
+ * position of any priority. A key that is at its concurrency limit has no positions, and costs
+ * nothing until one of its permits is released.
  */
 final class QueueScheduler {
   /** One permit in this many goes to the oldest queue position, regardless of priority. */
@@ -52,11 +54,16 @@ final class QueueScheduler {
       keys.load(queue);
     }
     if (queue.running > 0) {
-      writer.forEach(queue.keys.effectPermits(), (key, value) -> queue.addEffectPermits(RecordCodec.parse(WorkflowProto.QueuePlace.parser(), value).getKey(), 1));
+      writer.forEach(
+          queue.keys.effectPermits(),
+          (key, value) ->
+              queue.addEffectPermits(
+                  RecordCodec.parse(WorkflowProto.QueuePlace.parser(), value).getKey(), 1));
     }
   }
 
-  // ----------------------------------------------------------------------------------------- enqueueing
+  // -----------------------------------------------------------------------------------------
+  // enqueueing
 
   /** Appends a waiter to its per-key queue. */
   void add(LiveQueue queue, QueueEntry entry, long ticket, byte[] ref) {
@@ -69,10 +76,14 @@ final class QueueScheduler {
     ConcurrencyKeyState.KeyQueue keyQueue = key.keyQueue(entry.priority());
     if (keyQueue == null) {
       keyQueue = new ConcurrencyKeyState.KeyQueue(entry.priority(), ticket);
-      keyQueue.position = queue.isBelowKeyLimit(key.name, key.running) ? allocatePosition(queue, entry.priority(), entry.key()) : 0;
+      keyQueue.position =
+          queue.isBelowKeyLimit(key.name, key.running)
+              ? allocatePosition(queue, entry.priority(), entry.key())
+              : 0;
       key.keyQueues.add(keyQueue);
     }
-    if (keyQueue.inlineTickets.size() == keyQueue.waiting && keyQueue.waiting < ConcurrencyKeyState.MAX_INLINE_TICKETS) {
+    if (keyQueue.inlineTickets.size() == keyQueue.waiting
+        && keyQueue.waiting < ConcurrencyKeyState.MAX_INLINE_TICKETS) {
       keyQueue.inlineTickets.addLast(ticket);
     } else if (keyQueue.firstOverflowTicket == 0) {
       keyQueue.firstOverflowTicket = ticket;
@@ -98,7 +109,8 @@ final class QueueScheduler {
     if (!queue.unflushedTickets.replace(ticket, ref)) {
       writer.put(queue.keys.ticket(ticket), ref);
     }
-    if (Objects.requireNonNull(keys.get(queue, entry.key()).keyQueue(entry.priority())).hasOverflowRecord(ticket)) {
+    if (Objects.requireNonNull(keys.get(queue, entry.key()).keyQueue(entry.priority()))
+        .hasOverflowRecord(ticket)) {
       writer.put(queue.keys.keyQueue(entry.key(), entry.priority(), ticket), ref);
     }
   }
@@ -122,7 +134,11 @@ final class QueueScheduler {
     return ref;
   }
 
-  private void removeFromKeyQueue(LiveQueue queue, ConcurrencyKeyState key, ConcurrencyKeyState.KeyQueue keyQueue, long ticket) {
+  private void removeFromKeyQueue(
+      LiveQueue queue,
+      ConcurrencyKeyState key,
+      ConcurrencyKeyState.KeyQueue keyQueue,
+      long ticket) {
     if (keyQueue.hasOverflowRecord(ticket)) {
       writer.delete(queue.keys.keyQueue(key.name, keyQueue.priority, ticket));
     }
@@ -138,15 +154,22 @@ final class QueueScheduler {
     }
   }
 
-  // ---------------------------------------------------------------------------------------- dispatching
+  // ----------------------------------------------------------------------------------------
+  // dispatching
 
-  /** Grants a side effect a permit without a ticket if it would not have to wait. Returns whether it did. */
+  /**
+   * Grants a side effect a permit without a ticket if it would not have to wait. Returns whether it
+   * did.
+   */
   boolean tryGrantImmediately(LiveQueue queue, String keyName) {
     if (!queue.hasCapacity(writer.clockMs()) || queue.hasEligibleWaiters()) {
       return false;
     }
     // If the key is below its limit, it has no waiters: their per-key queue would have a position.
-    int runs = queue.hasPerKeyLimit(keyName) && queue.hasRunPermits() ? keys.get(queue, keyName).running : 0;
+    int runs =
+        queue.hasPerKeyLimit(keyName) && queue.hasRunPermits()
+            ? keys.get(queue, keyName).running
+            : 0;
     if (!queue.isBelowKeyLimit(keyName, runs)) {
       return false;
     }
@@ -160,7 +183,9 @@ final class QueueScheduler {
     boolean serveOldest = (queue.started + 1) % ANTI_STARVATION_INTERVAL == 0;
     int next = 0;
     long oldest = Long.MAX_VALUE;
-    for (int priority = QueueEntry.FIRST; priority <= QueueEntry.LAST && (serveOldest || next == 0); priority++) {
+    for (int priority = QueueEntry.FIRST;
+        priority <= QueueEntry.LAST && (serveOldest || next == 0);
+        priority++) {
       if (queue.positionCount(priority) > 0) {
         long position = serveOldest ? firstPosition(queue, priority).getKey() : 0;
         if (position < oldest) {
@@ -177,21 +202,32 @@ final class QueueScheduler {
     if (queue.firstPosition(priority) == null) {
       writer.scan(
           queue.keys.positions(priority, queue.scanPositionsFrom(priority)),
-          (key, value) -> queue.cachePosition(priority, QueueKeys.trailingNumber(key), new String(value, StandardCharsets.UTF_8)));
+          (key, value) ->
+              queue.cachePosition(
+                  priority,
+                  QueueKeys.trailingNumber(key),
+                  new String(value, StandardCharsets.UTF_8)));
     }
     return Objects.requireNonNull(queue.firstPosition(priority));
   }
 
-  /** Returns the first ticket of a non-empty per-key queue, refilling its cached tickets if necessary. */
-  private long firstTicket(LiveQueue queue, ConcurrencyKeyState key, ConcurrencyKeyState.KeyQueue keyQueue) {
-    if (keyQueue.inlineTickets.isEmpty() && keyQueue.waiting == queue.endOfTickets() - keyQueue.firstTicket) {
-      // It holds every ticket since its first, as is usual in a queue without keys, so no scan is needed.
+  /**
+   * Returns the first ticket of a non-empty per-key queue, refilling its cached tickets if
+   * necessary.
+   */
+  private long firstTicket(
+      LiveQueue queue, ConcurrencyKeyState key, ConcurrencyKeyState.KeyQueue keyQueue) {
+    if (keyQueue.inlineTickets.isEmpty()
+        && keyQueue.waiting == queue.endOfTickets() - keyQueue.firstTicket) {
+      // It holds every ticket since its first, as is usual in a queue without keys, so no scan is
+      // needed.
       for (int i = 0; i < Math.min(keyQueue.waiting, ConcurrencyKeyState.MAX_INLINE_TICKETS); i++) {
         keyQueue.inlineTickets.addLast(keyQueue.firstTicket + i);
       }
     } else if (keyQueue.inlineTickets.isEmpty()) {
       writer.scan(
-          queue.keys.keyQueue(key.name, keyQueue.priority, keyQueue.firstTicket, queue.endOfTickets()),
+          queue.keys.keyQueue(
+              key.name, keyQueue.priority, keyQueue.firstTicket, queue.endOfTickets()),
           (at, value) -> {
             keyQueue.inlineTickets.addLast(QueueKeys.trailingNumber(at));
             return keyQueue.inlineTickets.size() < ConcurrencyKeyState.MAX_INLINE_TICKETS;
@@ -240,7 +276,9 @@ final class QueueScheduler {
     }
   }
 
-  /** Updates the queue positions of all keys that hold permits, after the per-key limit has changed. */
+  /**
+   * Updates the queue positions of all keys that hold permits, after the per-key limit has changed.
+   */
   void applyPerKeyLimit(LiveQueue queue) {
     for (String name : keysWithPermits(queue)) {
       updatePositions(queue, keys.get(queue, name));
@@ -250,11 +288,15 @@ final class QueueScheduler {
   /** Returns the keys that hold permits. */
   Set<String> keysWithPermits(LiveQueue queue) {
     Set<String> keys = new LinkedHashSet<>();
-    writer.forEach(queue.keys.permits(), (key, value) -> keys.add(RecordCodec.parse(WorkflowProto.QueuePlace.parser(), value).getKey()));
+    writer.forEach(
+        queue.keys.permits(),
+        (key, value) ->
+            keys.add(RecordCodec.parse(WorkflowProto.QueuePlace.parser(), value).getKey()));
     return keys;
   }
 
-  // ----------------------------------------------------------------------------------- queue positions
+  // ----------------------------------------------------------------------------------- queue
+  // positions
 
   /** Allocates a queue position at the back of a priority's round-robin order. */
   private long allocatePosition(LiveQueue queue, int priority, String key) {
@@ -274,7 +316,8 @@ final class QueueScheduler {
   }
 
   /**
-   * Adds or removes the queue positions of a key, depending on whether it is below its limit, and marks it as changed.
+   * Adds or removes the queue positions of a key, depending on whether it is below its limit, and
+   * marks it as changed.
    */
   private void updatePositions(LiveQueue queue, ConcurrencyKeyState key) {
     for (int i = 0; i < key.keyQueues.size(); i++) {

@@ -27,24 +27,26 @@ import org.jspecify.annotations.Nullable;
 /**
  * The part of the state machine that manages queues and dispatches their waiters.
  *
- * <p>A run that is started through a queue is created immediately, asleep. It is woken when it is next in order and
- * the queue has capacity. Both conditions depend only on the log, so every node dispatches the same runs at the same
- * log position, and limits hold across leader changes and crashes. {@link QueueScheduler} decides the order, and
- * {@link PermitState} manages the permits of side effects.
+ * <p>A run that is started through a queue is created immediately, asleep. It is woken when it is
+ * next in order and the queue has capacity. Both conditions depend only on the log, so every node
+ * dispatches the same runs at the same log position, and limits hold across leader changes and
+ * crashes. {@link QueueScheduler} decides the order, and {@link PermitState} manages the permits of
+ * side effects.
  *
- * <p>This class never reads a wall clock; time advances only with commands. A queue that is waiting only for time to
- * pass emits {@link Applied.QueueDue}, and the leader proposes a command at that time.
+ * <p>This class never reads a wall clock; time advances only with commands. A queue that is waiting
+ * only for time to pass emits {@link Applied.QueueDue}, and the leader proposes a command at that
+ * time.
  */
 public final class QueueState {
   /**
-   * The maximum number of queues. Like every constant here, it is part of the state machine and must be equal on all
-   * nodes.
+   * The maximum number of queues. Like every constant here, it is part of the state machine and
+   * must be equal on all nodes.
    */
   static final int MAX_QUEUES = 1_000;
 
   /**
-   * The most waiters that one command dispatches or purges, since it delays all other commands. The rest follow
-   * immediately with the next command.
+   * The most waiters that one command dispatches or purges, since it delays all other commands. The
+   * rest follow immediately with the next command.
    */
   public static final int MAX_WAITERS_PER_COMMAND = 500;
 
@@ -77,7 +79,10 @@ public final class QueueState {
     queues.clear();
     keys.clear();
     permits.load();
-    writer.queues(queue -> queues.put(queue.getName(), LiveQueue.decode(queue, writer.keys.queueKeys(queue.getName()))));
+    writer.queues(
+        queue ->
+            queues.put(
+                queue.getName(), LiveQueue.decode(queue, writer.keys.queueKeys(queue.getName()))));
     queues.values().forEach(scheduler::load);
   }
 
@@ -134,13 +139,17 @@ public final class QueueState {
     }
   }
 
-  // ------------------------------------------------------------------------------------------ the queues
+  // ------------------------------------------------------------------------------------------ the
+  // queues
 
   public void put(Command.PutQueue c) {
     Request.PutQueue request = c.request();
     Applied.RequestStatus reception = put(queues.get(request.name()), request);
     LiveQueue queue = queues.get(request.name());
-    if (queue != null && request.declared() && (reception == Applied.RequestStatus.ACCEPTED || reception == Applied.RequestStatus.KNOWN)) {
+    if (queue != null
+        && request.declared()
+        && (reception == Applied.RequestStatus.ACCEPTED
+            || reception == Applied.RequestStatus.KNOWN)) {
       queue.declare(request.limits());
       markDirty(queue);
     }
@@ -148,7 +157,9 @@ public final class QueueState {
   }
 
   private Applied.RequestStatus put(@Nullable LiveQueue queue, Request.PutQueue request) {
-    if (queue != null && (queue.limits().equals(request.limits()) || request.declared() && queue.isDeclared(request.limits()))) {
+    if (queue != null
+        && (queue.limits().equals(request.limits())
+            || request.declared() && queue.isDeclared(request.limits()))) {
       return Applied.RequestStatus.KNOWN;
     }
     if (!LiveQueue.matchesRevision(request.seen(), queue)) {
@@ -159,13 +170,19 @@ public final class QueueState {
     }
     LiveQueue target = queue;
     if (target == null) {
-      target = new LiveQueue(request.name(), writer.keys.queueKeys(request.name()), request.limits(), writer.clockMs());
+      target =
+          new LiveQueue(
+              request.name(),
+              writer.keys.queueKeys(request.name()),
+              request.limits(),
+              writer.clockMs());
       queues.put(target.name, target);
       writer.events.add(new Applied.QueueDue(target.name, LiveQueue.NEVER));
     } else {
       boolean keys = target.limits().runningPerKey() != request.limits().runningPerKey();
       if (!target.limits().keptFor().equals(request.limits().keptFor())) {
-        // Revoke cached permits: a process learns the new retention time only when it requests a permit.
+        // Revoke cached permits: a process learns the new retention time only when it requests a
+        // permit.
         setLending(target, PermitReuse.NONE);
       }
       target.updateLimits(request.limits(), writer.clockMs());
@@ -180,7 +197,9 @@ public final class QueueState {
 
   public void change(Command.ChangeQueue c) {
     LiveQueue queue = queues.get(c.request().name());
-    writer.events.add(new Applied.RequestHandled(c.request().name(), c.request().requestId(), change(queue, c.request())));
+    writer.events.add(
+        new Applied.RequestHandled(
+            c.request().name(), c.request().requestId(), change(queue, c.request())));
   }
 
   private Applied.RequestStatus change(@Nullable LiveQueue queue, Request.ChangeQueue request) {
@@ -253,7 +272,8 @@ public final class QueueState {
     }
   }
 
-  // ----------------------------------------------------------------------------------------- enqueueing
+  // -----------------------------------------------------------------------------------------
+  // enqueueing
 
   /** Returns why the queue rejects an entry, or null if it accepts it. */
   public Applied.@Nullable RequestStatus rejectionReason(QueueEntry entry) {
@@ -268,7 +288,9 @@ public final class QueueState {
     if (queue.waiting >= queue.limits().waiting()) {
       return Applied.RequestStatus.QUEUE_FULL;
     }
-    boolean taken = !entry.deduplicationKey().isEmpty() && writer.get(queue.keys.deduplication(entry.deduplicationKey())) != null;
+    boolean taken =
+        !entry.deduplicationKey().isEmpty()
+            && writer.get(queue.keys.deduplication(entry.deduplicationKey())) != null;
     return taken ? Applied.RequestStatus.DUPLICATE : null;
   }
 
@@ -278,8 +300,8 @@ public final class QueueState {
   }
 
   /**
-   * Allocates a new ticket for a run that restarts from {@code source} after the permit was released. Returns null if
-   * the source was not queued or its queue no longer exists.
+   * Allocates a new ticket for a run that restarts from {@code source} after the permit was
+   * released. Returns null if the source was not queued or its queue no longer exists.
    */
   public RunInfo.@Nullable Queued allocateTicketForRestart(RunInfo source, long timeoutMs) {
     RunInfo.Queued before = source.origin().queued();
@@ -300,7 +322,11 @@ public final class QueueState {
   public void enqueue(OpenRun run, RunInfo.Queued queued) {
     QueueEntry entry = queued.entry();
     LiveQueue queue = requireQueue(entry);
-    byte[] ref = ByteBuffer.allocate(QueueKeys.RUN_REF_BYTES).putLong(run.info.run()).putShort((short) run.info.slot()).array();
+    byte[] ref =
+        ByteBuffer.allocate(QueueKeys.RUN_REF_BYTES)
+            .putLong(run.info.run())
+            .putShort((short) run.info.slot())
+            .array();
     scheduler.add(queue, entry, queued.ticket(), ref);
     if (!entry.deduplicationKey().isEmpty()) {
       writer.put(queue.keys.deduplication(entry.deduplicationKey()), ref);
@@ -308,17 +334,27 @@ public final class QueueState {
     scheduleDispatch(queue);
     Instant now = Instant.ofEpochMilli(writer.clockMs());
     writer.events.add(new Applied.Started(run.info, true, writer.entryTerm, true));
-    writer.putToSleep(run, RunHead.NEVER, List.of(new RunActivity("", "queue", queue.name, 0, now, null, "", null, "", null)));
+    writer.putToSleep(
+        run,
+        RunHead.NEVER,
+        List.of(new RunActivity("", "queue", queue.name, 0, now, null, "", null, "", null)));
   }
 
-  // ----------------------------------------------------------------------------------------- dispatching
+  // -----------------------------------------------------------------------------------------
+  // dispatching
 
-  /** Allows another {@value #MAX_WAITERS_PER_COMMAND} waiters to be dispatched or purged. Called once per command. */
+  /**
+   * Allows another {@value #MAX_WAITERS_PER_COMMAND} waiters to be dispatched or purged. Called
+   * once per command.
+   */
   public void resetCommandBudget() {
     remainingBudget = MAX_WAITERS_PER_COMMAND;
   }
 
-  /** Removes finished runs from their queues and releases their permits and abandoned queue positions. */
+  /**
+   * Removes finished runs from their queues and releases their permits and abandoned queue
+   * positions.
+   */
   public void releaseEndedRuns() {
     List<StateWriter.EndedQueuedRun> ended = writer.takeEndedQueuedRuns();
     if (!ended.isEmpty()) {
@@ -329,7 +365,10 @@ public final class QueueState {
     }
   }
 
-  /** Releases the permits of the runs that a command has finished, and grants free permits to waiters. */
+  /**
+   * Releases the permits of the runs that a command has finished, and grants free permits to
+   * waiters.
+   */
   public void dispatchPending() {
     releaseEndedRuns();
     while (!pendingDispatch.isEmpty()) {
@@ -351,7 +390,10 @@ public final class QueueState {
     }
   }
 
-  /** Purges and dispatches as many waiters as allowed. Returns when more can be dispatched without any other event. */
+  /**
+   * Purges and dispatches as many waiters as allowed. Returns when more can be dispatched without
+   * any other event.
+   */
   private long dispatch(LiveQueue queue) {
     while (queue.purgedBefore > 0) {
       if (remainingBudget == 0) {
@@ -418,10 +460,12 @@ public final class QueueState {
     OpenRun run = requireOpenRun(next.ref());
     RunInfo.Queued queued = run.info.origin().queued();
     if (queued == null) {
-      throw new IllegalStateException(run.info + " is in queue " + queue.name + " but was not started through it");
+      throw new IllegalStateException(
+          run.info + " is in queue " + queue.name + " but was not started through it");
     }
     releaseDeduplicationKey(queue, queued);
-    writer.putNew(queue.keys.permit(run.info.run()), encodePermit(run.info, next.key(), writer.clockMs()));
+    writer.putNew(
+        queue.keys.permit(run.info.run()), encodePermit(run.info, next.key(), writer.clockMs()));
     writer.wakeDispatched(run, writer.deadlineMs(queued.timeoutMs(), 0));
   }
 
@@ -440,28 +484,39 @@ public final class QueueState {
     }
   }
 
-  // ------------------------------------------------------------------------------------------ releasing
+  // ------------------------------------------------------------------------------------------
+  // releasing
 
   /**
-   * Releases the permit of a run that is suspended for at least the queue's long-sleep threshold. The wait is measured
-   * from when the last of its branches started waiting.
+   * Releases the permit of a run that is suspended for at least the queue's long-sleep threshold.
+   * The wait is measured from when the last of its branches started waiting.
    */
   public void releasePermitIfLongSleep(RunInfo run, long wakeMs, List<RunActivity> waits) {
     RunInfo.Queued queued = run.origin().queued();
     LiveQueue queue = queued == null ? null : queues.get(queued.entry().queue());
     long longMs = queue == null ? 0 : queue.limits().longSleep().toMillis();
-    if (queue == null || longMs == 0 || wakeMs - longMs < waits.stream().mapToLong(wait -> wait.since().toEpochMilli()).max().orElse(writer.clockMs())) {
+    if (queue == null
+        || longMs == 0
+        || wakeMs - longMs
+            < waits.stream()
+                .mapToLong(wait -> wait.since().toEpochMilli())
+                .max()
+                .orElse(writer.clockMs())) {
       return;
     }
     byte[] held = writer.get(queue.keys.permit(run.run()));
     if (held != null) {
       writer.delete(queue.keys.permit(run.run()));
-      scheduler.releaseRunPermit(queue, RecordCodec.parse(WorkflowProto.QueuePlace.parser(), held).getKey());
+      scheduler.releaseRunPermit(
+          queue, RecordCodec.parse(WorkflowProto.QueuePlace.parser(), held).getKey());
       scheduleDispatch(queue);
     }
   }
 
-  /** Dequeues a finished run, or releases its permit, or passes the permit to the run that continues it. */
+  /**
+   * Dequeues a finished run, or releases its permit, or passes the permit to the run that continues
+   * it.
+   */
   private void releaseEndedRun(StateWriter.EndedQueuedRun end) {
     RunInfo run = end.run();
     RunInfo.Queued queued = run.origin().queued();
@@ -477,15 +532,19 @@ public final class QueueState {
     }
     byte[] held = writer.get(queue.keys.permit(run.run()));
     if (held == null) {
-      // The run released its permit before a long sleep, or the queue has been deleted and recreated.
+      // The run released its permit before a long sleep, or the queue has been deleted and
+      // recreated.
       return;
     }
     writer.delete(queue.keys.permit(run.run()));
     WorkflowProto.QueuePlace before = RecordCodec.parse(WorkflowProto.QueuePlace.parser(), held);
     RunInfo next = end.continuedAsNew() ? writer.info(run.workflowId()) : null;
-    if (next != null && next.origin().previous() == run.run() && queued.equals(next.origin().queued())) {
+    if (next != null
+        && next.origin().previous() == run.run()
+        && queued.equals(next.origin().queued())) {
       // The run continued as new, and the new run inherits its permit.
-      writer.putNew(queue.keys.permit(next.run()), encodePermit(next, before.getKey(), before.getSinceMs()));
+      writer.putNew(
+          queue.keys.permit(next.run()), encodePermit(next, before.getKey(), before.getSinceMs()));
       markDirty(queue);
       return;
     }

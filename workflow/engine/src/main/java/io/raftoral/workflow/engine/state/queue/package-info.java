@@ -1,5 +1,6 @@
 /**
- * The replicated state of queues: admission of runs, permits for side effects, and fairness between keys.
+ * The replicated state of queues: admission of runs, permits for side effects, and fairness between
+ * keys.
  */
 @ApiStatus.Internal
 @NullMarked

@@ -8,7 +8,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Reads time-triggered work from the applied state: runs to wake, runs to delete and schedules to fire. Thread-safe.
+ * Reads time-triggered work from the applied state: runs to wake, runs to delete and schedules to
+ * fire. Thread-safe.
  */
 public final class DueIndex {
   private final StateReader reader;
@@ -36,7 +37,10 @@ public final class DueIndex {
     }
   }
 
-  /** Whether a finished run must be kept: its parent is open, or the latest run of its ID finds its children through it. */
+  /**
+   * Whether a finished run must be kept: its parent is open, or the latest run of its ID finds its
+   * children through it.
+   */
   public boolean mustRetain(RunInfo info) {
     RunInfo successor = reader.info(info.workflowId());
     if (successor != null && successor.origin().family() == info.run()) {
@@ -51,15 +55,23 @@ public final class DueIndex {
     return newest != null && isOpen(newest);
   }
 
-  /** Whether an open run is the parent of this one, or has taken the parent's children over. The applier decides by the same rule. */
+  /**
+   * Whether an open run is the parent of this one, or has taken the parent's children over. The
+   * applier decides by the same rule.
+   */
   public boolean hasOpenParent(RunInfo child) {
     long parentRun = child.origin().parent();
-    RunInfo parent = parentRun == RunInfo.Origin.NO_RUN ? null : reader.info(child.origin().parentSlot(), parentRun);
+    RunInfo parent =
+        parentRun == RunInfo.Origin.NO_RUN
+            ? null
+            : reader.info(child.origin().parentSlot(), parentRun);
     if (parent == null || isOpen(parent)) {
       return parent != null;
     }
     RunInfo newest = reader.info(parent.workflowId());
-    return newest != null && (newest.family() == parentRun || newest.origin().restartOf() != RunInfo.Origin.NO_RUN) && isOpen(newest);
+    return newest != null
+        && (newest.family() == parentRun || newest.origin().restartOf() != RunInfo.Origin.NO_RUN)
+        && isOpen(newest);
   }
 
   private boolean isOpen(RunInfo info) {
@@ -68,8 +80,8 @@ public final class DueIndex {
   }
 
   /**
-   * Returns up to {@code limit} sleeping runs that are to be woken before {@code beforeMs}, not necessarily the
-   * earliest.
+   * Returns up to {@code limit} sleeping runs that are to be woken before {@code beforeMs}, not
+   * necessarily the earliest.
    */
   public List<SleepingRun> runsToWake(long beforeMs, int limit) {
     List<SleepingRun> due = new ArrayList<>();
@@ -85,7 +97,9 @@ public final class DueIndex {
     return due;
   }
 
-  /** Returns the earliest wake time of any sleeping run, or {@link RunHead#NEVER} if there is none. */
+  /**
+   * Returns the earliest wake time of any sleeping run, or {@link RunHead#NEVER} if there is none.
+   */
   public long nextWakeMs() {
     long[] next = {RunHead.NEVER};
     for (int slot = 0; slot < KeyLayout.SLOTS; slot++) {

@@ -13,10 +13,12 @@ import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the finished runs whose retention period has passed, in passes over all slots. One thread at a time may use it.
+ * Finds the finished runs whose retention period has passed, in passes over all slots. One thread
+ * at a time may use it.
  *
- * <p>Each slot lists its finished runs by end time. A pass resumes where the previous one found the slot's first expired run. It therefore
- * finds again what was not deleted after all, but does not revisit old tombstones, or runs that have another retention period.
+ * <p>Each slot lists its finished runs by end time. A pass resumes where the previous one found the
+ * slot's first expired run. It therefore finds again what was not deleted after all, but does not
+ * revisit old tombstones, or runs that have another retention period.
  */
 public final class ExpiryScan {
   private final StateReader reader;
@@ -48,9 +50,13 @@ public final class ExpiryScan {
     this.applies = applies;
   }
 
-  /** Examines up to {@code limit} more runs that ended before {@code beforeMs}. Runs that an open run may still need are left out. */
+  /**
+   * Examines up to {@code limit} more runs that ended before {@code beforeMs}. Runs that an open
+   * run may still need are left out.
+   */
   public Batch next(long beforeMs, int limit) {
-    // Runs that finish later are stamped with the applied clock or later, and that clock lags behind the caller's.
+    // Runs that finish later are stamped with the applied clock or later, and that clock lags
+    // behind the caller's.
     long settledMs = Math.min(beforeMs, reader.storedMeta().clockMs());
     List<Command.RunRef> expired = new ArrayList<>();
     int examined = 0;
@@ -72,7 +78,10 @@ public final class ExpiryScan {
     return new Batch(expired, examined, endsPass);
   }
 
-  /** A counter that grows by one for each run that finishes, and does not shrink when runs are deleted. */
+  /**
+   * A counter that grows by one for each run that finishes, and does not shrink when runs are
+   * deleted.
+   */
   public long finishedRuns() {
     GroupMetadata meta = reader.storedMeta();
     return meta.nextRun() - meta.openRuns();

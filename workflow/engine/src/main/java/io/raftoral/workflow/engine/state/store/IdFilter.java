@@ -8,15 +8,17 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A probabilistic filter that rules out most absent workflow IDs without reading the store. Every node does this
- * lookup for every start, and an absent key is the most expensive to look up, because every table of the store must be
- * checked.
+ * A probabilistic filter that rules out most absent workflow IDs without reading the store. Every
+ * node does this lookup for every start, and an absent key is the most expensive to look up,
+ * because every table of the store must be checked.
  *
- * <p>Each slot has a sorted array of 16-bit hashes, which takes two bytes of heap per ID. False positives are possible
- * but false negatives are not, so the filter changes no result and may differ between nodes. A slot is loaded from the
- * store only once its failed lookups have cost about as much as loading it, so nothing is read at startup.
+ * <p>Each slot has a sorted array of 16-bit hashes, which takes two bytes of heap per ID. False
+ * positives are possible but false negatives are not, so the filter changes no result and may
+ * differ between nodes. A slot is loaded from the store only once its failed lookups have cost
+ * about as much as loading it, so nothing is read at startup.
  *
- * <p>{@link #mightContain} is thread-safe. The other methods are confined to the thread that holds the {@code Applier}.
+ * <p>{@link #mightContain} is thread-safe. The other methods are confined to the thread that holds
+ * the {@code Applier}.
  */
 public final class IdFilter {
   /** A slot with more IDs is not filtered. This caps the filter at eight million IDs and 16 MiB. */
@@ -26,9 +28,13 @@ public final class IdFilter {
   private static final int SCANNED_IDS_PER_MISS = 16;
 
   /** Null for a slot that is not loaded. The arrays are copy-on-write. */
-  private final AtomicReferenceArray<short @Nullable []> hashes = new AtomicReferenceArray<>(KeyLayout.SLOTS);
+  private final AtomicReferenceArray<short @Nullable []> hashes =
+      new AtomicReferenceArray<>(KeyLayout.SLOTS);
 
-  /** For a loaded slot, the IDs removed since it was loaded. For any other, the IDs added since it was unloaded. */
+  /**
+   * For a loaded slot, the IDs removed since it was loaded. For any other, the IDs added since it
+   * was unloaded.
+   */
   private final short[] changes = new short[KeyLayout.SLOTS];
 
   /** The slots to load after the current batch is written. */
@@ -72,7 +78,8 @@ public final class IdFilter {
   }
 
   /**
-   * Records that an ID is being deleted. Another ID may share its hash, so the hash stays until the slot is reloaded.
+   * Records that an ID is being deleted. Another ID may share its hash, so the hash stays until the
+   * slot is reloaded.
    */
   void remove(byte[] key) {
     int slot = KeyLayout.slotOf(key);
@@ -82,7 +89,10 @@ public final class IdFilter {
     }
   }
 
-  /** Loads the slots for which that now pays off. The store must contain all additions and removals so far. */
+  /**
+   * Loads the slots for which that now pays off. The store must contain all additions and removals
+   * so far.
+   */
   void loadPendingSlots(KeyLayout keys, StateStore store) {
     for (int slot = slotsToLoad.nextSetBit(0); slot >= 0; slot = slotsToLoad.nextSetBit(slot + 1)) {
       loadSlot(slot, keys.ids(slot), store);
@@ -114,8 +124,8 @@ public final class IdFilter {
   }
 
   /**
-   * Unloads a slot that has too many IDs. It is retried after as many additions again, since some IDs may be gone by
-   * then.
+   * Unloads a slot that has too many IDs. It is retried after as many additions again, since some
+   * IDs may be gone by then.
    */
   private void unloadOversizedSlot(int slot) {
     hashes.set(slot, null);
@@ -139,7 +149,10 @@ public final class IdFilter {
     slotsToLoad.clear();
   }
 
-  /** Fibonacci hashing: takes the upper bits of a product with the golden ratio, which depend on all input bits. */
+  /**
+   * Fibonacci hashing: takes the upper bits of a product with the golden ratio, which depend on all
+   * input bits.
+   */
   private static short hash(byte[] key) {
     return (short) (Arrays.hashCode(key) * 0x9E37_79B9 >>> Short.SIZE);
   }

@@ -14,10 +14,12 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Finds the encryption keys that a {@link StateImage} depends on. It needs no key and is not thread-safe.
+ * Finds the encryption keys that a {@link StateImage} depends on. It needs no key and is not
+ * thread-safe.
  *
- * <p>It searches the raw bytes of every record for envelopes, so that no kind of record, present or future, can be overlooked. The price
- * is that a plaintext value that looks like an envelope is counted too.
+ * <p>It searches the raw bytes of every record for envelopes, so that no kind of record, present or
+ * future, can be overlooked. The price is that a plaintext value that looks like an envelope is
+ * counted too.
  */
 public final class KeyUsage {
   /** How many IDs are kept as examples for each key and kind of holder. */
@@ -60,15 +62,24 @@ public final class KeyUsage {
     }
   }
 
-  /** The users of one encryption key. Open runs include queued runs, and a run includes its pending signals. */
-  public record Usage(String key, Holders openRuns, Holders finishedRuns, Holders schedules, Holders otherRecords) {}
+  /**
+   * The users of one encryption key. Open runs include queued runs, and a run includes its pending
+   * signals.
+   */
+  public record Usage(
+      String key,
+      Holders openRuns,
+      Holders finishedRuns,
+      Holders schedules,
+      Holders otherRecords) {}
 
   /** Reads the next part of the image. */
   public void add(byte[] data) {
     ByteBuffer part = ByteBuffer.wrap(data);
     byte version = part.get();
     if (version != PART_VERSION) {
-      throw new IllegalArgumentException("the state has version " + version + "; use the release that wrote it, or a newer one");
+      throw new IllegalArgumentException(
+          "the state has version " + version + "; use the release that wrote it, or a newer one");
     }
     while (part.hasRemaining()) {
       byte[] key = new byte[Long.BYTES + part.getInt()];
@@ -83,7 +94,8 @@ public final class KeyUsage {
     Envelopes.forEachKeyId(new String(value, StandardCharsets.ISO_8859_1), keyIds::add);
     byte[] schedules = layout.schedules().from();
     if (startsWith(key, schedules)) {
-      String id = new String(key, schedules.length, key.length - schedules.length, StandardCharsets.UTF_8);
+      String id =
+          new String(key, schedules.length, key.length - schedules.length, StandardCharsets.UTF_8);
       keyIds.forEach(keyId -> usage(keyId).schedules().add(id));
     } else if (belongsToRun(key)) {
       addRunRecord(key, value, keyIds);
@@ -93,7 +105,8 @@ public final class KeyUsage {
   }
 
   private boolean belongsToRun(byte[] key) {
-    return key.length > layout.run(0, 0).length && startsWith(key, layout.run(KeyLayout.slotOf(key), KeyLayout.runNumber(key)));
+    return key.length > layout.run(0, 0).length
+        && startsWith(key, layout.run(KeyLayout.slotOf(key), KeyLayout.runNumber(key)));
   }
 
   private void addRunRecord(byte[] key, byte[] value, Set<String> keyIds) {
@@ -123,13 +136,18 @@ public final class KeyUsage {
 
   private Usage usage(String keyId) {
     if (usages.size() == MAX_KEYS && !usages.containsKey(keyId)) {
-      throw new IllegalStateException("the state uses more than " + MAX_KEYS + " encryption keys, which is more than can be reported");
+      throw new IllegalStateException(
+          "the state uses more than "
+              + MAX_KEYS
+              + " encryption keys, which is more than can be reported");
     }
-    return usages.computeIfAbsent(keyId, id -> new Usage(id, new Holders(), new Holders(), new Holders(), new Holders()));
+    return usages.computeIfAbsent(
+        keyId, id -> new Usage(id, new Holders(), new Holders(), new Holders(), new Holders()));
   }
 
   private static boolean startsWith(byte[] key, byte[] prefix) {
-    return key.length >= prefix.length && Arrays.equals(key, 0, prefix.length, prefix, 0, prefix.length);
+    return key.length >= prefix.length
+        && Arrays.equals(key, 0, prefix.length, prefix, 0, prefix.length);
   }
 
   /** Returns the keys in use, ordered by ID. Call it after the last part. */

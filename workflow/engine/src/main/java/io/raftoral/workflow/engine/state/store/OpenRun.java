@@ -28,12 +28,15 @@ public final class OpenRun implements StepCodec.RunCounters {
   private static final long HEADER_BYTES = 256;
   private static final long VARIABLE_BYTES = 128;
 
-  /** Lacks a large input once the run is stored. Replaced when a queued run is dispatched and gets its deadline. */
+  /**
+   * Lacks a large input once the run is stored. Replaced when a queued run is dispatched and gets
+   * its deadline.
+   */
   public RunInfo info;
 
   /**
-   * Whether {@link StateWriter} has listed the run to be written. The next flag does the same for reporting its
-   * revision.
+   * Whether {@link StateWriter} has listed the run to be written. The next flag does the same for
+   * reporting its revision.
    */
   boolean isDirty;
 
@@ -41,7 +44,10 @@ public final class OpenRun implements StepCodec.RunCounters {
 
   private BranchHead main;
 
-  /** All branches but the main one. Most runs have none, so this and the maps below are allocated lazily. */
+  /**
+   * All branches but the main one. Most runs have none, so this and the maps below are allocated
+   * lazily.
+   */
   private Map<BranchPath, BranchHead> branches;
 
   private RunStatus status;
@@ -51,7 +57,10 @@ public final class OpenRun implements StepCodec.RunCounters {
   private long revision;
   private long wakeMs = RunHead.AWAKE;
 
-  /** The wake time under which the run is currently indexed in the store, or {@link #NOT_INDEXED} if it is not indexed. */
+  /**
+   * The wake time under which the run is currently indexed in the store, or {@link #NOT_INDEXED} if
+   * it is not indexed.
+   */
   private long indexedWakeMs = NOT_INDEXED;
 
   private RunHead.Requests asks = RunHead.Requests.NONE;
@@ -64,18 +73,24 @@ public final class OpenRun implements StepCodec.RunCounters {
   /** Whether something other than a step has changed the head, so that it must be written. */
   private boolean headChanged;
 
-  /** The head just before the steps that follow its last change in this batch, or null if there are no such steps. */
+  /**
+   * The head just before the steps that follow its last change in this batch, or null if there are
+   * no such steps.
+   */
   private @Nullable RunHead headBeforeSteps;
 
   /**
-   * False if the run certainly has no children. This avoids a scan that costs more than a typical run does in total.
+   * False if the run certainly has no children. This avoids a scan that costs more than a typical
+   * run does in total.
    */
   private boolean mayHaveChildren;
 
   /** When each variable was assigned first, see {@link #order}. */
   private Map<String, Long> firstAssigned;
 
-  /** Variables assigned since the last {@link #write}, with the location of their last assignment. */
+  /**
+   * Variables assigned since the last {@link #write}, with the location of their last assignment.
+   */
   private Map<String, Location> dirtyVariables = Map.of();
 
   /** Branches changed since the last {@link #write}. */
@@ -97,7 +112,11 @@ public final class OpenRun implements StepCodec.RunCounters {
   }
 
   /** Restores the state of a stored run. */
-  OpenRun(RunInfo info, RunHead head, Map<BranchPath, BranchHead> branches, Map<String, Long> firstAssigned) {
+  OpenRun(
+      RunInfo info,
+      RunHead head,
+      Map<BranchPath, BranchHead> branches,
+      Map<String, Long> firstAssigned) {
     this.info = info;
     this.firstAssigned = firstAssigned.isEmpty() ? Map.of() : new HashMap<>(firstAssigned);
     main = head.main();
@@ -156,7 +175,8 @@ public final class OpenRun implements StepCodec.RunCounters {
   }
 
   /**
-   * Records a step. The head is not rewritten: readers derive the change from the journal, see {@link RecordCodec#advanceHead}.
+   * Records a step. The head is not rewritten: readers derive the change from the journal, see
+   * {@link RecordCodec#advanceHead}.
    */
   void recordStep() {
     if (headChanged && headBeforeSteps == null) {
@@ -251,15 +271,20 @@ public final class OpenRun implements StepCodec.RunCounters {
     dirtyVariables.put(outcome.variable(), location);
   }
 
-  /** Records forked branches. Each one starts with the forking outcome's author, whom its first outcome continues. */
+  /**
+   * Records forked branches. Each one starts with the forking outcome's author, whom its first
+   * outcome continues.
+   */
   public void recordFork(Outcome.Forked outcome, BranchPath branch, long position, Author author) {
     for (int child = 0; child < outcome.children(); child++) {
-      setBranch(branch.child(position, child), new BranchHead(1, author, null, BranchHead.NO_TIMER));
+      setBranch(
+          branch.child(position, child), new BranchHead(1, author, null, BranchHead.NO_TIMER));
     }
   }
 
   /**
-   * Finishes the run and returns its final head. The caller puts it immediately, because the same batch may read it.
+   * Finishes the run and returns its final head. The caller puts it immediately, because the same
+   * batch may read it.
    */
   RunHead end(RunStatus finalStatus, long atMs, String serviceRelease) {
     status = finalStatus;
@@ -271,12 +296,27 @@ public final class OpenRun implements StepCodec.RunCounters {
   }
 
   public RunHead head() {
-    return new RunHead(status, endedMs, checkpoints, main, revision, wakeMs, asks, activities, release, parkedWaiters);
+    return new RunHead(
+        status,
+        endedMs,
+        checkpoints,
+        main,
+        revision,
+        wakeMs,
+        asks,
+        activities,
+        release,
+        parkedWaiters);
   }
 
-  /** Returns the sort key of a location: its position in the main branch, or that of the fork it descends from. */
+  /**
+   * Returns the sort key of a location: its position in the main branch, or that of the fork it
+   * descends from.
+   */
   private static long order(Location location) {
-    return location.branch().path().isEmpty() ? location.position() : location.branch().path().getFirst().position();
+    return location.branch().path().isEmpty()
+        ? location.position()
+        : location.branch().path().getFirst().position();
   }
 
   public RunHead.Requests asks() {
@@ -296,7 +336,9 @@ public final class OpenRun implements StepCodec.RunCounters {
   }
 
   private byte[] indexKey(KeyLayout keys, long ms) {
-    return ms == RunHead.AWAKE ? keys.open(info.slot(), info.run()) : keys.asleep(info.slot(), ms, info.run());
+    return ms == RunHead.AWAKE
+        ? keys.open(info.slot(), info.run())
+        : keys.asleep(info.slot(), ms, info.run());
   }
 
   /** Adds the changes since the previous call to the batch. */
@@ -306,7 +348,8 @@ public final class OpenRun implements StepCodec.RunCounters {
       batch.put(indexKey(keys, wakeMs), new byte[0]);
       indexedWakeMs = wakeMs;
     }
-    // Leave trailing steps out of the stored head: the store's contents must not depend on batch boundaries.
+    // Leave trailing steps out of the stored head: the store's contents must not depend on batch
+    // boundaries.
     RunHead changed = headBeforeSteps != null ? headBeforeSteps : headChanged ? head() : null;
     if (changed != null) {
       batch.put(keys.head(info.slot(), info.run()), RecordCodec.head(changed));
@@ -315,9 +358,13 @@ public final class OpenRun implements StepCodec.RunCounters {
         (name, last) ->
             batch.put(
                 keys.variable(info.slot(), info.run(), name),
-                RecordCodec.encodeVariable(last.branch(), firstAssigned.getOrDefault(name, 0L), last.position())));
+                RecordCodec.encodeVariable(
+                    last.branch(), firstAssigned.getOrDefault(name, 0L), last.position())));
     dirtyBranches.forEach(
-        (branch, head) -> batch.put(keys.branch(info.slot(), info.run(), branch), RecordCodec.encodeBranchHead(branch, head)));
+        (branch, head) ->
+            batch.put(
+                keys.branch(info.slot(), info.run(), branch),
+                RecordCodec.encodeBranchHead(branch, head)));
     headChanged = false;
     headBeforeSteps = null;
     dirtyVariables = Map.of();

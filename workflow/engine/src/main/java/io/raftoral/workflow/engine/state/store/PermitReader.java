@@ -13,7 +13,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Reads which runs hold the permits of a queue, and which permits a run is waiting for. Safe for use by any thread. */
+/**
+ * Reads which runs hold the permits of a queue, and which permits a run is waiting for. Safe for
+ * use by any thread.
+ */
 public final class PermitReader {
   private final StateReader reader;
 
@@ -28,26 +31,38 @@ public final class PermitReader {
   /** The limits of a queue, or null if it does not exist. */
   public @Nullable QueueLimits limits(String queue) {
     byte[] stored = reader.get(reader.keys.queue(queue));
-    return stored == null ? null : QueueCodec.decode(RecordCodec.parse(WorkflowProto.Queue.parser(), stored).getLimits());
+    return stored == null
+        ? null
+        : QueueCodec.decode(RecordCodec.parse(WorkflowProto.Queue.parser(), stored).getLimits());
   }
 
-  /** The permits that runs hold, among the first {@code max} permits of a queue. Permits of side effects are omitted. */
+  /**
+   * The permits that runs hold, among the first {@code max} permits of a queue. Permits of side
+   * effects are omitted.
+   */
   public List<RunPermit> runPermits(String queue, int max) {
     List<RunPermit> permits = new ArrayList<>();
     int[] examined = {0};
     reader.scan(
         reader.keys.queueKeys(queue).permits(),
         (key, value) -> {
-          WorkflowProto.QueuePlace place = RecordCodec.parse(WorkflowProto.QueuePlace.parser(), value);
+          WorkflowProto.QueuePlace place =
+              RecordCodec.parse(WorkflowProto.QueuePlace.parser(), value);
           if (place.getEffect().isEmpty()) {
-            permits.add(new RunPermit(new Command.RunRef(place.getRun().getRun(), place.getRun().getSlot()), place.getKey()));
+            permits.add(
+                new RunPermit(
+                    new Command.RunRef(place.getRun().getRun(), place.getRun().getSlot()),
+                    place.getKey()));
           }
           return ++examined[0] < max;
         });
     return permits;
   }
 
-  /** The queue entry of a run that is still queued, or null if the run is not waiting for its permit. */
+  /**
+   * The queue entry of a run that is still queued, or null if the run is not waiting for its
+   * permit.
+   */
   public @Nullable QueueEntry queuedEntry(RunInfo run) {
     RunInfo.Queued queued = run.origin().queued();
     return queued != null && reader.isQueued(run) ? queued.entry() : null;
@@ -59,7 +74,9 @@ public final class PermitReader {
     for (long turn : head.parkedWaiters()) {
       byte[] stored = reader.get(reader.keys.permitRequest(QueueKeys.PARKED_HOLDER, turn));
       if (stored != null) {
-        entries.add(QueueCodec.decode(RecordCodec.parse(WorkflowProto.AskedPlace.parser(), stored).getEntry()));
+        entries.add(
+            QueueCodec.decode(
+                RecordCodec.parse(WorkflowProto.AskedPlace.parser(), stored).getEntry()));
       }
     }
     return entries;

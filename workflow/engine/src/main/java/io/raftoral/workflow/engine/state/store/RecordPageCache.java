@@ -13,8 +13,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A write-back cache of the {@link RecordPage}s that the applier has used recently. A changed page is written once, at
- * the end of the batch.
+ * A write-back cache of the {@link RecordPage}s that the applier has used recently. A changed page
+ * is written once, at the end of the batch.
  */
 final class RecordPageCache {
   /** The number of pages that stay cached between batches. */
@@ -74,7 +74,10 @@ final class RecordPageCache {
         new ArrayDeque<>(
             changed.stream()
                 .map(each -> each.page)
-                .filter(page -> Arrays.compareUnsigned(page.key(), from) >= 0 && Arrays.compareUnsigned(page.key(), range.to()) < 0)
+                .filter(
+                    page ->
+                        Arrays.compareUnsigned(page.key(), from) >= 0
+                            && Arrays.compareUnsigned(page.key(), range.to()) < 0)
                 .sorted(Comparator.comparing(RecordPage::key, Arrays::compareUnsigned))
                 .toList());
     boolean[] more = {true};
@@ -82,11 +85,16 @@ final class RecordPageCache {
         from,
         range.to(),
         (key, stored) -> {
-          while (more[0] && !newer.isEmpty() && Arrays.compareUnsigned(newer.getFirst().key(), key) < 0) {
+          while (more[0]
+              && !newer.isEmpty()
+              && Arrays.compareUnsigned(newer.getFirst().key(), key) < 0) {
             more[0] = newer.removeFirst().visit(range, visitor);
           }
           boolean isOutdated = !newer.isEmpty() && Arrays.equals(newer.getFirst().key(), key);
-          more[0] = more[0] && (isOutdated ? newer.removeFirst() : new RecordPage(key, stored)).visit(range, visitor);
+          more[0] =
+              more[0]
+                  && (isOutdated ? newer.removeFirst() : new RecordPage(key, stored))
+                      .visit(range, visitor);
           return more[0];
         });
     while (more[0] && !newer.isEmpty()) {
@@ -99,7 +107,10 @@ final class RecordPageCache {
     return changed.size();
   }
 
-  /** Adds the changed pages to the batch, which the caller must write next, and evicts the oldest pages. */
+  /**
+   * Adds the changed pages to the batch, which the caller must write next, and evicts the oldest
+   * pages.
+   */
   void write(StateStore.Batch batch) {
     for (CachedPage each : changed) {
       byte[] bytes = each.page.encode();

@@ -8,8 +8,9 @@ import java.util.Arrays;
 import java.util.function.UnaryOperator;
 
 /**
- * Reduces the parts of a {@link StateImage} to one run and the group's metadata. It also moves each part's cursor past
- * the keys in between, so an export transfers little more than the run, from a node of any release.
+ * Reduces the parts of a {@link StateImage} to one run and the group's metadata. It also moves each
+ * part's cursor past the keys in between, so an export transfers little more than the run, from a
+ * node of any release.
  */
 public final class RunExport implements UnaryOperator<Answer.BackupPart> {
   /** A cursor after all keys. Reading from it tells the node that the image is no longer needed. */
@@ -36,7 +37,8 @@ public final class RunExport implements UnaryOperator<Answer.BackupPart> {
   public Answer.BackupPart apply(Answer.BackupPart part) {
     return part.view().isEmpty()
         ? part
-        : new Answer.BackupPart(part.view(), part.header(), filter(part.data()), skipAhead(part.next()));
+        : new Answer.BackupPart(
+            part.view(), part.header(), filter(part.data()), skipAhead(part.next()));
   }
 
   private byte[] filter(byte[] data) {

@@ -20,8 +20,8 @@ import java.util.HexFormat;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Exports and imports a group's entire state in parts, for snapshots and backups, and computes the digest that nodes
- * compare.
+ * Exports and imports a group's entire state in parts, for snapshots and backups, and computes the
+ * digest that nodes compare.
  *
  * <pre>
  * part   := version:1 (key length:4 value length:4 key without the group, value)*
@@ -45,7 +45,10 @@ public final class StateImage {
     return new View(keys, store.view(), applied);
   }
 
-  /** Returns a point-in-time view that reads its log prefix from the state itself, so any thread may call this. */
+  /**
+   * Returns a point-in-time view that reads its log prefix from the state itself, so any thread may
+   * call this.
+   */
   public static SnapshotView view(KeyLayout keys, StateStore store) {
     StateStore.View held = store.view();
     byte[] meta = keys.meta();
@@ -62,7 +65,8 @@ public final class StateImage {
     return new View(keys, held, applied[0]);
   }
 
-  private record View(KeyLayout keys, StateStore.View held, SnapshotMetadata metadata) implements SnapshotView {
+  private record View(KeyLayout keys, StateStore.View held, SnapshotMetadata metadata)
+      implements SnapshotView {
     @Override
     public Part read(byte[] cursor, int maxBytes) {
       byte[] group = keys.group().from();
@@ -70,7 +74,10 @@ public final class StateImage {
       byte[] from =
           cursor.length == 0
               ? group
-              : ByteBuffer.allocate(group.length + cursor.length + 1).put(group).put(cursor).array();
+              : ByteBuffer.allocate(group.length + cursor.length + 1)
+                  .put(group)
+                  .put(cursor)
+                  .array();
       ByteArrayOutputStream part = new ByteArrayOutputStream();
       part.write(VERSION);
       byte[][] last = {START};
@@ -85,7 +92,10 @@ public final class StateImage {
             }
             byte[] own = Arrays.copyOfRange(key, group.length, key.length);
             part.writeBytes(
-                ByteBuffer.allocate(2 * Integer.BYTES).putInt(own.length).putInt(value.length).array());
+                ByteBuffer.allocate(2 * Integer.BYTES)
+                    .putInt(own.length)
+                    .putInt(value.length)
+                    .array());
             part.writeBytes(own);
             part.writeBytes(value);
             last[0] = own;
@@ -107,9 +117,9 @@ public final class StateImage {
    */
   public record NewCluster(ConfState members, @Nullable String clusterId) {
     /**
-     * How far terms and owner table versions are advanced. Services that check fencing tokens have seen those of the
-     * old cluster, which may have kept running after the backup. It is assumed to have made fewer than a million
-     * further changes.
+     * How far terms and owner table versions are advanced. Services that check fencing tokens have
+     * seen those of the old cluster, which may have kept running after the backup. It is assumed to
+     * have made fewer than a million further changes.
      */
     public static final long FENCING_TOKEN_GAP = 1_000_000;
   }
@@ -126,7 +136,10 @@ public final class StateImage {
     private final StateStore.Replacement replacement;
     private @Nullable SnapshotMetadata found;
 
-    /** The settings of the new cluster, or null if the state is restored into the cluster it came from. */
+    /**
+     * The settings of the new cluster, or null if the state is restored into the cluster it came
+     * from.
+     */
     private final @Nullable NewCluster newCluster;
 
     /**
@@ -148,7 +161,10 @@ public final class StateImage {
     }
 
     private Staging(
-        KeyLayout keys, StateStore store, @Nullable SnapshotMetadata expected, @Nullable NewCluster newCluster) {
+        KeyLayout keys,
+        StateStore store,
+        @Nullable SnapshotMetadata expected,
+        @Nullable NewCluster newCluster) {
       this.expected = expected;
       this.newCluster = newCluster;
       this.group = keys.group().from();
@@ -161,7 +177,8 @@ public final class StateImage {
     /**
      * Adds the next part.
      *
-     * @throws IllegalArgumentException if the part is malformed, has an unknown version or is out of order
+     * @throws IllegalArgumentException if the part is malformed, has an unknown version or is out
+     *     of order
      */
     @Override
     public void add(byte[] data) {
@@ -170,7 +187,10 @@ public final class StateImage {
         byte version = part.get();
         if (version != VERSION) {
           throw new IllegalArgumentException(
-              "a part of a state has version " + version + ", this release knows version " + VERSION
+              "a part of a state has version "
+                  + version
+                  + ", this release knows version "
+                  + VERSION
                   + "; use the release that wrote it, or a newer one");
         }
         while (part.hasRemaining()) {
@@ -184,7 +204,10 @@ public final class StateImage {
           }
           if (newCluster != null && Arrays.equals(key, owners)) {
             value =
-                OwnerTable.decode(RecordCodec.parse(WorkflowProto.Owners.parser(), value)).forRestoredCluster(NewCluster.FENCING_TOKEN_GAP).encode().toByteArray();
+                OwnerTable.decode(RecordCodec.parse(WorkflowProto.Owners.parser(), value))
+                    .forRestoredCluster(NewCluster.FENCING_TOKEN_GAP)
+                    .encode()
+                    .toByteArray();
           }
           if (Arrays.equals(key, meta)) {
             GroupMetadata own = RecordCodec.meta(value);
@@ -197,31 +220,38 @@ public final class StateImage {
           replacement.put(key, value);
         }
       } catch (BufferUnderflowException e) {
-        throw new IllegalArgumentException("a part of a state is cut off after " + data.length + " bytes", e);
+        throw new IllegalArgumentException(
+            "a part of a state is cut off after " + data.length + " bytes", e);
       }
     }
 
     private static int checkLength(int length, ByteBuffer in) {
       if (length < 0 || length > in.remaining()) {
-        throw new IllegalArgumentException("a part of a state holds a record of " + length + " bytes; it is damaged");
+        throw new IllegalArgumentException(
+            "a part of a state holds a record of " + length + " bytes; it is damaged");
       }
       return length;
     }
 
-    /** Returns the log prefix that the parts contain, or empty metadata if no part has included it yet. */
+    /**
+     * Returns the log prefix that the parts contain, or empty metadata if no part has included it
+     * yet.
+     */
     public SnapshotMetadata stagedMetadata() {
       return found == null ? SnapshotMetadata.EMPTY : found;
     }
 
     /**
-     * Atomically replaces the current state with the staged one. The new state is durable when this returns; an
-     * earlier crash leaves either the old or the new state.
+     * Atomically replaces the current state with the staged one. The new state is durable when this
+     * returns; an earlier crash leaves either the old or the new state.
      *
-     * @throws IllegalStateException if the staged state does not contain the expected log prefix; nothing is changed
+     * @throws IllegalStateException if the staged state does not contain the expected log prefix;
+     *     nothing is changed
      */
     public void install() {
       if (expected != null && !expected.equals(found)) {
-        throw new IllegalStateException("a state that claims to be at " + expected + " is at " + found);
+        throw new IllegalStateException(
+            "a state that claims to be at " + expected + " is at " + found);
       }
       replacement.install();
     }
@@ -232,7 +262,10 @@ public final class StateImage {
     }
   }
 
-  /** SHA-256 over all keys and values of a group, in order, each with its length; the group's number is left out. */
+  /**
+   * SHA-256 over all keys and values of a group, in order, each with its length; the group's number
+   * is left out.
+   */
   public static Digest digest(KeyLayout keys, StateStore store) {
     MessageDigest sha = sha256();
     KeyLayout.Range group = keys.group();
@@ -243,7 +276,8 @@ public final class StateImage {
         group.to(),
         (key, value) -> {
           int keyBytes = key.length - group.from().length;
-          sha.update(ByteBuffer.allocate(2 * Integer.BYTES).putInt(keyBytes).putInt(value.length).array());
+          sha.update(
+              ByteBuffer.allocate(2 * Integer.BYTES).putInt(keyBytes).putInt(value.length).array());
           sha.update(key, group.from().length, keyBytes);
           sha.update(value);
           if (Arrays.equals(key, meta)) {

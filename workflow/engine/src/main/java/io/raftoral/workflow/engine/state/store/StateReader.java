@@ -54,11 +54,15 @@ import org.jspecify.annotations.Nullable;
 /** Reads the applied state of one group from the state store. Thread-safe. */
 public sealed class StateReader permits StateWriter {
   /**
-   * The approximate byte limit of one journal read. A count is not enough: each entry can be as large as a payload.
+   * The approximate byte limit of one journal read. A count is not enough: each entry can be as
+   * large as a payload.
    */
   private static final int MAX_READ_BYTES = 1 << 20;
 
-  /** A range scan must seek in every table of the store, which costs about as much as this many point reads. */
+  /**
+   * A range scan must seek in every table of the store, which costs about as much as this many
+   * point reads.
+   */
   private static final int POINT_READS_PER_SCAN = 4;
 
   public final KeyLayout keys;
@@ -88,7 +92,10 @@ public sealed class StateReader permits StateWriter {
 
   void scan(KeyLayout.Range range, StateStore.Visitor visitor) {
     if (KeyLayout.isPaged(range.from())) {
-      store.scan(RecordPage.keyOf(range.from()), range.to(), (key, stored) -> new RecordPage(key, stored).visit(range, visitor));
+      store.scan(
+          RecordPage.keyOf(range.from()),
+          range.to(),
+          (key, stored) -> new RecordPage(key, stored).visit(range, visitor));
     } else {
       store.scan(range.from(), range.to(), visitor);
     }
@@ -124,7 +131,8 @@ public sealed class StateReader permits StateWriter {
     byte[] value = get(key);
     if (value == null) {
       throw new IllegalStateException(
-          "the state store is missing a key that another record refers to: " + HexFormat.of().formatHex(key));
+          "the state store is missing a key that another record refers to: "
+              + HexFormat.of().formatHex(key));
     }
     return value;
   }
@@ -135,13 +143,16 @@ public sealed class StateReader permits StateWriter {
   public @Nullable RunInfo info(String workflowId) {
     long run = newestRun(workflowId);
     RunInfo found = run == RunInfo.Origin.NO_RUN ? null : info(KeyLayout.slot(workflowId), run);
-    // A run that was deleted between the two reads is no longer the newest. If it still is, its record must exist.
+    // A run that was deleted between the two reads is no longer the newest. If it still is, its
+    // record must exist.
     return found != null || newestRun(workflowId) != run || run == RunInfo.Origin.NO_RUN
         ? found
         : RecordCodec.decodeInfo(run, getRequired(keys.info(KeyLayout.slot(workflowId), run)));
   }
 
-  /** Returns a specific run of a workflow ID, or null if the ID has no such run or it was deleted. */
+  /**
+   * Returns a specific run of a workflow ID, or null if the ID has no such run or it was deleted.
+   */
   public @Nullable RunInfo info(String workflowId, long run) {
     RunInfo found = info(KeyLayout.slot(workflowId), run);
     return found != null && found.workflowId().equals(workflowId) ? found : null;
@@ -153,7 +164,10 @@ public sealed class StateReader permits StateWriter {
     return stored == null ? null : RecordCodec.decodeInfo(run, stored);
   }
 
-  /** Returns the number of the newest run of a workflow ID, or {@link RunInfo.Origin#NO_RUN} if there is none. */
+  /**
+   * Returns the number of the newest run of a workflow ID, or {@link RunInfo.Origin#NO_RUN} if
+   * there is none.
+   */
   final long newestRun(String workflowId) {
     byte[] key = keys.id(workflowId);
     byte[] numbers = ids == null || ids.mightContain(key) ? get(key) : null;
@@ -166,8 +180,8 @@ public sealed class StateReader permits StateWriter {
   }
 
   /**
-   * Whether the run with this number is open in the ID's slot. Takes one read; going through {@link #status} takes
-   * three.
+   * Whether the run with this number is open in the ID's slot. Takes one read; going through {@link
+   * #status} takes three.
    */
   public boolean isOpen(String workflowId, long run) {
     byte[] stored = get(keys.head(KeyLayout.slot(workflowId), run));
@@ -180,8 +194,9 @@ public sealed class StateReader permits StateWriter {
   }
 
   /**
-   * Returns the first run of the ID's current {@code continueAsNew} chain, which is the last run that was started or
-   * restarted. Formats before 3 do not record it; then the newest run is returned.
+   * Returns the first run of the ID's current {@code continueAsNew} chain, which is the last run
+   * that was started or restarted. Formats before 3 do not record it; then the newest run is
+   * returned.
    */
   final long firstRunOfChain(String workflowId) {
     ByteBuffer numbers = ByteBuffer.wrap(getRequired(keys.id(workflowId)));
@@ -189,14 +204,18 @@ public sealed class StateReader permits StateWriter {
     return numbers.hasRemaining() ? numbers.getLong() : newest;
   }
 
-  /** Whether {@code newest} is the run {@code earlier}, or a later run of the same {@code continueAsNew} chain. */
+  /**
+   * Whether {@code newest} is the run {@code earlier}, or a later run of the same {@code
+   * continueAsNew} chain.
+   */
   public boolean isContinuationOf(RunInfo newest, long earlier) {
     return firstRunOfChain(newest.workflowId()) <= earlier && earlier <= newest.run();
   }
 
   /** Returns the current head of a run. */
   public RunHead head(RunInfo info) {
-    return withLatestStep(info.slot(), info.run(), RecordCodec.head(getRequired(keys.head(info.slot(), info.run()))));
+    return withLatestStep(
+        info.slot(), info.run(), RecordCodec.head(getRequired(keys.head(info.slot(), info.run()))));
   }
 
   /** Returns the current head of a run, or null if the run was deleted. */
@@ -206,8 +225,8 @@ public sealed class StateReader permits StateWriter {
   }
 
   /**
-   * Brings the stored head {@code read} up to date with the last journal record, because steps do not rewrite the
-   * head.
+   * Brings the stored head {@code read} up to date with the last journal record, because steps do
+   * not rewrite the head.
    */
   private RunHead withLatestStep(int slot, long run, RunHead read) {
     if (read.status().ended() || read.isAsleep()) {
@@ -227,20 +246,24 @@ public sealed class StateReader permits StateWriter {
     if (record[0] == null) {
       return read;
     }
-    // Read the head again after the record, so that it includes every change up to that record that was not a step.
+    // Read the head again after the record, so that it includes every change up to that record that
+    // was not a step.
     byte[] stored = get(keys.head(slot, run));
-    return RecordCodec.advanceHead(stored == null ? read : RecordCodec.head(stored), last[0], record[0]);
+    return RecordCodec.advanceHead(
+        stored == null ? read : RecordCodec.head(stored), last[0], record[0]);
   }
 
   /**
-   * Returns a run's status. Cheaper than {@link #head}: steps do not change the status, so the journal is not read.
+   * Returns a run's status. Cheaper than {@link #head}: steps do not change the status, so the
+   * journal is not read.
    */
   public RunStatus status(RunInfo info) {
     return RecordCodec.head(getRequired(keys.head(info.slot(), info.run()))).status();
   }
 
   /**
-   * Returns the number of the next run with the same workflow ID, or {@link RunInfo.Origin#NO_RUN} if there is none.
+   * Returns the number of the next run with the same workflow ID, or {@link RunInfo.Origin#NO_RUN}
+   * if there is none.
    */
   public long successor(RunInfo info) {
     long[] next = {RunInfo.Origin.NO_RUN};
@@ -250,7 +273,8 @@ public sealed class StateReader permits StateWriter {
           info.slot(),
           info.run() + 1,
           (later, head) -> {
-            next[0] = later.workflowId().equals(info.workflowId()) ? later.run() : RunInfo.Origin.NO_RUN;
+            next[0] =
+                later.workflowId().equals(info.workflowId()) ? later.run() : RunInfo.Origin.NO_RUN;
             return next[0] == RunInfo.Origin.NO_RUN && later.slot() == info.slot();
           });
     }
@@ -274,13 +298,18 @@ public sealed class StateReader permits StateWriter {
     scanRunsBetween(0, Long.MAX_VALUE, fromSlot, fromRun, visitor);
   }
 
-  /** Like {@link #scanRuns}, for the runs whose numbers are at least {@code minRun} and less than {@code endRun}. */
-  public void scanRunsBetween(long minRun, long endRun, int fromSlot, long fromRun, RunVisitor visitor) {
+  /**
+   * Like {@link #scanRuns}, for the runs whose numbers are at least {@code minRun} and less than
+   * {@code endRun}.
+   */
+  public void scanRunsBetween(
+      long minRun, long endRun, int fromSlot, long fromRun, RunVisitor visitor) {
     boolean[] more = {true};
     @Nullable RunInfo[] info = new RunInfo[1];
     for (int slot = fromSlot; slot < KeyLayout.SLOTS && more[0]; slot++) {
       int currentSlot = slot;
-      KeyLayout.Range runs = keys.runs(slot, Math.max(minRun, slot == fromSlot ? fromRun : 0), endRun);
+      KeyLayout.Range runs =
+          keys.runs(slot, Math.max(minRun, slot == fromSlot ? fromRun : 0), endRun);
       store.leap(
           runs.from(),
           runs.to(),
@@ -290,14 +319,18 @@ public sealed class StateReader permits StateWriter {
               info[0] = RecordCodec.decodeInfo(run, value);
               return keys.head(currentSlot, run);
             }
-            more[0] = visitor.visit(info[0], withLatestStep(currentSlot, run, RecordCodec.head(value)));
+            more[0] =
+                visitor.visit(info[0], withLatestStep(currentSlot, run, RecordCodec.head(value)));
             info[0] = null;
             return more[0] ? keys.run(currentSlot, run + 1) : null;
           });
     }
   }
 
-  /** Like {@link #scanRuns}, for open runs only. Uses the open-run indexes, so finished runs add no cost. */
+  /**
+   * Like {@link #scanRuns}, for open runs only. Uses the open-run indexes, so finished runs add no
+   * cost.
+   */
   public void scanOpenRuns(int fromSlot, long fromRun, RunVisitor visitor) {
     for (int slot = fromSlot; slot < KeyLayout.SLOTS; slot++) {
       NavigableSet<Long> numbers = new TreeSet<>(awakeRunNumbers(slot));
@@ -320,19 +353,24 @@ public sealed class StateReader permits StateWriter {
     return runs;
   }
 
-  /** Returns the open runs that are awake and their heads, ordered by slot and number. Large inputs are omitted. */
+  /**
+   * Returns the open runs that are awake and their heads, ordered by slot and number. Large inputs
+   * are omitted.
+   */
   public Map<RunInfo, RunHead> awakeRuns() {
     Map<RunInfo, RunHead> awake = new LinkedHashMap<>();
     for (int slot = 0; slot < KeyLayout.SLOTS; slot++) {
       for (long run : awakeRunNumbers(slot)) {
-        RunInfo info = RecordCodec.decodeInfo(run, getRequired(keys.info(slot, run))).withoutLargeInput();
+        RunInfo info =
+            RecordCodec.decodeInfo(run, getRequired(keys.info(slot, run))).withoutLargeInput();
         awake.put(info, head(info));
       }
     }
     return awake;
   }
 
-  // --------------------------------------------------------------------------------------------- journals
+  // ---------------------------------------------------------------------------------------------
+  // journals
 
   /** Returns the head of a branch, or an empty head if the branch has not been forked yet. */
   public BranchHead branch(RunInfo info, BranchPath branch) {
@@ -344,10 +382,12 @@ public sealed class StateReader permits StateWriter {
   }
 
   /**
-   * Returns up to {@code limit} entries of a branch, from {@code from} (inclusive) to {@code to} (exclusive). Stops
-   * after about {@value #MAX_READ_BYTES} bytes, but returns at least one entry if any exists.
+   * Returns up to {@code limit} entries of a branch, from {@code from} (inclusive) to {@code to}
+   * (exclusive). Stops after about {@value #MAX_READ_BYTES} bytes, but returns at least one entry
+   * if any exists.
    */
-  public List<JournalEntry> journal(RunInfo info, BranchPath branch, long from, long to, int limit) {
+  public List<JournalEntry> journal(
+      RunInfo info, BranchPath branch, long from, long to, int limit) {
     List<JournalEntry> entries = new ArrayList<>();
     if (from >= to) {
       return entries;
@@ -357,7 +397,8 @@ public sealed class StateReader permits StateWriter {
         keys.journalFrom(info.slot(), info.run(), branch, from),
         (key, value) -> {
           long last = KeyLayout.journalPosition(key);
-          entries.addAll(RecordCodec.decodeJournalEntries(last, value, from, to, limit - entries.size()));
+          entries.addAll(
+              RecordCodec.decodeJournalEntries(last, value, from, to, limit - entries.size()));
           bytes[0] += value.length;
           return last + 1 < to && entries.size() < limit && bytes[0] < MAX_READ_BYTES;
         });
@@ -365,14 +406,20 @@ public sealed class StateReader permits StateWriter {
   }
 
   private @Nullable Outcome outcome(RunInfo info, BranchPath branch, long position) {
-    // Try a point read first: the position is usually the last of its record, and a scan must seek in every table.
+    // Try a point read first: the position is usually the last of its record, and a scan must seek
+    // in every table.
     byte[] record = get(keys.journal(info.slot(), info.run(), branch, position));
     List<JournalEntry> entries =
-        record == null ? journal(info, branch, position, position + 1, 1) : RecordCodec.decodeJournalEntries(position, record, position, position + 1, 1);
+        record == null
+            ? journal(info, branch, position, position + 1, 1)
+            : RecordCodec.decodeJournalEntries(position, record, position, position + 1, 1);
     return entries.isEmpty() ? null : entries.getFirst().outcome();
   }
 
-  /** The newest entries of the main branch before {@code to}, oldest first, at most {@code limit} of them. */
+  /**
+   * The newest entries of the main branch before {@code to}, oldest first, at most {@code limit} of
+   * them.
+   */
   public List<JournalEntry> newestEntries(RunInfo info, long to, int limit) {
     ArrayDeque<JournalEntry> entries = new ArrayDeque<>();
     long[] bytes = {0};
@@ -382,7 +429,8 @@ public sealed class StateReader permits StateWriter {
         journal.to(),
         (key, value) -> {
           long last = KeyLayout.journalPosition(key);
-          List<JournalEntry> record = RecordCodec.decodeJournalEntries(last, value, 0, to, Integer.MAX_VALUE);
+          List<JournalEntry> record =
+              RecordCodec.decodeJournalEntries(last, value, 0, to, Integer.MAX_VALUE);
           for (JournalEntry entry : record.reversed()) {
             if (entries.size() < limit) {
               entries.addFirst(entry);
@@ -404,17 +452,20 @@ public sealed class StateReader permits StateWriter {
     public record BranchEntry(BranchPath branch, JournalEntry entry) {}
 
     /**
-     * Returns the cursor just after the last entry, or an empty array on the last page. Unlike {@code next}, it does
-     * not skip entries that are appended to that entry's branch later.
+     * Returns the cursor just after the last entry, or an empty array on the last page. Unlike
+     * {@code next}, it does not skip entries that are appended to that entry's branch later.
      */
     public byte[] cursorAfterLastEntry() {
-      return next.length == 0 ? next : KeyLayout.journalCursor(entries.getLast().branch(), entries.getLast().entry().position() + 1);
+      return next.length == 0
+          ? next
+          : KeyLayout.journalCursor(
+              entries.getLast().branch(), entries.getLast().entry().position() + 1);
     }
   }
 
   /**
-   * Returns up to {@code limit} entries of all branches, branch by branch. Stops after about {@value #MAX_READ_BYTES}
-   * bytes.
+   * Returns up to {@code limit} entries of all branches, branch by branch. Stops after about
+   * {@value #MAX_READ_BYTES} bytes.
    *
    * @param cursor the cursor from a previous page, or empty for the first page
    */
@@ -427,9 +478,14 @@ public sealed class StateReader permits StateWriter {
         (key, value) -> {
           BranchPath branch = KeyLayout.journalBranch(key);
           long last = KeyLayout.journalPosition(key);
-          // The cursor may point into the middle of a record, or past the last record of its branch.
-          long from = entries.isEmpty() && KeyLayout.isCursorIn(cursor, branch) ? KeyLayout.journalPosition(cursor) : 0;
-          for (JournalEntry entry : RecordCodec.decodeJournalEntries(last, value, from, last + 1, Integer.MAX_VALUE)) {
+          // The cursor may point into the middle of a record, or past the last record of its
+          // branch.
+          long from =
+              entries.isEmpty() && KeyLayout.isCursorIn(cursor, branch)
+                  ? KeyLayout.journalPosition(cursor)
+                  : 0;
+          for (JournalEntry entry :
+              RecordCodec.decodeJournalEntries(last, value, from, last + 1, Integer.MAX_VALUE)) {
             if (entries.size() == limit || bytes[0] >= MAX_READ_BYTES) {
               next[0] = KeyLayout.journalCursor(branch, entry.position());
               return false;
@@ -442,7 +498,8 @@ public sealed class StateReader permits StateWriter {
     return new JournalPage(entries, next[0]);
   }
 
-  // -------------------------------------------------------------------------- variables, signals, requests
+  // -------------------------------------------------------------------------- variables, signals,
+  // requests
 
   /** Returns the result of a finished run, which is its last outcome. */
   public Result result(RunInfo info, RunHead head) {
@@ -479,17 +536,19 @@ public sealed class StateReader permits StateWriter {
   }
 
   private byte @Nullable [] assignedValue(RunInfo info, WorkflowProto.VariableRef variable) {
-    return outcome(info, RecordCodec.branch(variable.getBranch()), variable.getLast()) instanceof Outcome.Assigned assigned
+    return outcome(info, RecordCodec.branch(variable.getBranch()), variable.getLast())
+                instanceof Outcome.Assigned assigned
             && assigned.result() instanceof Result.Value value
         ? value.json()
         : null;
   }
 
   /**
-   * Returns the first signal in a run's inbox that matches {@code wanted} and has a sequence number from {@code from}
-   * to {@code last} (inclusive), or null if there is none.
+   * Returns the first signal in a run's inbox that matches {@code wanted} and has a sequence number
+   * from {@code from} to {@code last} (inclusive), or null if there is none.
    */
-  public @Nullable InboxEntry findSignal(RunInfo info, long from, long last, Predicate<InboxEntry> wanted) {
+  public @Nullable InboxEntry findSignal(
+      RunInfo info, long from, long last, Predicate<InboxEntry> wanted) {
     if (last - from < POINT_READS_PER_SCAN) {
       for (long sequence = from; sequence <= last; sequence++) {
         byte[] stored = get(keys.inbox(info.slot(), info.run(), sequence));
@@ -513,7 +572,10 @@ public sealed class StateReader permits StateWriter {
     return found[0];
   }
 
-  /** Returns the names of up to {@code limit} pending signals, in order. Returns fewer if their payloads are large. */
+  /**
+   * Returns the names of up to {@code limit} pending signals, in order. Returns fewer if their
+   * payloads are large.
+   */
   public List<String> signalNames(RunInfo info, int limit) {
     List<String> names = new ArrayList<>();
     long[] bytes = {0};
@@ -541,7 +603,8 @@ public sealed class StateReader permits StateWriter {
    *
    * @param known whether the request was applied
    * @param result the result of an update, or null while there is none
-   * @param fingerprint the request's fingerprint, or {@link RequestFingerprint#UNKNOWN} if none was recorded
+   * @param fingerprint the request's fingerprint, or {@link RequestFingerprint#UNKNOWN} if none was
+   *     recorded
    */
   public record RequestState(boolean known, @Nullable Result result, int fingerprint) {}
 
@@ -555,7 +618,10 @@ public sealed class StateReader permits StateWriter {
       RecordCodec.RequestRecord held = request(info.slot(), found.run(), requestId);
       found = held == null ? found : held;
     }
-    return new RequestState(found != null, found == null ? null : found.answer(), found == null ? RequestFingerprint.UNKNOWN : found.fingerprint());
+    return new RequestState(
+        found != null,
+        found == null ? null : found.answer(),
+        found == null ? RequestFingerprint.UNKNOWN : found.fingerprint());
   }
 
   /** Returns the newest {@code limit} recorded operator actions on a run, oldest first. */
@@ -568,7 +634,12 @@ public sealed class StateReader permits StateWriter {
           RecordCodec.RequestRecord request = RecordCodec.request(value);
           RecordCodec.AuditEntry deed = request.audit();
           if (deed != null) {
-            newest.add(new RunAction(Instant.ofEpochMilli(request.appliedMs()), deed.kind(), deed.subject(), deed.requester()));
+            newest.add(
+                new RunAction(
+                    Instant.ofEpochMilli(request.appliedMs()),
+                    deed.kind(),
+                    deed.subject(),
+                    deed.requester()));
             if (newest.size() > limit) {
               newest.remove();
             }
@@ -582,22 +653,28 @@ public sealed class StateReader permits StateWriter {
     return stored == null ? null : RecordCodec.request(stored);
   }
 
-  /** Returns the progress last reported by any side effect of a branch, as JSON, or null if none was reported. */
+  /**
+   * Returns the progress last reported by any side effect of a branch, as JSON, or null if none was
+   * reported.
+   */
   public byte @Nullable [] progress(RunInfo info, BranchPath branch) {
     byte[] stored = get(keys.progress(info.slot(), info.run(), branch));
-    return stored == null ? null : RecordCodec.parse(WorkflowProto.ProgressRecord.parser(), stored).getValue().toByteArray();
+    return stored == null
+        ? null
+        : RecordCodec.parse(WorkflowProto.ProgressRecord.parser(), stored).getValue().toByteArray();
   }
 
   /**
-   * Returns the progress of the side effect whose first attempt is at position {@code first}, as JSON, or null if it
-   * has reported none.
+   * Returns the progress of the side effect whose first attempt is at position {@code first}, as
+   * JSON, or null if it has reported none.
    */
   public byte @Nullable [] progress(RunInfo info, BranchPath branch, long first) {
     byte[] stored = get(keys.progress(info.slot(), info.run(), branch));
     if (stored == null) {
       return null;
     }
-    WorkflowProto.ProgressRecord record = RecordCodec.parse(WorkflowProto.ProgressRecord.parser(), stored);
+    WorkflowProto.ProgressRecord record =
+        RecordCodec.parse(WorkflowProto.ProgressRecord.parser(), stored);
     return record.getFirst() == first ? record.getValue().toByteArray() : null;
   }
 
@@ -606,11 +683,14 @@ public sealed class StateReader permits StateWriter {
     List<RunDivergence> found = new ArrayList<>();
     forEach(
         keys.divergences(info.slot(), info.run()),
-        (key, value) -> found.add(WireCodec.decode(RecordCodec.parse(WorkflowProto.Divergence.parser(), value))));
+        (key, value) ->
+            found.add(
+                WireCodec.decode(RecordCodec.parse(WorkflowProto.Divergence.parser(), value))));
     return found;
   }
 
-  // -------------------------------------------------------------------------------------------- the group
+  // --------------------------------------------------------------------------------------------
+  // the group
 
   /** Returns a reader for the indexes of time-triggered work. */
   public DueIndex dueIndex() {
@@ -620,26 +700,36 @@ public sealed class StateReader permits StateWriter {
   /** The nodes' names and addresses. */
   public Roster roster() {
     byte[] stored = get(keys.roster());
-    return stored == null ? Roster.NONE : Roster.decode(RecordCodec.parse(WorkflowProto.Roster.parser(), stored), UnknownCommandException::new);
+    return stored == null
+        ? Roster.NONE
+        : Roster.decode(
+            RecordCodec.parse(WorkflowProto.Roster.parser(), stored), UnknownCommandException::new);
   }
 
   /** Returns the owner table, which assigns slots to processes. */
   public OwnerTable owners() {
     byte[] stored = get(keys.owners());
-    return stored == null ? OwnerTable.NONE : OwnerTable.decode(RecordCodec.parse(WorkflowProto.Owners.parser(), stored));
+    return stored == null
+        ? OwnerTable.NONE
+        : OwnerTable.decode(RecordCodec.parse(WorkflowProto.Owners.parser(), stored));
   }
 
   /** Returns the workflow types that each node has announced, ordered by node ID. */
   public List<Command.NodeTypes> nodes() {
     List<Command.NodeTypes> nodes = new ArrayList<>();
-    forEach(keys.nodes(), (key, value) -> nodes.add(RecordCodec.node(RecordCodec.parse(WorkflowProto.Announce.parser(), value))));
+    forEach(
+        keys.nodes(),
+        (key, value) ->
+            nodes.add(RecordCodec.node(RecordCodec.parse(WorkflowProto.Announce.parser(), value))));
     return nodes;
   }
 
   /** Returns a schedule, or null if it does not exist. */
   public @Nullable Schedule schedule(String id) {
     byte[] stored = get(keys.schedule(id));
-    return stored == null ? null : Schedule.decode(RecordCodec.parse(WorkflowProto.Schedule.parser(), stored));
+    return stored == null
+        ? null
+        : Schedule.decode(RecordCodec.parse(WorkflowProto.Schedule.parser(), stored));
   }
 
   /** Returns all schedules, ordered by ID. */
@@ -649,16 +739,21 @@ public sealed class StateReader permits StateWriter {
     return schedules;
   }
 
-  /** Visits all schedules in ID order. Their inputs may be large, so they are not collected in memory. */
+  /**
+   * Visits all schedules in ID order. Their inputs may be large, so they are not collected in
+   * memory.
+   */
   public void forEachSchedule(Consumer<Schedule> each) {
     forEach(
         keys.schedules(),
-        (key, value) -> each.accept(Schedule.decode(RecordCodec.parse(WorkflowProto.Schedule.parser(), value))));
+        (key, value) ->
+            each.accept(
+                Schedule.decode(RecordCodec.parse(WorkflowProto.Schedule.parser(), value))));
   }
 
   /**
-   * Describes all queues as of {@code nowMs} on the group's clock, ordered by name. Permit holders and waiters are
-   * omitted.
+   * Describes all queues as of {@code nowMs} on the group's clock, ordered by name. Permit holders
+   * and waiters are omitted.
    */
   public List<QueueDescription> queues(long nowMs) {
     List<QueueDescription> queues = new ArrayList<>();
@@ -666,10 +761,17 @@ public sealed class StateReader permits StateWriter {
     return queues;
   }
 
-  /** Returns how long a queue retains the permit of an interrupted side effect, or 0 if the queue does not exist. */
+  /**
+   * Returns how long a queue retains the permit of an interrupted side effect, or 0 if the queue
+   * does not exist.
+   */
   public long permitRetentionMs(String name) {
     byte[] stored = get(keys.queue(name));
-    return stored == null ? 0 : QueueCodec.decode(RecordCodec.parse(WorkflowProto.Queue.parser(), stored).getLimits()).keptFor().toMillis();
+    return stored == null
+        ? 0
+        : QueueCodec.decode(RecordCodec.parse(WorkflowProto.Queue.parser(), stored).getLimits())
+            .keptFor()
+            .toMillis();
   }
 
   /** Whether there is a queue of this name. */
@@ -677,7 +779,10 @@ public sealed class StateReader permits StateWriter {
     return get(keys.queue(name)) != null;
   }
 
-  /** Describes a queue with its first permit holders and waiters, or returns null if it does not exist. */
+  /**
+   * Describes a queue with its first permit holders and waiters, or returns null if it does not
+   * exist.
+   */
   public @Nullable QueueDescription queue(String name, long nowMs) {
     byte[] stored = get(keys.queue(name));
     if (stored == null) {
@@ -687,10 +792,17 @@ public sealed class StateReader permits StateWriter {
     scan(
         keys.queueKeys(name).permits(),
         (key, value) -> {
-          WorkflowProto.QueuePlace place = RecordCodec.parse(WorkflowProto.QueuePlace.parser(), value);
+          WorkflowProto.QueuePlace place =
+              RecordCodec.parse(WorkflowProto.QueuePlace.parser(), value);
           RunInfo run = info(place.getRun().getSlot(), place.getRun().getRun());
           if (run != null) {
-            places.add(new QueuePlace(run.workflowId(), run.run(), place.getEffect(), place.getKey(), Instant.ofEpochMilli(place.getSinceMs())));
+            places.add(
+                new QueuePlace(
+                    run.workflowId(),
+                    run.run(),
+                    place.getEffect(),
+                    place.getKey(),
+                    Instant.ofEpochMilli(place.getSinceMs())));
           }
           return places.size() < QueueDescription.MAX_PLACES;
         });
@@ -698,7 +810,8 @@ public sealed class StateReader permits StateWriter {
     return describe(queue, places, firstWaiters(queue, QueueDescription.MAX_PLACES), nowMs);
   }
 
-  private QueueDescription describe(WorkflowProto.Queue queue, List<QueuePlace> places, List<QueueWait> waits, long nowMs) {
+  private QueueDescription describe(
+      WorkflowProto.Queue queue, List<QueuePlace> places, List<QueueWait> waits, long nowMs) {
     List<QueueWait> first = waits.isEmpty() ? firstWaiters(queue, 1) : waits;
     return new QueueDescription(
         queue.getName(),
@@ -722,7 +835,8 @@ public sealed class StateReader permits StateWriter {
     scan(
         keys.queueKeys(queue.getName()).tickets(queue.getFirstTicket()),
         (key, ref) -> {
-          QueueWait wait = QueueKeys.isRun(ref) ? describeWaitingRun(ref) : describeWaitingEffect(ref);
+          QueueWait wait =
+              QueueKeys.isRun(ref) ? describeWaitingRun(ref) : describeWaitingEffect(ref);
           if (wait != null) {
             waits.add(wait);
           }
@@ -740,7 +854,13 @@ public sealed class StateReader permits StateWriter {
       return null;
     }
     QueueEntry entry = place.entry();
-    return new QueueWait(run.workflowId(), number, "", entry.key(), entry.priority(), Instant.ofEpochMilli(run.startedMs()));
+    return new QueueWait(
+        run.workflowId(),
+        number,
+        "",
+        entry.key(),
+        entry.priority(),
+        Instant.ofEpochMilli(run.startedMs()));
   }
 
   private @Nullable QueueWait describeWaitingEffect(byte[] ref) {
@@ -755,12 +875,17 @@ public sealed class StateReader permits StateWriter {
     return run == null
         ? null
         : new QueueWait(
-            run.workflowId(), run.run(), asked.getEffect(), entry.key(), entry.priority(), Instant.ofEpochMilli(asked.getSinceMs()));
+            run.workflowId(),
+            run.run(),
+            asked.getEffect(),
+            entry.key(),
+            entry.priority(),
+            Instant.ofEpochMilli(asked.getSinceMs()));
   }
 
   /**
-   * Returns, by queue name, when each queue can next dispatch without any other event. Omits queues that have no such
-   * time.
+   * Returns, by queue name, when each queue can next dispatch without any other event. Omits queues
+   * that have no such time.
    */
   public Map<String, Long> queueDueTimes() {
     Map<String, Long> due = new LinkedHashMap<>();
@@ -779,42 +904,62 @@ public sealed class StateReader permits StateWriter {
     forEach(
         keys.permitHolders(),
         (key, value) -> {
-          WorkflowProto.PlaceHolder held = RecordCodec.parse(WorkflowProto.PlaceHolder.parser(), value);
+          WorkflowProto.PlaceHolder held =
+              RecordCodec.parse(WorkflowProto.PlaceHolder.parser(), value);
           long doubtedMs = held.hasDoubtedMs() ? held.getDoubtedMs() : RunHead.NEVER;
-          holders.add(Applied.HolderHeartbeat.of(KeyLayout.holder(key), held.getSeenMs(), held.getKeptMs(), doubtedMs));
+          holders.add(
+              Applied.HolderHeartbeat.of(
+                  KeyLayout.holder(key), held.getSeenMs(), held.getKeptMs(), doubtedMs));
         });
     return holders;
   }
 
-  /** Returns a process's permit requests by number. {@code given} is false for those that are still waiting. */
+  /**
+   * Returns a process's permit requests by number. {@code given} is false for those that are still
+   * waiting.
+   */
   public Map<Long, Applied.PermitDecision> permitsRequestedBy(Holder holder) {
     Map<Long, Applied.PermitDecision> asked = new LinkedHashMap<>();
     forEach(
         keys.permitRequests(holder),
         (key, value) -> {
           long number = QueueKeys.trailingNumber(key);
-          WorkflowProto.AskedPlace request = RecordCodec.parse(WorkflowProto.AskedPlace.parser(), value);
-          asked.put(number, new Applied.PermitDecision(holder, number, request.getGiven(), PermitReuse.NONE, request.getHeardFromMs()));
+          WorkflowProto.AskedPlace request =
+              RecordCodec.parse(WorkflowProto.AskedPlace.parser(), value);
+          asked.put(
+              number,
+              new Applied.PermitDecision(
+                  holder, number, request.getGiven(), PermitReuse.NONE, request.getHeardFromMs()));
         });
     return asked;
   }
 
   /** Visits all queues in name order. */
   public final void queues(Consumer<WorkflowProto.Queue> each) {
-    forEach(keys.queues(), (key, value) -> each.accept(RecordCodec.parse(WorkflowProto.Queue.parser(), value)));
+    forEach(
+        keys.queues(),
+        (key, value) -> each.accept(RecordCodec.parse(WorkflowProto.Queue.parser(), value)));
   }
 
-  /** Returns when a queue dispatched the run, on the group's clock; 0 if the run holds no permit. */
+  /**
+   * Returns when a queue dispatched the run, on the group's clock; 0 if the run holds no permit.
+   */
   public long dispatchedMs(RunInfo info) {
     RunInfo.Queued queued = info.origin().queued();
-    byte[] permit = queued == null ? null : get(keys.queueKeys(queued.entry().queue()).permit(info.run()));
-    return permit == null ? 0 : RecordCodec.parse(WorkflowProto.QueuePlace.parser(), permit).getSinceMs();
+    byte[] permit =
+        queued == null ? null : get(keys.queueKeys(queued.entry().queue()).permit(info.run()));
+    return permit == null
+        ? 0
+        : RecordCodec.parse(WorkflowProto.QueuePlace.parser(), permit).getSinceMs();
   }
 
   /** Whether a run is waiting in a queue. */
   public final boolean isQueued(RunInfo info) {
     RunInfo.Queued place = info.origin().queued();
-    byte[] waiting = place == null ? null : get(keys.queueKeys(place.entry().queue()).ticket(place.ticket()));
-    return waiting != null && QueueKeys.isRun(waiting) && ByteBuffer.wrap(waiting).getLong() == info.run();
+    byte[] waiting =
+        place == null ? null : get(keys.queueKeys(place.entry().queue()).ticket(place.ticket()));
+    return waiting != null
+        && QueueKeys.isRun(waiting)
+        && ByteBuffer.wrap(waiting).getLong() == info.run();
   }
 }

@@ -31,15 +31,18 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The applier's mutable view of the state: the store, overlaid with the changes of the current batch. Every node
- * splits the log into batches differently, so reads must see both. This class also starts, wakes and finishes runs.
+ * The applier's mutable view of the state: the store, overlaid with the changes of the current
+ * batch. Every node splits the log into batches differently, so reads must see both. This class
+ * also starts, wakes and finishes runs.
  *
- * <p>Fields that change with every step of a run accumulate in its {@link OpenRun} and are written once per batch.
- * Everything else that the applier reads back goes through {@link #put} and {@link #delete}, which reads see
- * immediately. Data that only other threads read, such as journals and indexes, goes directly into the {@link #batch}.
+ * <p>Fields that change with every step of a run accumulate in its {@link OpenRun} and are written
+ * once per batch. Everything else that the applier reads back goes through {@link #put} and {@link
+ * #delete}, which reads see immediately. Data that only other threads read, such as journals and
+ * indexes, goes directly into the {@link #batch}.
  *
- * <p>Only recently used open runs are cached. A million sleeping runs therefore take no memory, and are not read at
- * startup. This class and all that write through it are confined to the thread that holds the {@code Applier}.
+ * <p>Only recently used open runs are cached. A million sleeping runs therefore take no memory, and
+ * are not read at startup. This class and all that write through it are confined to the thread that
+ * holds the {@code Applier}.
  */
 public final class StateWriter extends StateReader {
   /** The approximate memory limit for cached open runs between batches. */
@@ -49,8 +52,8 @@ public final class StateWriter extends StateReader {
   private static final int MAX_BATCH_CHANGES = 1_024;
 
   /**
-   * A batch is also full at this many value bytes. A small command can write large values: a scheduled run copies its
-   * schedule's input.
+   * A batch is also full at this many value bytes. A small command can write large values: a
+   * scheduled run copies its schedule's input.
    */
   private static final long MAX_BATCH_BYTES = 1 << 20;
 
@@ -59,7 +62,8 @@ public final class StateWriter extends StateReader {
   private final IdFilter ids;
 
   /**
-   * The batch's puts and deletes. Each key is written once, at the end, because some keys change with every command.
+   * The batch's puts and deletes. Each key is written once, at the end, because some keys change
+   * with every command.
    */
   private final WriteBuffer written = new WriteBuffer();
 
@@ -70,15 +74,18 @@ public final class StateWriter extends StateReader {
   private final List<RecordBuffer> unflushed = new ArrayList<>();
 
   /**
-   * The ranges that the batch has deleted, from start key to end key. They do not overlap and are not written to
-   * again.
+   * The ranges that the batch has deleted, from start key to end key. They do not overlap and are
+   * not written to again.
    */
   private final NavigableMap<byte[], byte[]> deletedRanges = new TreeMap<>(Arrays::compareUnsigned);
 
   /** A run with more keys is deleted with a range tombstone. */
   private static final int MAX_POINT_DELETES = 128;
 
-  /** Open runs by number, least recently used first. A changed run is not evicted before the batch is written. */
+  /**
+   * Open runs by number, least recently used first. A changed run is not evicted before the batch
+   * is written.
+   */
   private final Map<Long, OpenRun> cached = new LinkedHashMap<>(16, 0.75f, true);
 
   private long cachedBytes;
@@ -95,7 +102,10 @@ public final class StateWriter extends StateReader {
   /** Runs started through a queue that the current command has finished. */
   private List<EndedQueuedRun> endedQueuedRuns = new ArrayList<>();
 
-  /** The numbers of the {@code ParkedWaiters} entries of runs that the current command has finished or cancelled. */
+  /**
+   * The numbers of the {@code ParkedWaiters} entries of runs that the current command has finished
+   * or cancelled.
+   */
   public final Deque<Long> abandonedWaiters = new ArrayDeque<>();
 
   /**
@@ -138,7 +148,8 @@ public final class StateWriter extends StateReader {
     cachedBytes = 0;
   }
 
-  // ----------------------------------------------------------------------------------- reads and writes
+  // ----------------------------------------------------------------------------------- reads and
+  // writes
 
   @Override
   public byte @Nullable [] get(byte[] key) {
@@ -155,7 +166,8 @@ public final class StateWriter extends StateReader {
   }
 
   /**
-   * Visits the stored keys first and then the batch's puts, so keys may be out of order. The visitor must not write.
+   * Visits the stored keys first and then the batch's puts, so keys may be out of order. The
+   * visitor must not write.
    */
   @Override
   public void scan(KeyLayout.Range range, StateStore.Visitor visitor) {
@@ -167,7 +179,8 @@ public final class StateWriter extends StateReader {
     boolean[] more = {true};
     super.scan(
         range,
-        (key, value) -> more[0] = written.get(key) != null || isDeleted(key) || visitor.visit(key, value));
+        (key, value) ->
+            more[0] = written.get(key) != null || isDeleted(key) || visitor.visit(key, value));
     for (Map.Entry<byte[], Write> put : written.inRange(range).entrySet()) {
       byte[] value = put.getValue().value();
       if (more[0] && value != null) {
@@ -185,8 +198,9 @@ public final class StateWriter extends StateReader {
   }
 
   /**
-   * Puts a key that does not exist. If the same batch deletes it again, nothing is written. The exception is a key
-   * that the batch had already deleted, which happens because a recreated queue reuses its predecessor's keys.
+   * Puts a key that does not exist. If the same batch deletes it again, nothing is written. The
+   * exception is a key that the batch had already deleted, which happens because a recreated queue
+   * reuses its predecessor's keys.
    */
   public void putNew(byte[] key, byte[] value) {
     if (KeyLayout.isPaged(key) || written.put(key, new Write(value, true)) != null) {
@@ -195,8 +209,8 @@ public final class StateWriter extends StateReader {
   }
 
   /**
-   * Declares that the {@code RecordPage} of this key is new or was deleted entirely, which saves reading it from the
-   * store.
+   * Declares that the {@code RecordPage} of this key is new or was deleted entirely, which saves
+   * reading it from the store.
    */
   public void markPageEmpty(byte[] key) {
     pages.markPageEmpty(key);
@@ -219,8 +233,8 @@ public final class StateWriter extends StateReader {
   }
 
   /**
-   * Caches the value just put, because a later batch is likely to read it. Must not be used for paged keys, or for a
-   * run's keys, which are deleted by range.
+   * Caches the value just put, because a later batch is likely to read it. Must not be used for
+   * paged keys, or for a run's keys, which are deleted by range.
    */
   public void retainInCache(byte[] key) {
     written.retainInCache(key);
@@ -240,8 +254,9 @@ public final class StateWriter extends StateReader {
   }
 
   /**
-   * Deletes the keys of a run. A few are deleted one by one: every range tombstone makes RocksDB sort all others in its write buffer again at
-   * the next read, which is quadratic under a steady load of deletions.
+   * Deletes the keys of a run. A few are deleted one by one: every range tombstone makes RocksDB
+   * sort all others in its write buffer again at the next read, which is quadratic under a steady
+   * load of deletions.
    *
    * @param unwritten whether the open batch may hold keys of the range that a scan does not see
    */
@@ -261,7 +276,9 @@ public final class StateWriter extends StateReader {
 
   /** Whether the batch should be written now, to bound its memory use and write latency. */
   public boolean isBatchFull() {
-    return written.size() + changed.size() + pages.changedCount() >= MAX_BATCH_CHANGES || written.bytes() >= MAX_BATCH_BYTES || cachedBytes > MAX_CACHED_BYTES;
+    return written.size() + changed.size() + pages.changedCount() >= MAX_BATCH_CHANGES
+        || written.bytes() >= MAX_BATCH_BYTES
+        || cachedBytes > MAX_CACHED_BYTES;
   }
 
   /** Writes the batch. */
@@ -296,17 +313,23 @@ public final class StateWriter extends StateReader {
     }
   }
 
-  // ------------------------------------------------------------------------------------------ the group
+  // ------------------------------------------------------------------------------------------ the
+  // group
 
   /** The group's clock. */
   public long clockMs() {
     return meta.clockMs();
   }
 
-  /** Returns the deadline {@code delayMs + timeoutMs} from now on the group's clock, or no deadline on overflow. */
+  /**
+   * Returns the deadline {@code delayMs + timeoutMs} from now on the group's clock, or no deadline
+   * on overflow.
+   */
   public long deadlineMs(long timeoutMs, long delayMs) {
     long beginsMs = clockMs() + delayMs;
-    return timeoutMs > RunInfo.Origin.NO_DEADLINE - beginsMs ? RunInfo.Origin.NO_DEADLINE : beginsMs + timeoutMs;
+    return timeoutMs > RunInfo.Origin.NO_DEADLINE - beginsMs
+        ? RunInfo.Origin.NO_DEADLINE
+        : beginsMs + timeoutMs;
   }
 
   /**
@@ -335,15 +358,18 @@ public final class StateWriter extends StateReader {
   }
 
   /**
-   * Updates the timer index for an outcome, and returns the deadline of the timer that it sets, if any.
+   * Updates the timer index for an outcome, and returns the deadline of the timer that it sets, if
+   * any.
    *
-   * <p>The index is maintained only in the first format, to match release 0.1.0. It is never read, and it retains the
-   * timers of runs that were terminated while waiting.
+   * <p>The index is maintained only in the first format, to match release 0.1.0. It is never read,
+   * and it retains the timers of runs that were terminated while waiting.
    */
-  public long updateTimer(RunInfo info, BranchPath branch, BranchHead before, long position, Outcome outcome) {
+  public long updateTimer(
+      RunInfo info, BranchPath branch, BranchHead before, long position, Outcome outcome) {
     boolean indexed = meta.format() == Format.FIRST;
     if (indexed && before.timerDeadlineMs() != BranchHead.NO_TIMER) {
-      delete(keys.timer(info.slot(), before.timerDeadlineMs(), info.run(), branch, before.next() - 1));
+      delete(
+          keys.timer(info.slot(), before.timerDeadlineMs(), info.run(), branch, before.next() - 1));
     }
     if (!(outcome instanceof Outcome.TimerSet set)) {
       return BranchHead.NO_TIMER;
@@ -354,7 +380,8 @@ public final class StateWriter extends StateReader {
     return set.deadlineMs();
   }
 
-  // ------------------------------------------------------------------------------------------- the runs
+  // ------------------------------------------------------------------------------------------- the
+  // runs
 
   /** May lack a large input; see {@link #withInput}. */
   @Override
@@ -365,10 +392,14 @@ public final class StateWriter extends StateReader {
 
   /** Returns the run with its input. */
   public RunInfo withInput(RunInfo info) {
-    return info.hasInput() ? info : RecordCodec.decodeInfo(info.run(), getRequired(keys.info(info.slot(), info.run())));
+    return info.hasInput()
+        ? info
+        : RecordCodec.decodeInfo(info.run(), getRequired(keys.info(info.slot(), info.run())));
   }
 
-  /** Returns an open run, loading it into the cache, or null if it has finished or does not exist. */
+  /**
+   * Returns an open run, loading it into the cache, or null if it has finished or does not exist.
+   */
   public @Nullable OpenRun openRun(int slot, long run) {
     OpenRun known = cached.get(run);
     if (known != null) {
@@ -379,18 +410,23 @@ public final class StateWriter extends StateReader {
       return null;
     }
     // Omit large inputs: a batch of small commands may load thousands of runs.
-    RunInfo info = RecordCodec.decodeInfo(run, getRequired(keys.info(slot, run))).withoutLargeInput();
+    RunInfo info =
+        RecordCodec.decodeInfo(run, getRequired(keys.info(slot, run))).withoutLargeInput();
     if (head.checkpoints() == 0) {
-      // The run has no variables or branches yet. Scanning for absent keys would cost more than the rest of this
+      // The run has no variables or branches yet. Scanning for absent keys would cost more than the
+      // rest of this
       // method, and this case is common because many runs wait in queues.
       return cache(new OpenRun(info, head, Map.of(), Map.of()));
     }
     Map<String, Long> firstAssigned = new HashMap<>();
     forEach(
         keys.variables(slot, run),
-        (key, value) -> firstAssigned.put(KeyLayout.name(key), RecordCodec.decodeVariable(value).getFirst()));
+        (key, value) ->
+            firstAssigned.put(KeyLayout.name(key), RecordCodec.decodeVariable(value).getFirst()));
     Map<BranchPath, BranchHead> branches = new TreeMap<>();
-    forEach(keys.branches(slot, run), (key, value) -> branches.put(KeyLayout.branch(key), RecordCodec.decodeBranchHead(value)));
+    forEach(
+        keys.branches(slot, run),
+        (key, value) -> branches.put(KeyLayout.branch(key), RecordCodec.decodeBranchHead(value)));
     return cache(new OpenRun(info, head, branches, firstAssigned));
   }
 
@@ -410,18 +446,28 @@ public final class StateWriter extends StateReader {
   }
 
   /** Starts a run, which becomes the newest run of its workflow ID. */
-  public OpenRun startRun(String workflowId, String type, int version, byte[] input, RunInfo.Origin origin) {
+  public OpenRun startRun(
+      String workflowId, String type, int version, byte[] input, RunInfo.Origin origin) {
     OpenRun run = createRun(workflowId, type, version, input, origin);
     events.add(new Applied.Started(run.info, true, entryTerm));
     return run;
   }
 
   /** Creates a run without emitting its start event. */
-  public OpenRun createRun(String workflowId, String type, int version, byte[] input, RunInfo.Origin origin) {
+  public OpenRun createRun(
+      String workflowId, String type, int version, byte[] input, RunInfo.Origin origin) {
     int slot = KeyLayout.slot(workflowId);
     RunInfo info =
         new RunInfo(
-            meta.nextRun(), slot, workflowId, type, version, input, clockMs(), origin, meta.format(),
+            meta.nextRun(),
+            slot,
+            workflowId,
+            type,
+            version,
+            input,
+            clockMs(),
+            origin,
+            meta.format(),
             owners.slot(workflowId, type, version));
     meta = meta.withRunStarted();
     OpenRun run = cache(new OpenRun(info));
@@ -449,7 +495,8 @@ public final class StateWriter extends StateReader {
       return ByteBuffer.allocate(Long.BYTES).putLong(newest.run()).array();
     }
     RunInfo.Origin origin = newest.origin();
-    boolean continued = origin.previous() != RunInfo.Origin.NO_RUN && origin.previous() != origin.restartOf();
+    boolean continued =
+        origin.previous() != RunInfo.Origin.NO_RUN && origin.previous() != origin.restartOf();
     long first = continued ? firstRunOfChain(newest.workflowId()) : newest.run();
     return ByteBuffer.allocate(2 * Long.BYTES).putLong(newest.run()).putLong(first).array();
   }
@@ -473,7 +520,10 @@ public final class StateWriter extends StateReader {
     return taken;
   }
 
-  /** Records a change to the run. The new revision invalidates decisions that were based on the old one. */
+  /**
+   * Records a change to the run. The new revision invalidates decisions that were based on the old
+   * one.
+   */
   public void recordChange(OpenRun run) {
     run.recordChange();
     markDirty(run);
@@ -502,7 +552,9 @@ public final class StateWriter extends StateReader {
   public void wakeDispatched(OpenRun run, long deadlineMs) {
     if (deadlineMs != run.info.origin().deadlineMs()) {
       run.info = run.info.withDeadlineMs(deadlineMs);
-      put(keys.info(run.info.slot(), run.info.run()), RecordCodec.encodeInfo(withInput(run.info).withDeadlineMs(deadlineMs)));
+      put(
+          keys.info(run.info.slot(), run.info.run()),
+          RecordCodec.encodeInfo(withInput(run.info).withDeadlineMs(deadlineMs)));
     }
     recordChange(run);
     wake(run);
@@ -525,7 +577,10 @@ public final class StateWriter extends StateReader {
     events.add(new Applied.FellAsleep(info, wakeMs));
   }
 
-  /** Abandons the queue positions of the run's parked side effects. The run must already be marked as changed. */
+  /**
+   * Abandons the queue positions of the run's parked side effects. The run must already be marked
+   * as changed.
+   */
   public void abandonParkedWaiters(OpenRun run) {
     abandonedWaiters.addAll(run.parkedWaiters());
     run.parkedWaiters(List.of());
@@ -534,7 +589,8 @@ public final class StateWriter extends StateReader {
   /**
    * Finishes a run, which must already be marked as changed. A sleeping run gets no wake event.
    *
-   * @param release the release of the service whose code finished the run, or empty if workflow code did not finish it
+   * @param release the release of the service whose code finished the run, or empty if workflow
+   *     code did not finish it
    */
   public void endRun(OpenRun run, RunStatus status, Result result, String release) {
     RunInfo info = run.info;
@@ -550,7 +606,9 @@ public final class StateWriter extends StateReader {
     run.removeFromIndex(keys, batch);
     batch.put(keys.ended(info.slot(), clockMs(), info.run()), new byte[0]);
     RunInfo.Origin origin = info.origin();
-    events.add(new Applied.Ended(info, status, result, entryTerm, Math.max(0, clockMs() - info.startedMs()), release));
+    events.add(
+        new Applied.Ended(
+            info, status, result, entryTerm, Math.max(0, clockMs() - info.startedMs()), release));
     if (!origin.schedule().isEmpty() && status != RunStatus.CONTINUED_AS_NEW) {
       endedScheduledRuns.add(info);
     }
@@ -586,8 +644,8 @@ public final class StateWriter extends StateReader {
   }
 
   /**
-   * Deletes finished runs whose retention period has passed. Skips runs that are already deleted or finished too
-   * recently, and children whose parent is open and may still read their result.
+   * Deletes finished runs whose retention period has passed. Skips runs that are already deleted or
+   * finished too recently, and children whose parent is open and may still read their result.
    *
    * @return the numbers of the deleted runs
    */
@@ -598,8 +656,12 @@ public final class StateWriter extends StateReader {
       if (head == null || !head.status().ended() || head.endedMs() >= command.endedBeforeMs()) {
         continue;
       }
-      RunInfo info = RecordCodec.decodeInfo(ref.run(), getRequired(keys.info(ref.slot(), ref.run())));
-      if (command.keepAwaited() && head.status() != RunStatus.CONTINUED_AS_NEW && hasOpenParent(info) || hasInheritedChildren(info)) {
+      RunInfo info =
+          RecordCodec.decodeInfo(ref.run(), getRequired(keys.info(ref.slot(), ref.run())));
+      if (command.keepAwaited()
+              && head.status() != RunStatus.CONTINUED_AS_NEW
+              && hasOpenParent(info)
+          || hasInheritedChildren(info)) {
         continue;
       }
       if (isNewest(info)) {
@@ -618,8 +680,8 @@ public final class StateWriter extends StateReader {
   }
 
   /**
-   * Whether the newest run of the same ID has inherited this run's children, which find it through this run's number.
-   * This holds even if the newest run has finished, because it may be restarted.
+   * Whether the newest run of the same ID has inherited this run's children, which find it through
+   * this run's number. This holds even if the newest run has finished, because it may be restarted.
    */
   public boolean hasInheritedChildren(RunInfo info) {
     RunInfo newest = info(info.workflowId());
@@ -639,7 +701,9 @@ public final class StateWriter extends StateReader {
     OpenRun parent = openRun(child.parentSlot(), child.parent());
     RunInfo known = parent == null ? info(child.parentSlot(), child.parent()) : null;
     RunInfo newest = known == null ? null : info(known.workflowId());
-    if (newest == null || newest.family() != child.parent() && newest.origin().restartOf() == RunInfo.Origin.NO_RUN) {
+    if (newest == null
+        || newest.family() != child.parent()
+            && newest.origin().restartOf() == RunInfo.Origin.NO_RUN) {
       return parent;
     }
     return openRun(newest);

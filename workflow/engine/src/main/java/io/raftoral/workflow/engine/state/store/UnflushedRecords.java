@@ -8,9 +8,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Buffers sequentially numbered records for {@link RecordPage}s, most of which are removed before their batch is
- * written. A record stays an object until the batch is written or pages are scanned. If it is removed earlier, it is
- * never serialized.
+ * Buffers sequentially numbered records for {@link RecordPage}s, most of which are removed before
+ * their batch is written. A record stays an object until the batch is written or pages are scanned.
+ * If it is removed earlier, it is never serialized.
  *
  * @param <V> the immutable record type
  */
@@ -18,7 +18,10 @@ public final class UnflushedRecords<V> implements StateWriter.RecordBuffer {
   private final BiFunction<Long, V, byte[]> keyFunction;
   private final Function<V, byte[]> encode;
 
-  /** The buffered records, indexed from number {@link #firstRunOfChain}. Null marks a gap or a removed record. */
+  /**
+   * The buffered records, indexed from number {@link #firstRunOfChain}. Null marks a gap or a
+   * removed record.
+   */
   private final List<@Nullable V> buffered = new ArrayList<>(0);
 
   private long firstNumber;
@@ -40,7 +43,9 @@ public final class UnflushedRecords<V> implements StateWriter.RecordBuffer {
     buffered.add(record);
   }
 
-  /** Replaces a buffered record. Returns false if the record has already been flushed to its page. */
+  /**
+   * Replaces a buffered record. Returns false if the record has already been flushed to its page.
+   */
   public boolean replace(long number, V record) {
     if (take(number) == null) {
       return false;
@@ -49,9 +54,14 @@ public final class UnflushedRecords<V> implements StateWriter.RecordBuffer {
     return true;
   }
 
-  /** Removes and returns a buffered record, or returns null if it has already been flushed to its page. */
+  /**
+   * Removes and returns a buffered record, or returns null if it has already been flushed to its
+   * page.
+   */
   public @Nullable V take(long number) {
-    return number >= firstNumber && number - firstNumber < buffered.size() ? buffered.set((int) (number - firstNumber), null) : null;
+    return number >= firstNumber && number - firstNumber < buffered.size()
+        ? buffered.set((int) (number - firstNumber), null)
+        : null;
   }
 
   @Override

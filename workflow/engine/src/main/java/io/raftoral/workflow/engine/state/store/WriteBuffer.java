@@ -14,8 +14,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Buffers the puts and deletes of one batch by key.
  *
- * <p>Point lookups are far more common than scans, so the sorted index is built on the first scan and maintained until
- * the batch ends. Selected values stay cached after the batch, which saves reading them back.
+ * <p>Point lookups are far more common than scans, so the sorted index is built on the first scan
+ * and maintained until the batch ends. Selected values stay cached after the batch, which saves
+ * reading them back.
  */
 final class WriteBuffer {
   /** The maximum number of values that are cached for later batches. */
@@ -70,7 +71,10 @@ final class WriteBuffer {
     return last != null ? last : cached.get(wanted);
   }
 
-  /** Caches the value that this batch has put, until the key is written again or the value is evicted. */
+  /**
+   * Caches the value that this batch has put, until the key is written again or the value is
+   * evicted.
+   */
   void retainInCache(byte[] key) {
     Key wanted = new Key(key);
     cached.put(wanted, Objects.requireNonNull(written.get(wanted)));

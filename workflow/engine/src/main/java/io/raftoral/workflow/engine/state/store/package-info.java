@@ -1,5 +1,6 @@
 /**
- * Reads and writes the replicated state, with its caches and indexes. It contains no rules about commands.
+ * Reads and writes the replicated state, with its caches and indexes. It contains no rules about
+ * commands.
  */
 @ApiStatus.Internal
 @NullMarked

@@ -66,12 +66,14 @@ class ApplierTest {
     return ((Applied.Started) event).info();
   }
 
-  private static Command.Checkpoint checkpoint(RunInfo run, Author by, long base, long first, Outcome... outcomes) {
+  private static Command.Checkpoint checkpoint(
+      RunInfo run, Author by, long base, long first, Outcome... outcomes) {
     List<ByteString> encoded = new ArrayList<>();
     for (Outcome outcome : outcomes) {
       encoded.add(ByteString.copyFrom(OutcomeCodec.encode(outcome)));
     }
-    return new Command.Checkpoint(200, run.run(), run.slot(), BranchPath.MAIN, by, base, first, encoded);
+    return new Command.Checkpoint(
+        200, run.run(), run.slot(), BranchPath.MAIN, by, base, first, encoded);
   }
 
   private static Command.Intent intent(RunInfo run, Author by, long base, long position) {
@@ -91,8 +93,10 @@ class ApplierTest {
     RunInfo run = started("w");
 
     // The same node was elected again, and an old command has found its way into a new entry.
-    assertThat(rejection(apply(3, checkpoint(run, FIRST, 0, 1, assign("a", "1"))))).isEqualTo(Applied.RejectionReason.FENCE);
-    assertThat(rejection(apply(3, intent(run, FIRST, 0, 1)))).isEqualTo(Applied.RejectionReason.FENCE);
+    assertThat(rejection(apply(3, checkpoint(run, FIRST, 0, 1, assign("a", "1")))))
+        .isEqualTo(Applied.RejectionReason.FENCE);
+    assertThat(rejection(apply(3, intent(run, FIRST, 0, 1))))
+        .isEqualTo(Applied.RejectionReason.FENCE);
 
     assertThat(reader.head(run).main()).isEqualTo(BranchHead.EMPTY);
     assertThat(apply(3, checkpoint(run, new Author(3, 1), 0, 1, assign("a", "1"))).getFirst())
@@ -104,8 +108,10 @@ class ApplierTest {
     RunInfo run = started("w");
     apply(1, checkpoint(run, FIRST, 0, 1, assign("a", "1")));
 
-    assertThat(rejection(apply(1, checkpoint(run, FIRST, 0, 1, assign("a", "9"))))).isEqualTo(Applied.RejectionReason.CHAIN);
-    assertThat(rejection(apply(1, checkpoint(run, FIRST, 0, 3, assign("a", "9"))))).isEqualTo(Applied.RejectionReason.CHAIN);
+    assertThat(rejection(apply(1, checkpoint(run, FIRST, 0, 1, assign("a", "9")))))
+        .isEqualTo(Applied.RejectionReason.CHAIN);
+    assertThat(rejection(apply(1, checkpoint(run, FIRST, 0, 3, assign("a", "9")))))
+        .isEqualTo(Applied.RejectionReason.CHAIN);
     assertThat(reader.journal(run, BranchPath.MAIN, 1, 9, 9)).hasSize(1);
   }
 
@@ -115,8 +121,10 @@ class ApplierTest {
     apply(1, checkpoint(run, FIRST, 0, 1, assign("a", "1")));
 
     // Its thread has computed position 1 itself, differently: base is still 0.
-    assertThat(rejection(apply(1, checkpoint(run, OTHER, 0, 2, assign("b", "9"))))).isEqualTo(Applied.RejectionReason.CHAIN);
-    assertThat(rejection(apply(1, intent(run, OTHER, 0, 2)))).isEqualTo(Applied.RejectionReason.CHAIN);
+    assertThat(rejection(apply(1, checkpoint(run, OTHER, 0, 2, assign("b", "9")))))
+        .isEqualTo(Applied.RejectionReason.CHAIN);
+    assertThat(rejection(apply(1, intent(run, OTHER, 0, 2))))
+        .isEqualTo(Applied.RejectionReason.CHAIN);
     // This one has read position 1 from the journal.
     assertThat(apply(1, checkpoint(run, OTHER, 1, 2, assign("b", "2"))).getFirst())
         .isInstanceOf(Applied.Advanced.class);
@@ -128,13 +136,17 @@ class ApplierTest {
   @Test
   void aPositionHasOneIntentAndItsHolderNeverChanges() {
     RunInfo run = started("w");
-    assertThat(apply(1, intent(run, FIRST, 0, 1)).getFirst()).isInstanceOf(Applied.IntentHeld.class);
+    assertThat(apply(1, intent(run, FIRST, 0, 1)).getFirst())
+        .isInstanceOf(Applied.IntentHeld.class);
 
-    assertThat(rejection(apply(1, intent(run, OTHER, 0, 1)))).isEqualTo(Applied.RejectionReason.INTENT_HELD);
-    assertThat(rejection(apply(2, intent(run, new Author(2, 1), 0, 1)))).isEqualTo(Applied.RejectionReason.INTENT_HELD);
+    assertThat(rejection(apply(1, intent(run, OTHER, 0, 1))))
+        .isEqualTo(Applied.RejectionReason.INTENT_HELD);
+    assertThat(rejection(apply(2, intent(run, new Author(2, 1), 0, 1))))
+        .isEqualTo(Applied.RejectionReason.INTENT_HELD);
     assertThat(reader.head(run).main().intent()).isEqualTo(FIRST);
 
-    apply(2, checkpoint(run, new Author(2, 1), 0, 1, new Outcome.EffectDone("e", 1, Result.UNKNOWN)));
+    apply(
+        2, checkpoint(run, new Author(2, 1), 0, 1, new Outcome.EffectDone("e", 1, Result.UNKNOWN)));
     assertThat(reader.head(run).main().intent()).isNull();
   }
 
@@ -143,16 +155,20 @@ class ApplierTest {
     RunInfo run = started("w");
     Outcome end = Outcome.Ended.of(new Result.Value(json("1")));
 
-    assertThat(rejection(apply(1, checkpoint(run, FIRST, 0, 1, assign("a", "1"), end, assign("a", "2")))))
+    assertThat(
+            rejection(
+                apply(1, checkpoint(run, FIRST, 0, 1, assign("a", "1"), end, assign("a", "2")))))
         .isEqualTo(Applied.RejectionReason.MALFORMED);
-    assertThat(rejection(apply(1, checkpoint(run, FIRST, 0, 1)))).isEqualTo(Applied.RejectionReason.MALFORMED);
+    assertThat(rejection(apply(1, checkpoint(run, FIRST, 0, 1))))
+        .isEqualTo(Applied.RejectionReason.MALFORMED);
     assertThat(reader.journal(run, BranchPath.MAIN, 1, 9, 9)).isEmpty();
   }
 
   @Test
   void anEndedRunTakesNothingMore() {
     RunInfo run = started("w");
-    List<Applied> events = apply(1, checkpoint(run, FIRST, 0, 1, Outcome.Ended.of(new Result.Value(json("7")))));
+    List<Applied> events =
+        apply(1, checkpoint(run, FIRST, 0, 1, Outcome.Ended.of(new Result.Value(json("7")))));
 
     assertThat(events).hasSize(2).last().isInstanceOf(Applied.Ended.class);
     assertThat(rejection(apply(1, checkpoint(run, FIRST, 0, 2, assign("a", "1")))))
@@ -179,7 +195,9 @@ class ApplierTest {
   @Test
   void theGroupsClockNeverGoesBack() {
     started("w");
-    RunInfo early = ((Applied.Started) apply(1, new Command.Start(50, "x", "type", 1, json("1"))).getFirst()).info();
+    RunInfo early =
+        ((Applied.Started) apply(1, new Command.Start(50, "x", "type", 1, json("1"))).getFirst())
+            .info();
 
     assertThat(early.startedMs()).isEqualTo(100);
     assertThat(applier.meta().clockMs()).isEqualTo(100);
@@ -214,7 +232,9 @@ class ApplierTest {
     apply(1, intent(run, FIRST, 0, 2));
     String before = StateImage.digest(keys, store).sha256();
     store.flush();
-    apply(1, checkpoint(run, FIRST, 0, 2, new Outcome.EffectDone("e", 1, new Result.Value(json("1")))));
+    apply(
+        1,
+        checkpoint(run, FIRST, 0, 2, new Outcome.EffectDone("e", 1, new Result.Value(json("1")))));
     String after = StateImage.digest(keys, store).sha256();
     store.abandon();
     disk.crash(0);
@@ -228,7 +248,8 @@ class ApplierTest {
     assertThat(new StateReader(keys, survived).head(run).main())
         .isEqualTo(new BranchHead(2, FIRST, FIRST, BranchHead.NO_TIMER));
 
-    Command again = checkpoint(run, FIRST, 0, 2, new Outcome.EffectDone("e", 1, new Result.Value(json("1"))));
+    Command again =
+        checkpoint(run, FIRST, 0, 2, new Outcome.EffectDone("e", 1, new Result.Value(json("1"))));
     reopened.apply(List.of(new Committed.Commands(4, 1, List.of(CommandCodec.encode(again)))));
     assertThat(StateImage.digest(keys, survived).sha256()).isEqualTo(after);
   }
@@ -237,7 +258,8 @@ class ApplierTest {
   void anImageCarriesTheWholeState() {
     RunInfo run = started("w");
     apply(1, checkpoint(run, FIRST, 0, 1, assign("a", "1"), new Outcome.TimerSet(5, 300)));
-    applier.apply(List.of(new Committed.Configuration(++index, 1, ConfState.ofVoters(List.of(1L, 2L)))));
+    applier.apply(
+        List.of(new Committed.Configuration(++index, 1, ConfState.ofVoters(List.of(1L, 2L)))));
     List<byte[]> parts = parts(applier.applied());
 
     MemoryDisk other = new MemoryDisk();
@@ -246,7 +268,9 @@ class ApplierTest {
     restored.apply(
         List.of(
             new Committed.Commands(
-                1, 1, List.of(CommandCodec.encode(new Command.Start(1, "gone", "type", 1, json("1")))))));
+                1,
+                1,
+                List.of(CommandCodec.encode(new Command.Start(1, "gone", "type", 1, json("1")))))));
     StateImage.Staging staging = new StateImage.Staging(keys, otherStore, applier.applied());
     parts.forEach(staging::add);
     restored.restore(staging);
@@ -262,7 +286,11 @@ class ApplierTest {
   @Test
   void anIdThatASnapshotBringsIsFoundThoughItsSlotWasKnownWithoutIt() {
     String neighbour =
-        Stream.iterate(0, i -> i + 1).map(i -> "n" + i).filter(id -> KeyLayout.slot(id) == KeyLayout.slot("w")).findFirst().orElseThrow();
+        Stream.iterate(0, i -> i + 1)
+            .map(i -> "n" + i)
+            .filter(id -> KeyLayout.slot(id) == KeyLayout.slot("w"))
+            .findFirst()
+            .orElseThrow();
     RunInfo run = started("w");
     started("another");
     MemoryStateStore otherStore = new MemoryStateStore(new MemoryDisk());
@@ -312,7 +340,8 @@ class ApplierTest {
     StateImage.Staging incomplete = new StateImage.Staging(keys, store, at);
     parts.subList(0, parts.size() - 1).forEach(incomplete::add);
     assertThatThrownBy(() -> applier.restore(incomplete)).hasMessageContaining("claims to be at");
-    StateImage.Staging another = new StateImage.Staging(keys, store, new SnapshotMetadata(99, 1, at.confState()));
+    StateImage.Staging another =
+        new StateImage.Staging(keys, store, new SnapshotMetadata(99, 1, at.confState()));
     parts.forEach(another::add);
     assertThatThrownBy(() -> applier.restore(another)).hasMessageContaining("claims to be at");
     assertThat(StateImage.digest(keys, store)).isEqualTo(before);
@@ -335,7 +364,8 @@ class ApplierTest {
   void anOutcomeOfAnUnknownKindStopsTheNode() {
     RunInfo run = started("w");
     Command.Checkpoint command =
-        new Command.Checkpoint(1, run.run(), run.slot(), BranchPath.MAIN, FIRST, 0, 1, List.of(ByteString.EMPTY));
+        new Command.Checkpoint(
+            1, run.run(), run.slot(), BranchPath.MAIN, FIRST, 0, 1, List.of(ByteString.EMPTY));
 
     assertThatThrownBy(() -> apply(1, command)).isInstanceOf(UnknownCommandException.class);
   }
@@ -352,9 +382,12 @@ class ApplierTest {
     RunInfo run = started("w");
     BranchPath child = new BranchPath(List.of(new BranchPath.Fork(2, 1)));
     ByteString outcome = ByteString.copyFrom(OutcomeCodec.encode(assign("a", "1")));
-    Command first = new Command.Checkpoint(1, run.run(), run.slot(), child, FIRST, -1, 1, List.of(outcome));
+    Command first =
+        new Command.Checkpoint(1, run.run(), run.slot(), child, FIRST, -1, 1, List.of(outcome));
     apply(1, checkpoint(run, FIRST, 0, 1, assign("m", "1")));
-    assertThat(apply(1, first).getFirst()).as("nobody has forked it yet").isInstanceOf(Applied.Rejected.class);
+    assertThat(apply(1, first).getFirst())
+        .as("nobody has forked it yet")
+        .isInstanceOf(Applied.Rejected.class);
     apply(1, checkpoint(run, FIRST, 0, 2, new Outcome.Forked(Outcome.Join.ALL, 2)));
 
     List<Applied> events = apply(1, first);
@@ -374,9 +407,12 @@ class ApplierTest {
     apply(1, checkpoint(run, FIRST, 0, 4, assign("a", "4")));
     apply(1, checkpoint(run, FIRST, 0, 5, assign("c", "5"), assign("c", "6")));
 
-    assertThat(positions(reader.journal(run, BranchPath.MAIN, 1, 7, 99))).containsExactly(1L, 2L, 3L, 4L, 5L, 6L);
-    assertThat(positions(reader.journal(run, BranchPath.MAIN, 2, 6, 99))).containsExactly(2L, 3L, 4L, 5L);
-    assertThat(positions(reader.journal(run, BranchPath.MAIN, 2, 99, 3))).containsExactly(2L, 3L, 4L);
+    assertThat(positions(reader.journal(run, BranchPath.MAIN, 1, 7, 99)))
+        .containsExactly(1L, 2L, 3L, 4L, 5L, 6L);
+    assertThat(positions(reader.journal(run, BranchPath.MAIN, 2, 6, 99)))
+        .containsExactly(2L, 3L, 4L, 5L);
+    assertThat(positions(reader.journal(run, BranchPath.MAIN, 2, 99, 3)))
+        .containsExactly(2L, 3L, 4L);
     assertThat(positions(reader.journal(run, BranchPath.MAIN, 3, 3, 99))).isEmpty();
     assertThat(positions(reader.newestEntries(run, 7, 4))).containsExactly(3L, 4L, 5L, 6L);
     assertThat(positions(reader.newestEntries(run, 6, 2))).containsExactly(4L, 5L);
@@ -397,8 +433,12 @@ class ApplierTest {
     RunInfo run = started("w");
     BranchPath child = new BranchPath(List.of(new BranchPath.Fork(1, 1)));
     ByteString outcome = ByteString.copyFrom(OutcomeCodec.encode(assign("a", "1")));
-    apply(1, checkpoint(run, FIRST, 0, 1, new Outcome.Forked(Outcome.Join.ALL, 2), assign("m", "1")));
-    apply(1, new Command.Checkpoint(1, run.run(), run.slot(), child, FIRST, -1, 1, List.of(outcome, outcome)));
+    apply(
+        1, checkpoint(run, FIRST, 0, 1, new Outcome.Forked(Outcome.Join.ALL, 2), assign("m", "1")));
+    apply(
+        1,
+        new Command.Checkpoint(
+            1, run.run(), run.slot(), child, FIRST, -1, 1, List.of(outcome, outcome)));
 
     byte[] place = reader.journalPage(run, new byte[0], 2).cursorAfterLastEntry();
     assertThat(told(run, place)).containsExactly("1.1.1", "1.1.2");
@@ -408,7 +448,9 @@ class ApplierTest {
   }
 
   private List<String> told(RunInfo run, byte[] place) {
-    return reader.journalPage(run, place, 99).entries().stream().map(each -> each.branch().label() + each.entry().position()).toList();
+    return reader.journalPage(run, place, 99).entries().stream()
+        .map(each -> each.branch().label() + each.entry().position())
+        .toList();
   }
 
   private static List<Long> positions(List<JournalEntry> entries) {
@@ -424,11 +466,13 @@ class ApplierTest {
         List.of(
             start,
             checkpoint(run, FIRST, 0, 1, assign("a", "1"), end),
-            new Command.RemoveFinished(9_000, 8_000, true, List.of(new Command.RunRef(1, run.slot())), List.of()),
+            new Command.RemoveFinished(
+                9_000, 8_000, true, List.of(new Command.RunRef(1, run.slot())), List.of()),
             start);
     List<Committed> entries = new ArrayList<>();
     for (Command command : commands) {
-      entries.add(new Committed.Commands(entries.size() + 1, 1, List.of(CommandCodec.encode(command))));
+      entries.add(
+          new Committed.Commands(entries.size() + 1, 1, List.of(CommandCodec.encode(command))));
     }
 
     applier.apply(entries);
@@ -465,12 +509,20 @@ class ApplierTest {
     apply(1, new Command.RaiseFormat(300, Format.NEWEST, "c1"));
     RunInfo after = started("after");
     apply(1, checkpoint(after, FIRST, 0, 1, new Outcome.TimerSet(1_000, 5_000)));
-    apply(1, new Command.Cancel(400, "before", "r1", "", true), new Command.Cancel(400, "after", "r2", "", true));
+    apply(
+        1,
+        new Command.Cancel(400, "before", "r1", "", true),
+        new Command.Cancel(400, "after", "r2", "", true));
     List<Command.RunRef> runs =
-        List.of(new Command.RunRef(before.run(), before.slot()), new Command.RunRef(after.run(), after.slot()));
+        List.of(
+            new Command.RunRef(before.run(), before.slot()),
+            new Command.RunRef(after.run(), after.slot()));
     apply(1, new Command.RemoveFinished(9_000, 8_000, true, runs, List.of()));
     List<String> left = new ArrayList<>();
-    store.scan(keys.group().from(), keys.schedules().from(), (key, value) -> left.add(Arrays.toString(key)));
+    store.scan(
+        keys.group().from(),
+        keys.schedules().from(),
+        (key, value) -> left.add(Arrays.toString(key)));
     assertThat(left).isEmpty();
   }
 
@@ -501,7 +553,12 @@ class ApplierTest {
         };
     Applier other = new Applier(keys, new TableStateStore(watched, "watched"));
 
-    other.apply(List.of(new Committed.Commands(1, 1, List.of(CommandCodec.encode(new Command.RaiseFormat(300, Format.NEWEST, "c1"))))));
+    other.apply(
+        List.of(
+            new Committed.Commands(
+                1,
+                1,
+                List.of(CommandCodec.encode(new Command.RaiseFormat(300, Format.NEWEST, "c1"))))));
 
     assertThat(other.meta().format()).isEqualTo(Format.NEWEST);
     assertThat(ranges).isEmpty();

@@ -46,8 +46,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Every node cuts the log into batches as it comes, and all have the same state. Random commands are made for the state that
- * one applier has after each of them; another one gets them in batches.
+ * Every node cuts the log into batches as it comes, and all have the same state. Random commands
+ * are made for the state that one applier has after each of them; another one gets them in batches.
  */
 class BatchCutsTest {
   private static final int COMMANDS = 2_000;
@@ -74,7 +74,10 @@ class BatchCutsTest {
     for (long index = 1; index <= COMMANDS; ) {
       // Requests are remembered for minutes.
       nowMs += random.nextInt(5) == 0 ? random.nextInt(400_000) : random.nextInt(50);
-      Command command = index == COMMANDS / 2 ? new Command.RaiseFormat(nowMs, Format.NEWEST, "id") : command(random);
+      Command command =
+          index == COMMANDS / 2
+              ? new Command.RaiseFormat(nowMs, Format.NEWEST, "id")
+              : command(random);
       if (command == null) {
         continue;
       }
@@ -84,7 +87,9 @@ class BatchCutsTest {
       if (random.nextInt(8) == 0) {
         batched.apply(batch);
         batch.clear();
-        assertThat(StateImage.digest(keys, otherStore)).as("after %s", command).isEqualTo(StateImage.digest(keys, store));
+        assertThat(StateImage.digest(keys, otherStore))
+            .as("after %s", command)
+            .isEqualTo(StateImage.digest(keys, store));
       }
     }
     assertThat(single.meta().nextRun()).as("runs that have begun").isGreaterThan(50);
@@ -97,13 +102,17 @@ class BatchCutsTest {
     Applier remembering = new Applier(keys, store);
     for (long index = 1; index <= COMMANDS; ) {
       nowMs += random.nextInt(5) == 0 ? random.nextInt(400_000) : random.nextInt(50);
-      Command command = index == 1 ? new Command.RaiseFormat(nowMs, Format.NEWEST, "id") : command(random);
+      Command command =
+          index == 1 ? new Command.RaiseFormat(nowMs, Format.NEWEST, "id") : command(random);
       if (command != null) {
-        List<Committed> entry = List.of(new Committed.Commands(index++, 1, List.of(CommandCodec.encode(command))));
+        List<Committed> entry =
+            List.of(new Committed.Commands(index++, 1, List.of(CommandCodec.encode(command))));
         remembering.apply(entry);
         new Applier(keys, otherStore).apply(entry);
         if (index % 20 == 0) {
-          assertThat(StateImage.digest(keys, otherStore)).as("after %s", command).isEqualTo(StateImage.digest(keys, store));
+          assertThat(StateImage.digest(keys, otherStore))
+              .as("after %s", command)
+              .isEqualTo(StateImage.digest(keys, store));
         }
       }
     }
@@ -112,7 +121,8 @@ class BatchCutsTest {
 
   private Command into(String id) {
     Command.Start start = new Command.Start(nowMs, id, "t", 1, JSON, 500_000, Map.of());
-    return new Command.StartWithOptions(start, id, IdReuse.NEVER, "", JSON, false, QueueEntry.in("q"));
+    return new Command.StartWithOptions(
+        start, id, IdReuse.NEVER, "", JSON, false, QueueEntry.in("q"));
   }
 
   private Command change(Request.ChangeQueue.Kind kind) {
@@ -121,14 +131,22 @@ class BatchCutsTest {
 
   @Test
   void aQueueThatIsDeletedAndMadeAnewLeavesNothingBehindHoweverTheLogIsCut() {
-    Command put = new Command.PutQueue(nowMs, new Request.PutQueue("q", QueueLimits.NONE, false, "p"));
+    Command put =
+        new Command.PutQueue(nowMs, new Request.PutQueue("q", QueueLimits.NONE, false, "p"));
     List<Command> commands =
         List.of(
-            new Command.RaiseFormat(nowMs, Format.NEWEST, "id"), put, change(Request.ChangeQueue.Kind.PAUSE), into("w1"),
-            change(Request.ChangeQueue.Kind.PURGE), change(Request.ChangeQueue.Kind.DELETE), put, into("w2"));
+            new Command.RaiseFormat(nowMs, Format.NEWEST, "id"),
+            put,
+            change(Request.ChangeQueue.Kind.PAUSE),
+            into("w1"),
+            change(Request.ChangeQueue.Kind.PURGE),
+            change(Request.ChangeQueue.Kind.DELETE),
+            put,
+            into("w2"));
     List<Committed> entries = new ArrayList<>();
     for (Command command : commands) {
-      entries.add(new Committed.Commands(entries.size() + 1, 1, List.of(CommandCodec.encode(command))));
+      entries.add(
+          new Committed.Commands(entries.size() + 1, 1, List.of(CommandCodec.encode(command))));
     }
     Applier single = new Applier(keys, store);
     entries.forEach(entry -> single.apply(List.of(entry)));
@@ -140,14 +158,30 @@ class BatchCutsTest {
 
   @Test
   void aRunIsNotTakenForASideEffectThatHasItsTicketInAQueueThatWasMadeAnew() {
-    Command put = new Command.PutQueue(nowMs, new Request.PutQueue("q", QueueLimits.NONE, false, "p"));
+    Command put =
+        new Command.PutQueue(nowMs, new Request.PutQueue("q", QueueLimits.NONE, false, "p"));
     // Run 1 has had ticket 1, and node 1 asks for a place.
     List<Command> commands =
         List.of(
-            new Command.RaiseFormat(nowMs, Format.NEWEST, "id"), put, into("w1"), change(Request.ChangeQueue.Kind.DELETE), put,
+            new Command.RaiseFormat(nowMs, Format.NEWEST, "id"),
+            put,
+            into("w1"),
+            change(Request.ChangeQueue.Kind.DELETE),
+            put,
             change(Request.ChangeQueue.Kind.PAUSE),
-            new Command.RequestPermit(nowMs, new Holder(1, 1), 1, QueueEntry.in("q"), new Command.RunRef(7, 1), "e", List.of()));
-    new Applier(keys, store).apply(List.of(new Committed.Commands(1, 1, commands.stream().map(CommandCodec::encode).toList())));
+            new Command.RequestPermit(
+                nowMs,
+                new Holder(1, 1),
+                1,
+                QueueEntry.in("q"),
+                new Command.RunRef(7, 1),
+                "e",
+                List.of()));
+    new Applier(keys, store)
+        .apply(
+            List.of(
+                new Committed.Commands(
+                    1, 1, commands.stream().map(CommandCodec::encode).toList())));
 
     assertThat(reader.isQueued(Objects.requireNonNull(reader.info("w1")))).isFalse();
   }
@@ -166,7 +200,13 @@ class BatchCutsTest {
         case 0 -> start;
         case 1 ->
             new Command.StartWithOptions(
-                start, request, any(random, IdReuse.values()), random.nextBoolean() ? "" : "s", JSON, false, entry(random));
+                start,
+                request,
+                any(random, IdReuse.values()),
+                random.nextBoolean() ? "" : "s",
+                JSON,
+                false,
+                entry(random));
         case 2 -> forget(random);
         default -> schedule(random, request);
       };
@@ -176,10 +216,30 @@ class BatchCutsTest {
     }
     RunHead head = reader.head(info);
     return switch (kind) {
-      case 4, 5, 6, 7 -> new Command.Signal(nowMs, id, request, "s", JSON, random.nextBoolean(), meant(random, info), random.nextBoolean(), random.nextBoolean() ? "mia" : "");
-      case 8 -> new Command.Cancel(nowMs, id, request, "why", random.nextInt(3) == 0, meant(random, info), random.nextBoolean() ? "mia" : "");
+      case 4, 5, 6, 7 ->
+          new Command.Signal(
+              nowMs,
+              id,
+              request,
+              "s",
+              JSON,
+              random.nextBoolean(),
+              meant(random, info),
+              random.nextBoolean(),
+              random.nextBoolean() ? "mia" : "");
+      case 8 ->
+          new Command.Cancel(
+              nowMs,
+              id,
+              request,
+              "why",
+              random.nextInt(3) == 0,
+              meant(random, info),
+              random.nextBoolean() ? "mia" : "");
       case 9 -> new Command.Expire(nowMs, info.run(), info.slot(), random.nextBoolean(), 0);
-      case 10 -> new Command.Sleep(nowMs, info.run(), info.slot(), 1, head.revision(), nowMs + 50, List.of());
+      case 10 ->
+          new Command.Sleep(
+              nowMs, info.run(), info.slot(), 1, head.revision(), nowMs + 50, List.of());
       case 11 ->
           new Command.Restart(
               nowMs,
@@ -200,8 +260,13 @@ class BatchCutsTest {
 
   private Command forget(Random random) {
     List<Command.RunRef> runs = new ArrayList<>();
-    reader.scanRuns(0, 0, (info, head) -> random.nextInt(3) == 0 || runs.add(new Command.RunRef(info.run(), info.slot())));
-    return new Command.RemoveFinished(nowMs, nowMs - random.nextInt(100), random.nextBoolean(), runs, List.of());
+    reader.scanRuns(
+        0,
+        0,
+        (info, head) ->
+            random.nextInt(3) == 0 || runs.add(new Command.RunRef(info.run(), info.slot())));
+    return new Command.RemoveFinished(
+        nowMs, nowMs - random.nextInt(100), random.nextBoolean(), runs, List.of());
   }
 
   private @Nullable Command schedule(Random random, String request) {
@@ -212,14 +277,19 @@ class BatchCutsTest {
       ScheduleTiming timing = ScheduleTiming.every(Duration.ofMinutes(1));
       OverlapPolicy overlap = any(random, OverlapPolicy.values());
       return new Command.CreateSchedule(
-          nowMs, new Schedule(id, "t", JSON, timing, overlap, 60_000, Map.of(), 5, progress).withQueue(entry(random)), request);
+          nowMs,
+          new Schedule(id, "t", JSON, timing, overlap, 60_000, Map.of(), 5, progress)
+              .withQueue(entry(random)),
+          request);
     }
     long dueMs = known.progress().nextMs();
     if (dueMs != Schedule.NEVER && random.nextInt(3) > 0) {
-      return new Command.ScheduleDue(Math.max(nowMs, dueMs), id, dueMs, Math.max(nowMs, dueMs) + 20, 1);
+      return new Command.ScheduleDue(
+          Math.max(nowMs, dueMs), id, dueMs, Math.max(nowMs, dueMs) + 20, 1);
     }
     Command.ScheduleAction action = any(random, Command.ScheduleAction.values());
-    return new Command.ChangeSchedule(nowMs, id, request, action, nowMs + 10, List.of(nowMs - 7, nowMs - 3), 1, "");
+    return new Command.ChangeSchedule(
+        nowMs, id, request, action, nowMs + 10, List.of(nowMs - 7, nowMs - 3), 1, "");
   }
 
   private boolean knowsQueues() {
@@ -231,7 +301,10 @@ class BatchCutsTest {
     return !knowsQueues() || random.nextInt(3) == 0
         ? null
         : new QueueEntry(
-            "q" + random.nextInt(2), any(random, new String[] {"", "a", "b"}), 1 + random.nextInt(3), random.nextInt(3) > 0 ? "" : "d");
+            "q" + random.nextInt(2),
+            any(random, new String[] {"", "a", "b"}),
+            1 + random.nextInt(3),
+            random.nextInt(3) > 0 ? "" : "d");
   }
 
   private @Nullable QueueEntry childsEntry(Random random) {
@@ -242,18 +315,43 @@ class BatchCutsTest {
   private Command queue(Random random, String request) {
     String name = "q" + random.nextInt(2);
     QueueLimits limits =
-        new QueueLimits(random.nextInt(3), random.nextInt(3), random.nextInt(2) * 10, Duration.ofSeconds(1), 1 + random.nextInt(3), 5, Duration.ofSeconds(5), Duration.ofSeconds(random.nextInt(3)));
+        new QueueLimits(
+            random.nextInt(3),
+            random.nextInt(3),
+            random.nextInt(2) * 10,
+            Duration.ofSeconds(1),
+            1 + random.nextInt(3),
+            5,
+            Duration.ofSeconds(5),
+            Duration.ofSeconds(random.nextInt(3)));
     Holder holder = new Holder(1, 1 + random.nextInt(2));
-    QueueEntry entry = new QueueEntry(name, any(random, new String[] {"", "a", "b"}), 1 + random.nextInt(3), "");
+    QueueEntry entry =
+        new QueueEntry(name, any(random, new String[] {"", "a", "b"}), 1 + random.nextInt(3), "");
     return switch (random.nextInt(12)) {
       case 0 -> new Command.QueueDue(nowMs, List.of(name));
-      case 4, 5, 6 -> new Command.RequestPermit(nowMs, holder, random.nextInt(20), entry, new Command.RunRef(1, 1), "e", numbers(random));
+      case 4, 5, 6 ->
+          new Command.RequestPermit(
+              nowMs,
+              holder,
+              random.nextInt(20),
+              entry,
+              new Command.RunRef(1, 1),
+              "e",
+              numbers(random));
       case 7, 8 -> new Command.ReleasePermits(nowMs, holder, numbers(random));
-      case 11 -> new Command.TransferPermit(nowMs, holder, random.nextInt(20), new Command.RunRef(2, 1), "f", random.nextInt(5));
+      case 11 ->
+          new Command.TransferPermit(
+              nowMs, holder, random.nextInt(20), new Command.RunRef(2, 1), "f", random.nextInt(5));
       case 9 -> new Command.RenewPermits(nowMs, holder);
       case 10 -> new Command.RevokePermits(nowMs, List.of(holder));
-      case 1 -> new Command.ChangeQueue(nowMs, new Request.ChangeQueue(name, any(random, Request.ChangeQueue.Kind.values()), request));
-      default -> new Command.PutQueue(nowMs, new Request.PutQueue(name, limits, random.nextBoolean(), request));
+      case 1 ->
+          new Command.ChangeQueue(
+              nowMs,
+              new Request.ChangeQueue(
+                  name, any(random, Request.ChangeQueue.Kind.values()), request));
+      default ->
+          new Command.PutQueue(
+              nowMs, new Request.PutQueue(name, limits, random.nextBoolean(), request));
     };
   }
 
@@ -270,7 +368,8 @@ class BatchCutsTest {
   }
 
   private Command outcomes(Random random, RunInfo run, String request) {
-    BranchPath branch = random.nextInt(3) > 0 ? BranchPath.MAIN : BranchPath.MAIN.child(1 + random.nextInt(4), 0);
+    BranchPath branch =
+        random.nextInt(3) > 0 ? BranchPath.MAIN : BranchPath.MAIN.child(1 + random.nextInt(4), 0);
     Queue<InboxEntry> inbox = new ArrayDeque<>(reader.inbox(run));
     List<ByteString> outcomes = new ArrayList<>();
     for (int left = random.nextInt(3); left >= 0; left--) {
@@ -284,14 +383,24 @@ class BatchCutsTest {
             case 4 -> {
               ParentClosePolicy policy = any(random, ParentClosePolicy.values());
               yield encoded(
-                  new Outcome.ChildStarted(new ChildStart("w" + random.nextInt(6), "t", 1, JSON, 500_000, policy, childsEntry(random))));
+                  new Outcome.ChildStarted(
+                      new ChildStart(
+                          "w" + random.nextInt(6),
+                          "t",
+                          1,
+                          JSON,
+                          500_000,
+                          policy,
+                          childsEntry(random))));
             }
             case 5, 6, 7 -> signal == null ? assigned() : encoded(new Outcome.Received(signal));
             case 8 -> encoded(Outcome.Ended.of(new Result.Value(JSON)));
-            default -> encoded(new Outcome.Ended(RunStatus.CONTINUED_AS_NEW, new Result.Value(JSON)));
+            default ->
+                encoded(new Outcome.Ended(RunStatus.CONTINUED_AS_NEW, new Result.Value(JSON)));
           });
     }
     long next = reader.branch(run, branch).next();
-    return new Command.Checkpoint(nowMs, run.run(), run.slot(), branch, AUTHOR, next - 1, next, outcomes);
+    return new Command.Checkpoint(
+        nowMs, run.run(), run.slot(), branch, AUTHOR, next - 1, next, outcomes);
   }
 }

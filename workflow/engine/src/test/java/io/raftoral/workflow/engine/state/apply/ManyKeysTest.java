@@ -15,9 +15,9 @@ import io.raftoral.workflow.engine.state.model.Applied;
 import io.raftoral.workflow.engine.state.model.Command;
 import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
-import io.raftoral.workflow.engine.state.queue.EffectPermitTable;
 import io.raftoral.workflow.engine.state.queue.ConcurrencyKeyState;
 import io.raftoral.workflow.engine.state.queue.ConcurrencyKeyTable;
+import io.raftoral.workflow.engine.state.queue.EffectPermitTable;
 import io.raftoral.workflow.engine.state.queue.LiveQueue;
 import io.raftoral.workflow.engine.state.queue.QueueState;
 import io.raftoral.workflow.engine.state.store.StateImage;
@@ -42,8 +42,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Queues with more keys, turns and tickets than the applier keeps in memory. One applier takes each command alone. Another one takes them
- * in batches, is opened anew after some, and has to come to the same state.
+ * Queues with more keys, turns and tickets than the applier keeps in memory. One applier takes each
+ * command alone. Another one takes them in batches, is opened anew after some, and has to come to
+ * the same state.
  */
 class ManyKeysTest {
   private static final long NOW_MS = 1_000;
@@ -109,7 +110,15 @@ class ManyKeysTest {
 
   private long ask(String key) {
     asked.put(++numbers, key);
-    apply(new Command.RequestPermit(NOW_MS, HOLDER, numbers, QueueEntry.in("q").withKey(key), new Command.RunRef(99, 1), "e", List.of()));
+    apply(
+        new Command.RequestPermit(
+            NOW_MS,
+            HOLDER,
+            numbers,
+            QueueEntry.in("q").withKey(key),
+            new Command.RunRef(99, 1),
+            "e",
+            List.of()));
     return numbers;
   }
 
@@ -120,8 +129,17 @@ class ManyKeysTest {
   }
 
   private void start(String id, String key) {
-    Command.Start start = new Command.Start(NOW_MS, id, "t", 1, new byte[] {'1'}, 500_000, Map.of());
-    apply(new Command.StartWithOptions(start, id, IdReuse.NEVER, "", new byte[] {'1'}, false, QueueEntry.in("q").withKey(key)));
+    Command.Start start =
+        new Command.Start(NOW_MS, id, "t", 1, new byte[] {'1'}, 500_000, Map.of());
+    apply(
+        new Command.StartWithOptions(
+            start,
+            id,
+            IdReuse.NEVER,
+            "",
+            new byte[] {'1'},
+            false,
+            QueueEntry.in("q").withKey(key)));
   }
 
   /** Gives places back until nobody has one. Returns who has had them. */
@@ -144,7 +162,8 @@ class ManyKeysTest {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {3, LiveQueue.MAX_CACHED_POSITIONS + 20, ConcurrencyKeyTable.MAX_NUMBERED + 50})
+  @ValueSource(
+      ints = {3, LiveQueue.MAX_CACHED_POSITIONS + 20, ConcurrencyKeyTable.MAX_NUMBERED + 50})
   void keysTakeTurnsAndLeaveNothingBehind(int count) {
     put(QueueLimits.atMost(2).withRunningPerKey(1));
     for (int i = 0; i < 2 * count; i++) {
@@ -156,9 +175,13 @@ class ManyKeysTest {
   }
 
   @Test
-  void moreEffectsThanStayInMemoryGiveTheirPlacesBackToAQueueThatWasMadeAnewWithoutFreeingAnyOfIts() {
+  void
+      moreEffectsThanStayInMemoryGiveTheirPlacesBackToAQueueThatWasMadeAnewWithoutFreeingAnyOfIts() {
     put(QueueLimits.NONE);
-    List<Long> former = LongStream.range(0, EffectPermitTable.MAX_CACHED_PERMITS + 50).mapToObj(i -> ask("former-" + i)).toList();
+    List<Long> former =
+        LongStream.range(0, EffectPermitTable.MAX_CACHED_PERMITS + 50)
+            .mapToObj(i -> ask("former-" + i))
+            .toList();
     change(Request.ChangeQueue.Kind.DELETE);
     put(QueueLimits.atMost(1));
     long first = ask("first");
@@ -192,7 +215,11 @@ class ManyKeysTest {
     ask("");
     ask("");
     long laterMs = NOW_MS + 10_000;
-    apply(new Command.PutQueue(laterMs, new Request.PutQueue("q", QueueLimits.atMost(2).withKeptFor(Duration.ofSeconds(5)), false, "less")));
+    apply(
+        new Command.PutQueue(
+            laterMs,
+            new Request.PutQueue(
+                "q", QueueLimits.atMost(2).withKeptFor(Duration.ofSeconds(5)), false, "less")));
     StateReader reader = new StateReader(keys, store);
 
     apply(new Command.RevokePermits(laterMs + 1_999, List.of(HOLDER)));
@@ -228,8 +255,19 @@ class ManyKeysTest {
     long question = ask("");
     apply(new Command.Start(NOW_MS, "heir", "t", 1, new byte[] {'1'}, 500_000, Map.of()));
     RunInfo heir = Objects.requireNonNull(single.reader(store).info("heir"));
-    apply(new Command.Sleep(NOW_MS, heir.run(), heir.slot(), 1, single.reader(store).head(heir).revision(), RunHead.NEVER, List.of(), HOLDER, List.of(question)));
-    apply(new Command.TransferPermit(NOW_MS, HOLDER, question, new Command.RunRef(7, 7), "late", 0));
+    apply(
+        new Command.Sleep(
+            NOW_MS,
+            heir.run(),
+            heir.slot(),
+            1,
+            single.reader(store).head(heir).revision(),
+            RunHead.NEVER,
+            List.of(),
+            HOLDER,
+            List.of(question)));
+    apply(
+        new Command.TransferPermit(NOW_MS, HOLDER, question, new Command.RunRef(7, 7), "late", 0));
     assertThat(single.meta().asleepRuns()).isOne();
 
     giveBack(first);

@@ -38,7 +38,9 @@ class OpenBatchTest {
   private int index;
 
   private static byte[] start(String id, int inputBytes) {
-    return CommandCodec.encode(new Command.Start(1, id, "t", 1, new byte[inputBytes], RunInfo.Origin.NO_DEADLINE, Map.of()));
+    return CommandCodec.encode(
+        new Command.Start(
+            1, id, "t", 1, new byte[inputBytes], RunInfo.Origin.NO_DEADLINE, Map.of()));
   }
 
   private void apply(byte[]... commands) {
@@ -121,8 +123,19 @@ class OpenBatchTest {
   @Test
   void aBatchEndsWhenSmallCommandsHaveWrittenLargeValues() {
     ScheduleTiming timing = ScheduleTiming.every(Duration.ofMinutes(1));
-    Schedule.Progress due = new Schedule.Progress(false, 1, 1, 0, "", 0, 0, List.of(), 0, List.of());
-    Schedule schedule = new Schedule("s", "t", new byte[300_000], timing, OverlapPolicy.ALLOW, RunInfo.Origin.NO_DEADLINE, Map.of(), 0, due);
+    Schedule.Progress due =
+        new Schedule.Progress(false, 1, 1, 0, "", 0, 0, List.of(), 0, List.of());
+    Schedule schedule =
+        new Schedule(
+            "s",
+            "t",
+            new byte[300_000],
+            timing,
+            OverlapPolicy.ALLOW,
+            RunInfo.Origin.NO_DEADLINE,
+            Map.of(),
+            0,
+            due);
     apply(CommandCodec.encode(new Command.CreateSchedule(1, schedule, "r")));
 
     for (long dueMs = 1; dueMs <= 10; dueMs++) {
@@ -136,7 +149,8 @@ class OpenBatchTest {
   @Test
   void anEntryThatWasAppliedInPartIsNeverWritten() {
     startNext();
-    assertThatThrownBy(() -> apply(start("half", 1), new byte[] {8, 99})).isInstanceOf(UnknownCommandException.class);
+    assertThatThrownBy(() -> apply(start("half", 1), new byte[] {8, 99}))
+        .isInstanceOf(UnknownCommandException.class);
 
     assertThatThrownBy(() -> reader.info("w1")).isInstanceOf(StorageException.class);
     assertThatThrownBy(() -> open.store().flush()).isInstanceOf(StorageException.class);
@@ -154,7 +168,11 @@ class OpenBatchTest {
     disk.repair();
     assertThatThrownBy(watched::awakeRuns).isInstanceOf(StorageException.class);
     assertThat(told).hasSize(2);
-    assertThat(unwritable).as("what stops the node").singleElement().extracting(StorageException::kind).isEqualTo(StorageException.Kind.FULL);
+    assertThat(unwritable)
+        .as("what stops the node")
+        .singleElement()
+        .extracting(StorageException::kind)
+        .isEqualTo(StorageException.Kind.FULL);
   }
 
   @Test
@@ -168,7 +186,8 @@ class OpenBatchTest {
               for (int heard = told.get(); heard < runs; heard = told.get()) {
                 missing += heard > 0 && reader.info("w" + heard) == null ? 1 : 0;
                 // Long enough for the batch to stay open again.
-                while (told.get() < Math.min(runs, heard + 2 * OpenBatch.EAGER_BATCHES_AFTER_READ)) {
+                while (told.get()
+                    < Math.min(runs, heard + 2 * OpenBatch.EAGER_BATCHES_AFTER_READ)) {
                   Thread.onSpinWait();
                 }
               }

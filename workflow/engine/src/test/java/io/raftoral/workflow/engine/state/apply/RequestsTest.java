@@ -68,11 +68,19 @@ class RequestsTest {
     long next = reader.head(run).main().next();
     ByteString encoded = ByteString.copyFrom(OutcomeCodec.encode(outcome));
     return new Command.Checkpoint(
-        nowMs, run.run(), run.slot(), BranchPath.MAIN, new Author(1, 1), next - 1, next, List.of(encoded));
+        nowMs,
+        run.run(),
+        run.slot(),
+        BranchPath.MAIN,
+        new Author(1, 1),
+        next - 1,
+        next,
+        List.of(encoded));
   }
 
   private Command.Checkpoint continuing(RunInfo run, String input) {
-    return outcome(run, new Outcome.Ended(RunStatus.CONTINUED_AS_NEW, new Result.Value(json(input))));
+    return outcome(
+        run, new Outcome.Ended(RunStatus.CONTINUED_AS_NEW, new Result.Value(json(input))));
   }
 
   private static RequestStatus reception(List<Applied> events) {
@@ -93,18 +101,58 @@ class RequestsTest {
     apply(start("1"));
     apply(signal("old"));
     apply(new Command.RaiseFormat(nowMs, Format.THIRD, "id"));
-    assertThat(reception(apply(cancel("old", false)))).as("nothing is known of it").isEqualTo(RequestStatus.KNOWN);
+    assertThat(reception(apply(cancel("old", false))))
+        .as("nothing is known of it")
+        .isEqualTo(RequestStatus.KNOWN);
 
-    apply(new Command.Signal(nowMs, ID, "a", "s", json("{\"cents\": 12, \"tags\": [\"x\", \"y\"]}"), false));
-    assertThat(reception(apply(new Command.Signal(nowMs, ID, "a", "s", json("{\"tags\":[\"y\",\"x\"],\"cents\":12}"), false))))
+    apply(
+        new Command.Signal(
+            nowMs, ID, "a", "s", json("{\"cents\": 12, \"tags\": [\"x\", \"y\"]}"), false));
+    assertThat(
+            reception(
+                apply(
+                    new Command.Signal(
+                        nowMs,
+                        ID,
+                        "a",
+                        "s",
+                        json("{\"tags\":[\"y\",\"x\"],\"cents\":12}"),
+                        false))))
         .as("written in another order")
         .isEqualTo(RequestStatus.KNOWN);
     for (int i = 0; i < 2; i++) {
-      assertThat(reception(apply(new Command.Signal(nowMs, ID, "a", "s", json("{\"cents\": 21, \"tags\": [\"x\", \"y\"]}"), false))))
+      assertThat(
+              reception(
+                  apply(
+                      new Command.Signal(
+                          nowMs,
+                          ID,
+                          "a",
+                          "s",
+                          json("{\"cents\": 21, \"tags\": [\"x\", \"y\"]}"),
+                          false))))
           .isEqualTo(RequestStatus.REUSED);
-      assertThat(reception(apply(new Command.Signal(nowMs, ID, "a", "t", json("{\"cents\": 12, \"tags\": [\"x\", \"y\"]}"), false))))
+      assertThat(
+              reception(
+                  apply(
+                      new Command.Signal(
+                          nowMs,
+                          ID,
+                          "a",
+                          "t",
+                          json("{\"cents\": 12, \"tags\": [\"x\", \"y\"]}"),
+                          false))))
           .isEqualTo(RequestStatus.REUSED);
-      assertThat(reception(apply(new Command.Signal(nowMs, ID, "a", "s", json("{\"cents\": 12, \"tags\": [\"x\", \"y\"]}"), true))))
+      assertThat(
+              reception(
+                  apply(
+                      new Command.Signal(
+                          nowMs,
+                          ID,
+                          "a",
+                          "s",
+                          json("{\"cents\": 12, \"tags\": [\"x\", \"y\"]}"),
+                          true))))
           .isEqualTo(RequestStatus.REUSED);
       assertThat(reception(apply(cancel("a", true)))).isEqualTo(RequestStatus.REUSED);
       apply(continuing(run(), "1"));
@@ -121,8 +169,10 @@ class RequestsTest {
     apply(new Command.Signal(nowMs, ID, "a", "s", sealed, false), signal("b"));
 
     assertThat(reception(apply(signal("a")))).isEqualTo(RequestStatus.KNOWN);
-    assertThat(reception(apply(new Command.Signal(nowMs, ID, "b", "s", sealed, false)))).isEqualTo(RequestStatus.KNOWN);
-    assertThat(reception(apply(new Command.Signal(nowMs, ID, "b", "t", sealed, false)))).isEqualTo(RequestStatus.REUSED);
+    assertThat(reception(apply(new Command.Signal(nowMs, ID, "b", "s", sealed, false))))
+        .isEqualTo(RequestStatus.KNOWN);
+    assertThat(reception(apply(new Command.Signal(nowMs, ID, "b", "t", sealed, false))))
+        .isEqualTo(RequestStatus.REUSED);
   }
 
   @Test
@@ -182,7 +232,8 @@ class RequestsTest {
 
     nowMs++;
     Command removal =
-        new Command.RemoveFinished(nowMs, nowMs, true, List.of(new Command.RunRef(first.run(), first.slot())), List.of());
+        new Command.RemoveFinished(
+            nowMs, nowMs, true, List.of(new Command.RunRef(first.run(), first.slot())), List.of());
     assertThat(reception(apply(removal, cancel("old", false)))).isEqualTo(RequestStatus.ACCEPTED);
   }
 
@@ -217,6 +268,8 @@ class RequestsTest {
 
     apply(outcome(run(), new Outcome.Cancelled("why")));
     apply(continuing(run(), "1"));
-    assertThat(reader.head(run()).requests().cancelReason()).as("its code knew, and went on").isNull();
+    assertThat(reader.head(run()).requests().cancelReason())
+        .as("its code knew, and went on")
+        .isNull();
   }
 }

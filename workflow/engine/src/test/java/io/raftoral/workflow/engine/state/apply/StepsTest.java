@@ -31,7 +31,8 @@ import org.junit.jupiter.api.Test;
 class StepsTest {
   private static final Author AUTHOR = new Author(1, 1);
   private static final RunInfo RUN =
-      new RunInfo(1, KeyLayout.slot("w"), "w", "type", 1, "1".getBytes(StandardCharsets.UTF_8), 100);
+      new RunInfo(
+          1, KeyLayout.slot("w"), "w", "type", 1, "1".getBytes(StandardCharsets.UTF_8), 100);
   private static final Command START = new Command.Start(100, "w", "type", 1, RUN.input());
 
   private final KeyLayout keys = new KeyLayout(1);
@@ -42,8 +43,11 @@ class StepsTest {
 
   private static Command checkpoint(long first, Outcome... outcomes) {
     List<ByteString> encoded =
-        Stream.of(outcomes).map(outcome -> ByteString.copyFrom(OutcomeCodec.encode(outcome))).toList();
-    return new Command.Checkpoint(200, RUN.run(), RUN.slot(), BranchPath.MAIN, AUTHOR, 0, first, encoded);
+        Stream.of(outcomes)
+            .map(outcome -> ByteString.copyFrom(OutcomeCodec.encode(outcome)))
+            .toList();
+    return new Command.Checkpoint(
+        200, RUN.run(), RUN.slot(), BranchPath.MAIN, AUTHOR, 0, first, encoded);
   }
 
   private static Outcome assigned() {
@@ -83,7 +87,18 @@ class StepsTest {
     apply(checkpoint(3, effect()));
 
     BranchHead main = new BranchHead(4, AUTHOR, null, BranchHead.NO_TIMER);
-    RunHead expected = new RunHead(RunStatus.RUNNING, 0, 3, main, 2, RunHead.AWAKE, RunHead.Requests.NONE, List.of(), "", List.of());
+    RunHead expected =
+        new RunHead(
+            RunStatus.RUNNING,
+            0,
+            3,
+            main,
+            2,
+            RunHead.AWAKE,
+            RunHead.Requests.NONE,
+            List.of(),
+            "",
+            List.of());
     assertThat(store.get(keys.head(RUN.slot(), RUN.run()))).isEqualTo(stored);
     assertThat(reader.head(RUN)).isEqualTo(expected);
     assertThat(reader.awakeRuns()).containsEntry(RUN, expected);
@@ -114,7 +129,12 @@ class StepsTest {
 
   @Test
   void aRunThatIsReadAgainGoesOnWhereItsStepsHaveEnded() {
-    apply(START, checkpoint(1, effect()), intent(2), checkpoint(2, effect()), checkpoint(3, assigned()));
+    apply(
+        START,
+        checkpoint(1, effect()),
+        intent(2),
+        checkpoint(2, effect()),
+        checkpoint(3, assigned()));
 
     Applier reopened = new Applier(keys, store);
     List<Applied> events = reopened.apply(List.of(entry(++index, checkpoint(4, effect()))));

@@ -27,15 +27,28 @@ class CommandCodecTest {
     assertThat(decodeAmongOthers(CommandCodec.encode(command))).isEqualTo(command);
   }
 
-  private static Schedule schedule(ScheduleTiming timing, OverlapPolicy overlap, Schedule.Progress progress) {
-    return new Schedule("nightly", "report", INPUT, timing, overlap, 60_000, Map.of("tenant", "blue"), 5, progress);
+  private static Schedule schedule(
+      ScheduleTiming timing, OverlapPolicy overlap, Schedule.Progress progress) {
+    return new Schedule(
+        "nightly", "report", INPUT, timing, overlap, 60_000, Map.of("tenant", "blue"), 5, progress);
   }
 
   @Test
   void schedulesAreReadAsTheyWereWritten() {
     ScheduleTiming cron = ScheduleTiming.cron("0 3 * * *", ZoneId.of("Europe/Berlin"));
     ScheduleTiming every = ScheduleTiming.every(Duration.ofMinutes(5));
-    Schedule.Progress far = new Schedule.Progress(true, 7, 2, 6, "nightly@x", 4, 3, List.of(1L, 2L), 5, List.of(new Schedule.End(6, 8, RunStatus.TIMED_OUT)));
+    Schedule.Progress far =
+        new Schedule.Progress(
+            true,
+            7,
+            2,
+            6,
+            "nightly@x",
+            4,
+            3,
+            List.of(1L, 2L),
+            5,
+            List.of(new Schedule.End(6, 8, RunStatus.TIMED_OUT)));
     for (OverlapPolicy overlap : OverlapPolicy.values()) {
       survives(new Command.CreateSchedule(1, schedule(cron, overlap, Schedule.Progress.NONE), "r"));
       survives(new Command.CreateSchedule(1, schedule(every, overlap, far), "r"));
@@ -46,8 +59,10 @@ class CommandCodecTest {
   @Test
   void changesOfSchedulesAreReadAsTheyWereWritten() {
     for (Command.ScheduleAction action : Command.ScheduleAction.values()) {
-      survives(new Command.ChangeSchedule(1, "nightly", "r", action, Schedule.NEVER, List.of(), 0, ""));
-      survives(new Command.ChangeSchedule(1, "nightly", "r", action, 9, List.of(3L, 4L), 2, "3f-1"));
+      survives(
+          new Command.ChangeSchedule(1, "nightly", "r", action, Schedule.NEVER, List.of(), 0, ""));
+      survives(
+          new Command.ChangeSchedule(1, "nightly", "r", action, 9, List.of(3L, 4L), 2, "3f-1"));
     }
     survives(new Command.ScheduleDue(1, "nightly", 8, 9, 2));
     survives(new Command.ScheduleDue(1, "nightly", 8, Schedule.NEVER, 2));
@@ -65,26 +80,46 @@ class CommandCodecTest {
             new Command.Restart.BranchPrefix(BranchPath.MAIN.child(3, 1), List.of()));
     InboxEntry signal = new InboxEntry(1, "r", "go", INPUT, true);
     Command.Restart restart = new Command.Restart(1, "w", 7, 2, parts, List.of(signal), 3, "f");
-    assertThat(decodeAmongOthers(CommandCodec.encode(restart))).usingRecursiveComparison().isEqualTo(restart);
+    assertThat(decodeAmongOthers(CommandCodec.encode(restart)))
+        .usingRecursiveComparison()
+        .isEqualTo(restart);
   }
 
   @Test
   void progressIsReadAsItWasWritten() {
-    Command.Progress progress = new Command.Progress(1, 2, 3, BranchPath.MAIN.child(3, 1), 4, 5, 6, INPUT);
-    assertThat(decodeAmongOthers(CommandCodec.encode(progress))).usingRecursiveComparison().isEqualTo(progress);
+    Command.Progress progress =
+        new Command.Progress(1, 2, 3, BranchPath.MAIN.child(3, 1), 4, 5, 6, INPUT);
+    assertThat(decodeAmongOthers(CommandCodec.encode(progress)))
+        .usingRecursiveComparison()
+        .isEqualTo(progress);
   }
 
   @Test
   void announcementsAndForgettingAreReadAsTheyWereWritten() {
-    survives(new Command.Announce(1, new Command.NodeTypes(3, "n3", List.of(new TypeVersion("a", 1), new TypeVersion("b", 7))), "r"));
+    survives(
+        new Command.Announce(
+            1,
+            new Command.NodeTypes(
+                3, "n3", List.of(new TypeVersion("a", 1), new TypeVersion("b", 7))),
+            "r"));
     survives(new Command.ScheduleDue(1, "nightly", 8, 9, 2));
-    survives(new Command.RemoveFinished(1, 2, true, List.of(new Command.RunRef(4, 5)), List.of(new Command.RunRef(6, 7))));
+    survives(
+        new Command.RemoveFinished(
+            1, 2, true, List.of(new Command.RunRef(4, 5)), List.of(new Command.RunRef(6, 7))));
   }
 
   @Test
   void whatSideEffectsAskOfQueuesIsReadAsItWasWritten() {
     Holder holder = new Holder(3, 1L << 40);
-    survives(new Command.RequestPermit(1, holder, 7, QueueEntry.in("bank").withKey("k"), new Command.RunRef(4, 5), "charge", List.of(5L, 6L)));
+    survives(
+        new Command.RequestPermit(
+            1,
+            holder,
+            7,
+            QueueEntry.in("bank").withKey("k"),
+            new Command.RunRef(4, 5),
+            "charge",
+            List.of(5L, 6L)));
     survives(new Command.ReleasePermits(1, holder, List.of(7L, 8L)));
     survives(new Command.TransferPermit(1, holder, 7, new Command.RunRef(5, 9), "charge", 12));
     survives(new Command.RenewPermits(1, holder));

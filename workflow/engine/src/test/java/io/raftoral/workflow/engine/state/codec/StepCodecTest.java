@@ -30,12 +30,17 @@ import org.junit.jupiter.api.Test;
 class StepCodecTest {
   private static final int TRIES = 2_000;
 
-  /** Field 99 with the value 1. No message has it, so one that begins with it is read by protoc's classes. */
+  /**
+   * Field 99 with the value 1. No message has it, so one that begins with it is read by protoc's
+   * classes.
+   */
   private static final ByteString UNKNOWN_FIELD = ByteString.fromHex("980601");
 
   /** Or each byte would be compared as an object, which takes a hundred times as long. */
   private static final RecursiveComparisonConfiguration BYTES_AT_ONCE =
-      RecursiveComparisonConfiguration.builder().withEqualsForType(Arrays::equals, byte[].class).build();
+      RecursiveComparisonConfiguration.builder()
+          .withEqualsForType(Arrays::equals, byte[].class)
+          .build();
 
   private final Random random = new Random(1);
 
@@ -61,12 +66,28 @@ class StepCodecTest {
   private Command command() {
     long timeMs = random.nextBoolean() ? number() : -number();
     if (random.nextBoolean()) {
-      BranchPath branch = random.nextBoolean() ? BranchPath.MAIN : BranchPath.MAIN.child(random.nextInt(9), random.nextInt(9));
-      return new Command.Checkpoint(timeMs, number(), random.nextInt(3) * 2_000, branch, new Author(number(), number()), number(), number(), outcomes());
+      BranchPath branch =
+          random.nextBoolean()
+              ? BranchPath.MAIN
+              : BranchPath.MAIN.child(random.nextInt(9), random.nextInt(9));
+      return new Command.Checkpoint(
+          timeMs,
+          number(),
+          random.nextInt(3) * 2_000,
+          branch,
+          new Author(number(), number()),
+          number(),
+          number(),
+          outcomes());
     }
     return new Command.RequestPermit(
-        timeMs, new Holder(number(), number()), number(), new QueueEntry("q", text(), 1 + random.nextInt(9), ""),
-        new Command.RunRef(number(), random.nextInt(3) * 2_000), text(), Stream.generate(this::number).limit(random.nextInt(3)).toList());
+        timeMs,
+        new Holder(number(), number()),
+        number(),
+        new QueueEntry("q", text(), 1 + random.nextInt(9), ""),
+        new Command.RunRef(number(), random.nextInt(3) * 2_000),
+        text(),
+        Stream.generate(this::number).limit(random.nextInt(3)).toList());
   }
 
   private Outcome outcome() {
@@ -85,7 +106,8 @@ class StepCodecTest {
     return OutcomeCodec.decode(UNKNOWN_FIELD.concat(bytes));
   }
 
-  private static void isAsProtocWrites(Parser<? extends MessageLite> parser, byte[] bytes) throws InvalidProtocolBufferException {
+  private static void isAsProtocWrites(Parser<? extends MessageLite> parser, byte[] bytes)
+      throws InvalidProtocolBufferException {
     assertThat(parser.parseFrom(bytes).toByteArray()).isEqualTo(bytes);
   }
 
@@ -108,8 +130,12 @@ class StepCodecTest {
       byte[] bytes = OutcomeCodec.encode(outcome);
 
       isAsProtocWrites(WorkflowProto.Outcome.parser(), bytes);
-      assertThat(outcomeByProtoc(ByteString.copyFrom(bytes))).usingRecursiveComparison(BYTES_AT_ONCE).isEqualTo(outcome);
-      assertThat(StepCodec.decodeOutcome(ByteString.copyFrom(bytes))).usingRecursiveComparison(BYTES_AT_ONCE).isEqualTo(outcome);
+      assertThat(outcomeByProtoc(ByteString.copyFrom(bytes)))
+          .usingRecursiveComparison(BYTES_AT_ONCE)
+          .isEqualTo(outcome);
+      assertThat(StepCodec.decodeOutcome(ByteString.copyFrom(bytes)))
+          .usingRecursiveComparison(BYTES_AT_ONCE)
+          .isEqualTo(outcome);
     }
   }
 
@@ -125,7 +151,13 @@ class StepCodecTest {
       record.write(bytes, 3);
 
       assertThat(ByteString.copyFrom(bytes).substring(3))
-          .isEqualTo(WorkflowProto.JournalRecord.newBuilder().setBy(RecordCodec.encodeAuthor(author)).setTimeMs(timeMs).addAllOutcome(outcomes).build().toByteString());
+          .isEqualTo(
+              WorkflowProto.JournalRecord.newBuilder()
+                  .setBy(RecordCodec.encodeAuthor(author))
+                  .setTimeMs(timeMs)
+                  .addAllOutcome(outcomes)
+                  .build()
+                  .toByteString());
     }
   }
 
@@ -137,13 +169,16 @@ class StepCodecTest {
       case 0 -> ByteString.copyFrom(Arrays.copyOf(bytes, at));
       case 1 -> ByteString.copyFrom(bytes).concat(ByteString.copyFrom(bytes, 0, at + 1));
       default -> {
-        bytes[at] = (byte) (random.nextBoolean() ? random.nextInt(256) : bytes[at] ^ 1 << random.nextInt(8));
+        bytes[at] =
+            (byte)
+                (random.nextBoolean() ? random.nextInt(256) : bytes[at] ^ 1 << random.nextInt(8));
         yield ByteString.copyFrom(bytes);
       }
     };
   }
 
-  private static <T> @Nullable T orRefused(Function<ByteString, @Nullable T> decode, ByteString bytes) {
+  private static <T> @Nullable T orRefused(
+      Function<ByteString, @Nullable T> decode, ByteString bytes) {
     try {
       return decode.apply(bytes);
     } catch (UnknownCommandException | ConfigurationException refused) {
@@ -164,7 +199,8 @@ class StepCodecTest {
       ByteString outcomeBytes = damaged(OutcomeCodec.encode(outcome()));
       Outcome outcome = orRefused(StepCodec::decodeOutcome, outcomeBytes);
       if (outcome != null) {
-        assertThat(OutcomeCodec.encode(outcome)).isEqualTo(OutcomeCodec.encode(outcomeByProtoc(outcomeBytes)));
+        assertThat(OutcomeCodec.encode(outcome))
+            .isEqualTo(OutcomeCodec.encode(outcomeByProtoc(outcomeBytes)));
       }
     }
     assertThat(read).as("damaged commands that are commands still").isBetween(TRIES, 9 * TRIES);

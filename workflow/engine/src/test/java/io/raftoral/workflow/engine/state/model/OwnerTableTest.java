@@ -16,7 +16,8 @@ class OwnerTableTest {
   private static final Holder ONE = new Holder(1, 7);
   private static final TypeVersion RENDER = new TypeVersion("render", 2);
 
-  private final OwnerTable first = OwnerTable.NONE.withAssignments(List.of(new Assignment(new BitSet(), ONE)), 0, 3);
+  private final OwnerTable first =
+      OwnerTable.NONE.withAssignments(List.of(new Assignment(new BitSet(), ONE)), 0, 3);
 
   @Test
   void aTypeHasSlotsOfItsOwnWhichNobodyHasAtFirst() {
@@ -28,7 +29,9 @@ class OwnerTableTest {
     assertThat(table.slot("w", "render", 1)).isEqualTo(KeyLayout.slot("w"));
     assertThat(table.owner(KeyLayout.slot("w"))).isEqualTo(ONE);
 
-    OwnerTable given = table.withAssignments(List.of(new Assignment(table.slots(RENDER), ONE)), table.version(), 3);
+    OwnerTable given =
+        table.withAssignments(
+            List.of(new Assignment(table.slots(RENDER), ONE)), table.version(), 3);
     assertThat(given.owner(slot)).isEqualTo(ONE);
     assertThat(given.epoch(slot)).isEqualTo(5);
     assertThat(given.epoch(KeyLayout.slot("w"))).isEqualTo(3);
@@ -45,7 +48,10 @@ class OwnerTableTest {
 
   @Test
   void thereAreNoMoreThanFit() {
-    List<TypeVersion> many = IntStream.rangeClosed(1, 2 * OwnerTable.MAX_TYPES).mapToObj(version -> new TypeVersion("t", version)).toList();
+    List<TypeVersion> many =
+        IntStream.rangeClosed(1, 2 * OwnerTable.MAX_TYPES)
+            .mapToObj(version -> new TypeVersion("t", version))
+            .toList();
     OwnerTable table = first.withTypes(many, 3);
     assertThat(table.types()).hasSize(OwnerTable.MAX_TYPES);
     assertThat(table.slot("w", "t", 2 * OwnerTable.MAX_TYPES)).isEqualTo(KeyLayout.slot("w"));
@@ -64,12 +70,16 @@ class OwnerTableTest {
     Holder other = new Holder(2, 7);
     BitSet some = new BitSet();
     some.set(3, 9);
-    OwnerTable table = first.withAssignments(List.of(new Assignment(some, other)), first.version(), 3).withTypes(List.of(RENDER), 3);
+    OwnerTable table =
+        first
+            .withAssignments(List.of(new Assignment(some, other)), first.version(), 3)
+            .withTypes(List.of(RENDER), 3);
     table.slots(other).clear();
     assertThat(table.slots(other)).isEqualTo(some);
     assertThat(table.slots(new Holder(2, 8)).isEmpty()).isTrue();
     assertThat(table.slots(Holder.NOBODY)).isEqualTo(table.slots(RENDER));
-    assertThat(table.shares()).containsExactly(Map.entry(ONE, OwnerTable.SLOTS - 6), Map.entry(other, 6));
+    assertThat(table.shares())
+        .containsExactly(Map.entry(ONE, OwnerTable.SLOTS - 6), Map.entry(other, 6));
     assertThat(table.owners()).containsExactly(ONE, other, Holder.NOBODY);
   }
 }

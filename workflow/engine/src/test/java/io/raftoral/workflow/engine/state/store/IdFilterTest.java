@@ -77,7 +77,8 @@ class IdFilterTest {
     List<byte[]> there = new ArrayList<>();
     for (int round = 0; round < 300; round++) {
       there.addAll(added(random.nextInt(30), random.nextInt(1_000_000)));
-      List<byte[]> gone = there.subList(0, random.nextInt(10) == 0 ? random.nextInt(there.size() + 1) : 0);
+      List<byte[]> gone =
+          there.subList(0, random.nextInt(10) == 0 ? random.nextInt(there.size() + 1) : 0);
       remove(gone);
       gone.clear();
       if (random.nextInt(50) == 0) {

@@ -37,9 +37,12 @@ class OpenPagesTest {
     return count[0];
   }
 
-  private List<Long> first(int most, long from, long to, BiConsumer<Range, StateStore.Visitor> scan) {
+  private List<Long> first(
+      int most, long from, long to, BiConsumer<Range, StateStore.Visitor> scan) {
     List<Long> seen = new ArrayList<>();
-    scan.accept(new Range(queue.ticket(from), queue.ticket(to)), (key, value) -> seen.add(QueueKeys.trailingNumber(key)) && seen.size() < most);
+    scan.accept(
+        new Range(queue.ticket(from), queue.ticket(to)),
+        (key, value) -> seen.add(QueueKeys.trailingNumber(key)) && seen.size() < most);
     return seen;
   }
 
@@ -91,10 +94,24 @@ class OpenPagesTest {
   @Test
   void onlyWhatIsNumberedAsItComesIsOnPages() {
     QueueKeys ofLongName = keys.queueKeys("q".repeat(200));
-    assertThat(List.of(queue.ticket(1), ofLongName.ticket(1), queue.keyQueue("", 5, 1), queue.permit(1), keys.permitRequest(new Holder(1, 1), 1)))
+    assertThat(
+            List.of(
+                queue.ticket(1),
+                ofLongName.ticket(1),
+                queue.keyQueue("", 5, 1),
+                queue.permit(1),
+                keys.permitRequest(new Holder(1, 1), 1)))
         .allMatch(KeyLayout::isPaged);
-    assertThat(List.of(queue.position(5, 1), queue.key(1), queue.permit(new byte[3 * Long.BYTES]))).allMatch(KeyLayout::isPaged);
-    assertThat(List.of(queue.keyQueue("ann", 5, 1), queue.key(""), queue.deduplication("\0\0"), keys.queue("S"), keys.id("J"), keys.meta()))
+    assertThat(List.of(queue.position(5, 1), queue.key(1), queue.permit(new byte[3 * Long.BYTES])))
+        .allMatch(KeyLayout::isPaged);
+    assertThat(
+            List.of(
+                queue.keyQueue("ann", 5, 1),
+                queue.key(""),
+                queue.deduplication("\0\0"),
+                keys.queue("S"),
+                keys.id("J"),
+                keys.meta()))
         .noneMatch(KeyLayout::isPaged);
   }
 }
