@@ -546,7 +546,7 @@ final class Session {
      * Gives a deployed type a new fingerprint, unless it continues the rollout of an equal type.
      */
     private WorkflowType<?, ?> assignFingerprint(WorkflowType<?, ?> type) {
-      WorkflowType<?, ?> known = rollingOut.computeIfAbsent(type, _ -> type);
+      WorkflowType<?, ?> known = rollingOut.computeIfAbsent(type, first -> first);
       fingerprints.putIfAbsent(known, fingerprints.size() + 2);
       return known;
     }

@@ -42,7 +42,7 @@ final class SimulatedRequester implements Requester {
             deadline);
       }
       case Request.Command command -> execute(command);
-      case Request.AskMembers _ -> SimWorker.members(cluster.session().size());
+      case Request.AskMembers ignored -> SimWorker.members(cluster.session().size());
       case Request.Wait wait -> await(wait, deadline);
       case Request.Query query -> answer(() -> actsFor(query.workflowId()), query);
       case Request.Describe describe -> actsFor(describe.workflowId()).views().answer(describe);
