@@ -610,6 +610,10 @@
             <exclude>io/raftoral/workflow/*Provider.java</exclude>
             <exclude>io/raftoral/workflow/NodeSettings.java</exclude>
           </sourceFileExcludes>
+          <!-- The API's sources refer to internal packages of the same module. -->
+          <additionalOptions>
+            <additionalOption>-sourcepath '${project.build.sourceDirectory}'</additionalOption>
+          </additionalOptions>
           <legacyMode>true</legacyMode>
           <notimestamp>true</notimestamp>
           <quiet>true</quiet>
