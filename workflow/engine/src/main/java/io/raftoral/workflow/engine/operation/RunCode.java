@@ -27,6 +27,7 @@ import io.raftoral.workflow.payload.UnknownProperties;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Result;
 import java.lang.reflect.Type;
+import java.util.Arrays;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -51,6 +52,9 @@ public final class RunCode implements RunProgram {
 
   /** A large input, until the first incarnation takes it. Later ones read it from the store. */
   private volatile byte @Nullable [] firstInput;
+
+  /** If false, {@code continueAsNew} does not read the input again, and so does not need its key. */
+  private volatile boolean inputMayHaveUnknownProperties;
 
   public RunCode(RunServices services, RunInfo info) {
     this.services = services;
@@ -228,7 +232,7 @@ public final class RunCode implements RunProgram {
    * different input.
    */
   private byte[] withUnknownProperties(ContinueAsNew next, Type inputType, Branch branch) {
-    if (info.format() < Format.FOURTH || !next.value().type().equals(inputType)) {
+    if (!inputMayHaveUnknownProperties || !next.value().type().equals(inputType)) {
       return next.input();
     }
     byte[] merged =
@@ -240,9 +244,21 @@ public final class RunCode implements RunProgram {
   private @Nullable Object decodeInput(Type inputType, RunContext context) {
     byte[] json = readInput(context.branch());
     try {
-      return context.payloads().decode("the input of " + info.workflowId(), inputType, json);
+      Object input = context.payloads().decode("the input of " + info.workflowId(), inputType, json);
+      inputMayHaveUnknownProperties =
+          info.format() >= Format.FOURTH && !encodesAs(json, input, inputType, context);
+      return input;
     } catch (PayloadException unreadable) {
       throw new UnreadableHistory(context, "the run's input", unreadable.getMessage()).block();
+    }
+  }
+
+  private static boolean encodesAs(
+      byte[] json, @Nullable Object input, Type inputType, RunContext context) {
+    try {
+      return Arrays.equals(json, context.payloads().encode("the input", inputType, input));
+    } catch (PayloadException notEncodable) {
+      return false;
     }
   }
 
