@@ -54,7 +54,7 @@ final class SimulatedWorkers implements SimWorker.Environment {
     Worker.Builder builder =
         new WorkerBuilder(this::newProcess, envelopes).name("worker-" + (started + 1));
     configuration.accept(builder);
-    var unused = builder.start();
+    builder.start();
   }
 
   /** Creates the process of a worker. */

@@ -38,9 +38,9 @@ public record ReplayReport(long replayedRuns, long failedRuns, List<Failure> fai
         .append(replayedRuns + failedRuns)
         .append(" runs cannot be replayed");
     for (Failure failure : failures.subList(0, Math.min(FAILURES_SHOWN, failures.size()))) {
-      text.append(
-          "\n  %s (%s, version %s): "
-              .formatted(failure.workflowId(), failure.type(), failure.version()));
+      text.append("\n  ").append(failure.workflowId());
+      text.append(" (").append(failure.type());
+      text.append(", version ").append(failure.version()).append("): ");
       text.append(failure.problem().message());
     }
     return failedRuns > FAILURES_SHOWN

@@ -33,7 +33,7 @@ class MonitorsTest {
     List<String> withMonitors = new ArrayList<>();
     try (Stream<Path> files = Files.walk(SOURCES)) {
       for (Path file : files.toList()) {
-        if (PACKAGES.contains(file.getParent().getFileName().toString())
+        if (PACKAGES.contains(file.getName(file.getNameCount() - 2).toString())
             && Files.readString(file).contains("synchronized ")) {
           withMonitors.add(file.getFileName().toString().replace(".java", ""));
         }
