@@ -53,7 +53,9 @@ public final class RunCode implements RunProgram {
   /** A large input, until the first incarnation takes it. Later ones read it from the store. */
   private volatile byte @Nullable [] firstInput;
 
-  /** If false, {@code continueAsNew} does not read the input again, and so does not need its key. */
+  /**
+   * If false, {@code continueAsNew} does not read the input again, and so does not need its key.
+   */
   private volatile boolean inputMayHaveUnknownProperties;
 
   public RunCode(RunServices services, RunInfo info) {
@@ -244,7 +246,8 @@ public final class RunCode implements RunProgram {
   private @Nullable Object decodeInput(Type inputType, RunContext context) {
     byte[] json = readInput(context.branch());
     try {
-      Object input = context.payloads().decode("the input of " + info.workflowId(), inputType, json);
+      Object input =
+          context.payloads().decode("the input of " + info.workflowId(), inputType, json);
       inputMayHaveUnknownProperties =
           info.format() >= Format.FOURTH && !encodesAs(json, input, inputType, context);
       return input;
