@@ -21,6 +21,9 @@ import org.junit.jupiter.api.Test;
 
 /** What tests do not reach would fail in production alone, with a {@link NoSuchMethodError}. */
 class LinkTest {
+  private static final Set<String> COMPILE_TIME_ONLY =
+      Set.of("org/jetbrains/annotations/ApiStatus", "org/jetbrains/annotations/ApiStatus$Internal");
+
   @Test
   void theLibrariesHaveEverythingThatRaftoralUsesOfThem() throws IOException {
     List<String> jars =
@@ -48,6 +51,10 @@ class LinkTest {
             ? member.owner().asInternalName()
             : entry instanceof ClassEntry type ? type.asInternalName() : "java/";
     if (owner.startsWith("[") || owner.startsWith("java") || owner.startsWith("jdk/") || owner.startsWith("io/raftoral/")) {
+      return;
+    }
+    // The JVM never loads this annotation. A class lists it only because it is a nested type.
+    if (entry instanceof ClassEntry && COMPILE_TIME_ONLY.contains(owner)) {
       return;
     }
     try {
