@@ -34,7 +34,8 @@ class LinkTest {
     Set<String> missing = new TreeSet<>();
     for (String jar : jars) {
       try (JarFile file = new JarFile(jar)) {
-        for (JarEntry entry : file.stream().filter(each -> each.getName().endsWith(".class")).toList()) {
+        for (JarEntry entry :
+            file.stream().filter(each -> each.getName().endsWith(".class")).toList()) {
           byte[] bytes = file.getInputStream(entry).readAllBytes();
           for (PoolEntry each : ClassFile.of().parse(bytes).constantPool()) {
             check(each, entry.getName(), missing);
@@ -50,7 +51,10 @@ class LinkTest {
         entry instanceof MemberRefEntry member
             ? member.owner().asInternalName()
             : entry instanceof ClassEntry type ? type.asInternalName() : "java/";
-    if (owner.startsWith("[") || owner.startsWith("java") || owner.startsWith("jdk/") || owner.startsWith("io/raftoral/")) {
+    if (owner.startsWith("[")
+        || owner.startsWith("java")
+        || owner.startsWith("jdk/")
+        || owner.startsWith("io/raftoral/")) {
       return;
     }
     // The JVM never loads this annotation. A class lists it only because it is a nested type.
@@ -58,9 +62,16 @@ class LinkTest {
       return;
     }
     try {
-      Class<?> type = Class.forName(owner.replace('/', '.'), false, LinkTest.class.getClassLoader());
+      Class<?> type =
+          Class.forName(owner.replace('/', '.'), false, LinkTest.class.getClassLoader());
       if (entry instanceof MemberRefEntry member && !has(type, member)) {
-        missing.add(owner + "." + member.name().stringValue() + member.type().stringValue() + " for " + user);
+        missing.add(
+            owner
+                + "."
+                + member.name().stringValue()
+                + member.type().stringValue()
+                + " for "
+                + user);
       }
     } catch (ClassNotFoundException e) {
       missing.add(owner + " for " + user);
@@ -73,15 +84,20 @@ class LinkTest {
     boolean here =
         member instanceof FieldRefEntry
             ? Arrays.stream(type.getDeclaredFields())
-                .anyMatch(each -> each.getName().equals(name) && each.getType().descriptorString().equals(descriptor))
+                .anyMatch(
+                    each ->
+                        each.getName().equals(name)
+                            && each.getType().descriptorString().equals(descriptor))
             : name.equals("<init>")
                 ? Arrays.stream(type.getDeclaredConstructors())
-                    .anyMatch(each -> descriptor(void.class, each.getParameterTypes()).equals(descriptor))
+                    .anyMatch(
+                        each -> descriptor(void.class, each.getParameterTypes()).equals(descriptor))
                 : Arrays.stream(type.getDeclaredMethods())
                     .anyMatch(
                         each ->
                             each.getName().equals(name)
-                                && descriptor(each.getReturnType(), each.getParameterTypes()).equals(descriptor));
+                                && descriptor(each.getReturnType(), each.getParameterTypes())
+                                    .equals(descriptor));
     return here
         || type.getSuperclass() != null && has(type.getSuperclass(), member)
         || type.isInterface() && type.getInterfaces().length == 0 && has(Object.class, member)
