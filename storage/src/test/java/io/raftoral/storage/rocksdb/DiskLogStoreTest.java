@@ -268,16 +268,22 @@ class DiskLogStoreTest {
             StorageException.class, e -> assertThat(e.kind()).isEqualTo(StorageException.Kind.LOCKED));
   }
 
-  /** Writes {@code writes} times 500 entries of 256 bytes, and compacts all but the newest {@code kept} after each. */
+  /**
+   * Writes {@code writes} batches of 500 entries, and compacts all but the newest {@code kept} after each. An entry has 256
+   * random bytes, so that compression does not hide what reaches the SST files.
+   */
   private DiskLogStore write(Path directory, long maxWalBytes, int writes, long kept) {
     DiskLogStore opened = DiskLogStore.open(directory, LogLayout.SEGMENTS, LogStoreOptions.DEFAULTS.withMaxWalBytes(maxWalBytes));
     store = opened;
     GroupLog log = opened.open(GROUP);
+    Random random = new Random(1);
     long last = 0;
     for (int round = 0; round < writes; round++) {
       List<Entry> entries = new ArrayList<>();
       for (int i = 0; i < 500; i++) {
-        entries.add(new Entry.Normal(1, ++last, new byte[256]));
+        byte[] data = new byte[256];
+        random.nextBytes(data);
+        entries.add(new Entry.Normal(1, ++last, data));
       }
       LogWrite write = new LogWrite(GROUP, new HardState(1, 0, 0), null, entries, true);
       write(opened, write).await();
