@@ -37,7 +37,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What the log store on RocksDB promises beyond the contract: real syncs, shared ones, and none after a failure. */
+/**
+ * What the log store on RocksDB promises beyond the contract: real syncs, shared ones, and none
+ * after a failure.
+ */
 class DiskLogStoreTest {
   @TempDir private Path temporary;
   private @Nullable DiskLogStore store;
@@ -147,8 +150,10 @@ class DiskLogStoreTest {
     GroupLog log = opened.open(GROUP);
     write(opened, append(GROUP, 1, 1, 1)).await();
     disk().failingSyncs.set(1);
-    assertThat(write(opened, append(GROUP, 1, 2, 2)).awaitFailure()).hasMessageContaining("Input/output error");
-    assertThat(write(opened, append(GROUP, 1, 3, 3)).awaitFailure()).hasMessageContaining("Input/output error");
+    assertThat(write(opened, append(GROUP, 1, 2, 2)).awaitFailure())
+        .hasMessageContaining("Input/output error");
+    assertThat(write(opened, append(GROUP, 1, 3, 3)).awaitFailure())
+        .hasMessageContaining("Input/output error");
     assertThat(log.lastIndex()).isZero();
   }
 
@@ -157,8 +162,10 @@ class DiskLogStoreTest {
     DiskLogStore opened = open();
     opened.open(GROUP);
     disk().failingAppends.set(1);
-    assertThat(write(opened, append(GROUP, 1, 1, 1)).awaitFailure()).isInstanceOf(StorageException.class);
-    assertThat(write(opened, append(GROUP, 1, 2, 2)).awaitFailure()).isInstanceOf(StorageException.class);
+    assertThat(write(opened, append(GROUP, 1, 1, 1)).awaitFailure())
+        .isInstanceOf(StorageException.class);
+    assertThat(write(opened, append(GROUP, 1, 2, 2)).awaitFailure())
+        .isInstanceOf(StorageException.class);
     assertThat(opened.stats().syncs()).isZero();
   }
 
@@ -199,7 +206,8 @@ class DiskLogStoreTest {
             throw new AssertionError(cause);
           }
         });
-    assertThat(write(opened, append(GROUP, 1, 2, 2)).awaitFailure()).hasMessageContaining("receiver is broken");
+    assertThat(write(opened, append(GROUP, 1, 2, 2)).awaitFailure())
+        .hasMessageContaining("receiver is broken");
   }
 
   @Test
@@ -231,7 +239,10 @@ class DiskLogStoreTest {
     try (ExecutorService readers = Executors.newFixedThreadPool(2)) {
       for (int round = 0; round < 5; round++) {
         DiskLogStore opened =
-            DiskLogStore.open(temporary.resolve("log"), LogLayout.SEGMENTS, LogStoreOptions.DEFAULTS.withTailCacheBytes(0));
+            DiskLogStore.open(
+                temporary.resolve("log"),
+                LogLayout.SEGMENTS,
+                LogStoreOptions.DEFAULTS.withTailCacheBytes(0));
         store = opened;
         GroupLog log = opened.open(GROUP);
         if (log.lastIndex() == 0) {
@@ -254,7 +265,8 @@ class DiskLogStoreTest {
             .isInstanceOf(ExecutionException.class)
             .cause()
             .isInstanceOfSatisfying(
-                StorageException.class, e -> assertThat(e.kind()).isEqualTo(StorageException.Kind.CLOSED));
+                StorageException.class,
+                e -> assertThat(e.kind()).isEqualTo(StorageException.Kind.CLOSED));
       }
     }
     assertThat(open().open(GROUP).entries(1, 501, Long.MAX_VALUE)).isEqualTo(entries(1, 1, 500));
@@ -263,17 +275,24 @@ class DiskLogStoreTest {
   @Test
   void aSecondStoreOnTheSameDirectoryIsRefused() {
     open();
-    assertThatThrownBy(() -> DiskLogStore.open(temporary.resolve("log"), LogLayout.SEGMENTS, LogStoreOptions.DEFAULTS))
+    assertThatThrownBy(
+            () ->
+                DiskLogStore.open(
+                    temporary.resolve("log"), LogLayout.SEGMENTS, LogStoreOptions.DEFAULTS))
         .isInstanceOfSatisfying(
-            StorageException.class, e -> assertThat(e.kind()).isEqualTo(StorageException.Kind.LOCKED));
+            StorageException.class,
+            e -> assertThat(e.kind()).isEqualTo(StorageException.Kind.LOCKED));
   }
 
   /**
-   * Writes {@code writes} batches of 500 entries, and compacts all but the newest {@code kept} after each. An entry has 256
-   * random bytes, so that compression does not hide what reaches the SST files.
+   * Writes {@code writes} batches of 500 entries, and compacts all but the newest {@code kept}
+   * after each. An entry has 256 random bytes, so that compression does not hide what reaches the
+   * SST files.
    */
   private DiskLogStore write(Path directory, long maxWalBytes, int writes, long kept) {
-    DiskLogStore opened = DiskLogStore.open(directory, LogLayout.SEGMENTS, LogStoreOptions.DEFAULTS.withMaxWalBytes(maxWalBytes));
+    DiskLogStore opened =
+        DiskLogStore.open(
+            directory, LogLayout.SEGMENTS, LogStoreOptions.DEFAULTS.withMaxWalBytes(maxWalBytes));
     store = opened;
     GroupLog log = opened.open(GROUP);
     Random random = new Random(1);
@@ -319,7 +338,10 @@ class DiskLogStoreTest {
   @Test
   void anEntryIsReadThatWasWrittenAfterItsNeighbourWasRead() {
     DiskLogStore opened =
-        DiskLogStore.open(temporary.resolve("log"), LogLayout.SEGMENTS, LogStoreOptions.DEFAULTS.withTailCacheBytes(0));
+        DiskLogStore.open(
+            temporary.resolve("log"),
+            LogLayout.SEGMENTS,
+            LogStoreOptions.DEFAULTS.withTailCacheBytes(0));
     store = opened;
     GroupLog log = opened.open(GROUP);
     for (long index = 1; index <= 10; index += 2) {
@@ -354,7 +376,9 @@ class DiskLogStoreTest {
     RocksTuning tuning = RocksTuning.forLog(LogStoreOptions.DEFAULTS).quiet();
     try (RocksTable files = RocksTable.open(directory, "log", tuning, RocksTable.Mode.READ_ONLY)) {
       StoredLogs stored = LogBackends.inspect(directory, "log", files);
-      return models.stream().map(model -> LogReport.read(stored, "log", model.group(), index -> {})).toList();
+      return models.stream()
+          .map(model -> LogReport.read(stored, "log", model.group(), index -> {}))
+          .toList();
     }
   }
 
@@ -366,14 +390,16 @@ class DiskLogStoreTest {
   }
 
   /**
-   * Nothing is in memory, and the write-ahead log is so small that most entries are moved to tables once; now and then a
-   * store of the other type takes all of them over.
+   * Nothing is in memory, and the write-ahead log is so small that most entries are moved to tables
+   * once; now and then a store of the other type takes all of them over.
    */
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3})
   void entriesAreReadAsTheyWereWrittenWhereverTheyWereMoved(long seed) {
-    LogStoreOptions small = LogStoreOptions.DEFAULTS.withMaxWalBytes(48 << 10).withTailCacheBytes(0);
-    List<LogModel> models = List.of(new LogModel(1, seed), new LogModel(2, -seed), new LogModel(3, 7 * seed));
+    LogStoreOptions small =
+        LogStoreOptions.DEFAULTS.withMaxWalBytes(48 << 10).withTailCacheBytes(0);
+    List<LogModel> models =
+        List.of(new LogModel(1, seed), new LogModel(2, -seed), new LogModel(3, 7 * seed));
     Random random = new Random(seed);
     for (int life = 0; life < 8; life++) {
       LogLayout type = random.nextInt(3) == 0 ? LogLayout.ROCKSDB : LogLayout.SEGMENTS;
@@ -397,7 +423,9 @@ class DiskLogStoreTest {
           }
         }
         if (step % 20 == 0) {
-          assertThat(model.matches(log)).as("seed %s, life %s, group %s", seed, life, model).isTrue();
+          assertThat(model.matches(log))
+              .as("seed %s, life %s, group %s", seed, life, model)
+              .isTrue();
         }
       }
       if (random.nextBoolean()) {
