@@ -499,7 +499,7 @@ task(
     const { revision } = (await (await fetch(address)).json()) as { revision: string };
     await fetch(address + '/drain?revision=' + encodeURIComponent(revision), { method: 'POST' });
     await page.getByRole('dialog').getByRole('button', { name: 'Pause', exact: true }).click();
-    await sees(page, /somebody else has changed it since you looked at it/);
+    await sees(page, /it was modified after you read it/);
     await page.getByRole('button', { name: 'Dismiss' }).click();
     await sees(page, 'draining');
     await page.getByRole('button', { name: 'Edit limits…' }).waitFor();

@@ -472,7 +472,7 @@ function queues(cluster: Cluster, call: Call, id: string, what: string): unknown
     return { ...found, ...data.entries(found) };
   }
   if ((call.query.get('revision') ?? '') !== (found?.revision ?? 'none')) {
-    throw new Refusal(409, 'ID_IN_USE', 'nothing was done to queue "' + id + '": somebody else has changed it since you looked at it; look again');
+    throw new Refusal(409, 'ID_IN_USE', 'nothing was done to queue "' + id + '": it was modified after you read it; reload it and try again');
   }
   if (!call.dryRun && found !== undefined) {
     found.revision += '+';

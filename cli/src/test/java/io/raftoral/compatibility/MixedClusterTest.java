@@ -248,7 +248,7 @@ class MixedClusterTest {
       cluster.process(leader).terminate();
       cluster.startOld(leader).awaitReady();
       cluster.awaitEqualStates();
-      cluster.awaitOutput(lost, "takes part in decisions again");
+      cluster.awaitOutput(lost, "has caught up");
       cluster.assertNothingIsBlocked();
 
       cluster.process(others.getLast()).kill();

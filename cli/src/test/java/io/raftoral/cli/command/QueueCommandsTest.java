@@ -60,12 +60,12 @@ class QueueCommandsTest {
   @Test
   void whatSomebodyElseHasChangedStays() {
     assertThat(run("queue", "put", "shared", "--running", "1", "--revision", "none")).contains("1 at a time");
-    assertFails(ExitCode.REFUSED, "somebody else has changed it", "queue", "put", "shared", "--running", "2", "--revision", "none");
+    assertFails(ExitCode.REFUSED, "it was modified after you read it", "queue", "put", "shared", "--running", "2", "--revision", "none");
     String seen = json("queue", "describe", "shared").path("revision").stringValue();
     assertThat(run("queue", "describe", "shared")).contains("revision  " + seen);
     assertThat(run("queue", "pause", "shared", "--revision", seen)).isEqualTo("shared is paused\n");
-    assertFails(ExitCode.REFUSED, "somebody else has changed it", "queue", "purge", "shared", "--revision", seen);
-    assertFails(ExitCode.REFUSED, "somebody else has changed it", "queue", "delete", "shared", "--revision", seen);
+    assertFails(ExitCode.REFUSED, "it was modified after you read it", "queue", "purge", "shared", "--revision", seen);
+    assertFails(ExitCode.REFUSED, "it was modified after you read it", "queue", "delete", "shared", "--revision", seen);
     assertThat(run("queue", "delete", "shared")).isEqualTo("shared is deleted\n");
   }
 
@@ -82,7 +82,7 @@ class QueueCommandsTest {
     assertThat(run("queue", "describe", "calls")).contains("waiting   1 of at most 1000000, the first for ", "first, since ", "second of mia, since ");
     await().until(() -> json("queue", "describe", "calls").path("begunPerSecond").doubleValue() > 0);
     assertThat(run("queue", "describe", "calls")).containsPattern("begun +1, \\d\\.\\d a second in the last 10s");
-    assertFails(ExitCode.REFUSED, "as runs wait there: let them begin, or purge it first", "queue", "delete", "calls");
+    assertFails(ExitCode.REFUSED, "because it still has queued runs: wait for them to start, or purge it first", "queue", "delete", "calls");
     run("workflow", "terminate", "first");
     await().until(() -> json("queue", "describe", "calls").path("places").path(0).path("key").stringValue("").equals("mia"));
 
@@ -99,7 +99,7 @@ class QueueCommandsTest {
     assertFails(ExitCode.USAGE, "a priority is 1 to 9, not 10", "workflow", "start", "counter", "x", "--input", ENDLESS, "--queue", "q", "--priority", "10");
     assertFails(ExitCode.USAGE, "belong to a --queue", "workflow", "start", "counter", "x", "--input", ENDLESS, "--key", "mia");
     assertFails(ExitCode.USAGE, "for both", "workflow", "start", "counter", "x", "--input", ENDLESS, "--queue", "q", "--delay", "1h");
-    assertFails(ExitCode.REFUSED, "there is no queue of the name", "workflow", "start", "counter", "x", "--input", ENDLESS, "--queue", "nowhere");
+    assertFails(ExitCode.REFUSED, "there is no queue named", "workflow", "start", "counter", "x", "--input", ENDLESS, "--queue", "nowhere");
   }
 
   @Test

@@ -98,7 +98,7 @@ class ScheduleCommandsTest {
   void anotherScheduleOfTheIdIsChangedOnlyIfToldTo() {
     String[] create = {"schedule", "create", "monthly", "--type", "counter", "--input", INPUT};
     run(with(create, "--cron", "@monthly"));
-    assertFails(ExitCode.REFUSED, "there is another schedule \"monthly\"; replace it", with(create, "--every", "24h"));
+    assertFails(ExitCode.REFUSED, "schedule \"monthly\" already exists; replace it", with(create, "--every", "24h"));
     assertThat(run(with(create, "--every", "24h", "--replace"))).startsWith("monthly is in place: counter, every 24h; before: counter, @monthly UTC, with input {");
     assertThat(json(with(create, "--every", "24h", "--replace")).path("accepted").booleanValue()).isTrue();
     assertThat(json("schedule", "describe", "monthly").path("everyMs").longValue()).isEqualTo(86_400_000);
@@ -111,9 +111,9 @@ class ScheduleCommandsTest {
     String seen = json("schedule", "describe", "shared").path("revision").stringValue();
     assertThat(run("schedule", "describe", "shared")).contains("revision  " + seen);
     assertThat(run("schedule", "trigger", "shared", "--revision", seen)).isEqualTo("shared is triggered\n");
-    assertFails(ExitCode.REFUSED, "or started a run of it, since you looked", "schedule", "trigger", "shared", "--revision", seen);
+    assertFails(ExitCode.REFUSED, "modified or triggered after you read it", "schedule", "trigger", "shared", "--revision", seen);
     assertThat(run(with(create, "--every", "12h", "--replace", "--revision", seen))).as("a run changes no times").contains("every 12h");
-    assertFails(ExitCode.REFUSED, "somebody else has changed it", with(create, "--every", "6h", "--replace", "--revision", seen));
+    assertFails(ExitCode.REFUSED, "it was modified or triggered after you read it", with(create, "--every", "6h", "--replace", "--revision", seen));
   }
 
   @Test

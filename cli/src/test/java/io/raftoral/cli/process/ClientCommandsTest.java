@@ -182,7 +182,7 @@ class ClientCommandsTest {
     assertThat(run("workflow", "list", "--id", "desk", "--stuck", "0s").out()).isEqualTo("no runs\n");
     assertThat(run("workflow", "list", "--diverged").out()).isEqualTo("no runs\n");
     assertThat(run("workflow", "list", "--changed", "desks").out()).isEqualTo("no runs\n");
-    assertThat(cluster.client().run("workflow", "list", "--unchanged", "desks").err()).contains("no workflow code has come to changed(\"desks\")");
+    assertThat(cluster.client().run("workflow", "list", "--unchanged", "desks").err()).contains("no workflow code has reached changed(\"desks\")");
   }
 
   @Test

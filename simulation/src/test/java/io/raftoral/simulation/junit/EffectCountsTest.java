@@ -89,7 +89,7 @@ class EffectCountsTest {
                         })
                     .call());
     try (VirtualCluster other = SimulatedCluster.of(1).register(careless).open()) {
-      assertThatThrownBy(() -> other.start(careless, "c", "").result()).hasMessageContaining("a run counts at most 64 names, and thing 64 would be one more");
+      assertThatThrownBy(() -> other.start(careless, "c", "").result()).hasMessageContaining("a run can have at most 64 counters, so counter thing 64 cannot be added");
     }
   }
 }

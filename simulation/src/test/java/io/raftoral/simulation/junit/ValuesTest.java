@@ -287,7 +287,7 @@ class ValuesTest {
             });
     COUNT.clear();
     try (SimulatedCluster cluster = cluster(type)) {
-      assertThat(cluster.start(type, "a", "x").result()).contains("Place").contains("it was not run");
+      assertThat(cluster.start(type, "a", "x").result()).contains("Place").contains("was not run because its return type");
       assertThat(COUNT).isEmpty();
       assertThat(cluster.describe("a").journal()).as("attempts").hasSizeLessThan(4);
     }

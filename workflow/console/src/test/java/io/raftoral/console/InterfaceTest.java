@@ -832,7 +832,7 @@ class InterfaceTest {
                 .json()
                 .get("detail")
                 .asString())
-        .contains("somebody else has changed it");
+        .contains("after you read it; reload it");
     assertThat(console.get("/schedules/" + id).json().get("paused").asBoolean()).isTrue();
     console.post("/schedules/" + id + "/resume", null);
     console.post("/schedules/" + id + "/trigger", null);
@@ -858,7 +858,7 @@ class InterfaceTest {
     assertThat(console.send("PUT", queue + seen, "{\"running\": 8}").status()).isEqualTo(409);
     assertThat(console.post(queue + "/pause" + seen, null).status()).isEqualTo(409);
     assertThat(console.send("DELETE", queue + seen, null).json().get("detail").asString())
-        .contains("somebody else has changed it");
+        .contains("after you read it; reload it");
     assertThat(console.send("PUT", queue + "?revision=none", "{}").status()).isEqualTo(409);
     assertThat(console.get(queue).json().at("/limits/running").asInt()).isEqualTo(7);
     assertThat(console.get(queue).json().get("paused").asBoolean()).isFalse();
@@ -976,7 +976,7 @@ class InterfaceTest {
       assertThat(refused.json().get("code").asString()).as(action).isEqualTo("RUN_ENDED");
       assertThat(refused.json().get("detail").asString())
           .as(action)
-          .contains("restarted or started anew");
+          .contains("replaced by a newer run");
     }
     assertThat(console.get(path + "/earlier").json().get("runs")).hasSize(2);
     assertThat(console.post(path + "/terminate?run=0", null).status()).isEqualTo(400);

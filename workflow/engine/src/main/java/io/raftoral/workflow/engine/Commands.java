@@ -264,7 +264,7 @@ final class Commands {
    */
   private void checkRunTargetSupported(Request.Command request, long run) {
     if (run != Request.Command.ANY_RUN) {
-      requireFormatOrFailFast(Format.THIRD, request.shown() + " for run " + run + " alone");
+      requireFormatOrFailFast(Format.THIRD, request.shown() + " for a specific run (" + run + ")");
     }
   }
 
@@ -296,7 +296,7 @@ final class Commands {
               + id
               + "\" has no update \""
               + update
-              + "\", but "
+              + "\"; its updates are "
               + new TreeSet<>(known.updates().keySet()));
     }
   }
@@ -378,7 +378,7 @@ final class Commands {
         Format.SECOND,
         "starting \""
             + again.workflowId()
-            + "\" with headers, a signal, a request id or for a second time");
+            + "\" with headers, a signal, a request id or a reused workflow id");
     if (again.start().delayMs() > 0) {
       capabilities.requireFormat(
           Format.THIRD, "starting \"" + again.workflowId() + "\" with a delay");
@@ -453,7 +453,7 @@ final class Commands {
     if (existing == null && capabilities.isLimited(type, version)) {
       throw new RefusedException(
           RefusedException.Code.UNAVAILABLE,
-          "workflow type " + type + " runs on other nodes than " + config.node() + "; try again");
+          "workflow type " + type + " is restricted to nodes other than " + config.node() + "; try again");
     }
     if (existing == null) {
       throw new RefusedException(
@@ -495,12 +495,12 @@ final class Commands {
                       + (newest.runsOn().equals(WorkflowType.SOME_NODES)
                           ? "some nodes"
                           : "nodes with label " + newest.runsOn())
-                      + " alone: that needs owners=every-node on all members, and "
+                      + " only, which requires owners=every-node on all members and "
                       + (capabilities.isTypeLimitReached()
-                          ? "fewer versions of such types than there have been; "
-                          : "takes effect a moment later; ")
+                          ? "fewer node-restricted type versions (the limit is reached); "
+                          : "takes a moment to take effect; ")
                       + String.join(", ", lacking)
-                      + " cannot run it otherwise"));
+                      + " cannot run this type"));
     }
     return requireLocalType(type, commonVersion);
   }
@@ -550,9 +550,9 @@ final class Commands {
       throw new LimitExceededException(
           "the input has "
               + inputJson.length
-              + " bytes, more than the "
+              + " bytes, which exceeds the payload limit of "
               + max
-              + " that a payload may have");
+              + " bytes");
     }
     byte[] canonical = reencodeInput(type, inputJson);
     if (canonical.length > max) {
@@ -562,9 +562,9 @@ final class Commands {
               + canonical.length
               + " bytes as "
               + type.name()
-              + " writes it, more than the "
+              + " writes it, which exceeds the payload limit of "
               + max
-              + " that a payload may have");
+              + " bytes");
     }
     return UnknownProperties.of(inputJson, canonical).isEmpty() ? canonical : inputJson;
   }
@@ -588,7 +588,7 @@ final class Commands {
   private boolean isSameInput(WorkflowType<?, ?> type, byte[] known, byte[] json) {
     byte[] before;
     try {
-      before = config.envelopes().open("the input that is known", known);
+      before = config.envelopes().open("the input of the existing run", known);
     } catch (PayloadException withoutKey) {
       // Retryable: the key may be added later, and another node may already have it.
       throw new RefusedException(
@@ -640,7 +640,7 @@ final class Commands {
 
   private void checkConditionalChangeSupported(String seen, String what) {
     if (!seen.isEmpty()) {
-      capabilities.requireFormat(Format.THIRD, what + ", only if nobody else has changed it,");
+      capabilities.requireFormat(Format.THIRD, what + " with a check for concurrent changes");
     }
   }
 
@@ -648,7 +648,7 @@ final class Commands {
     checkName("the id of a schedule", wanted.id());
     if (wanted.id().getBytes(StandardCharsets.UTF_8).length > MAX_SCHEDULE_ID_BYTES) {
       throw badRequest(
-          "the id of a schedule has at most " + MAX_SCHEDULE_ID_BYTES + " bytes of UTF-8");
+          "the id of a schedule must have at most " + MAX_SCHEDULE_ID_BYTES + " bytes of UTF-8");
     }
     Schedule present = reader.schedule(wanted.id());
     int awaited = awaitedVersion(wanted);
@@ -759,9 +759,9 @@ final class Commands {
       throw new LimitExceededException(
           "the input has "
               + json.length
-              + " bytes, more than the "
+              + " bytes, which exceeds the payload limit of "
               + max
-              + " that a payload may have");
+              + " bytes");
     }
     try {
       var _ =
@@ -876,9 +876,9 @@ final class Commands {
               + signal
               + " has "
               + json.length
-              + " bytes, more than the "
+              + " bytes, which exceeds the payload limit of "
               + max
-              + " that a payload may have");
+              + " bytes");
     }
   }
 
@@ -889,9 +889,9 @@ final class Commands {
         || !StandardCharsets.UTF_8.newEncoder().canEncode(name)) {
       throw badRequest(
           what
-              + " is text of 1 to "
+              + " must be a string of 1 to "
               + MAX_NAME_BYTES
-              + " bytes of UTF-8, but this one has "
+              + " bytes of UTF-8, but has "
               + bytes);
     }
   }
@@ -926,7 +926,7 @@ final class Commands {
                   + id
                   + "\": the id \""
                   + request.requestId()
-                  + "\" belongs to an earlier request that asked for something else; give each request an id of its own");
+                  + "\" was already used for a different request; use a unique id for each request");
       case NO_RUN -> unknownWorkflow(id);
       case ENDED -> runEnded(id);
       case MOVED_ON ->
@@ -952,16 +952,15 @@ final class Commands {
       case SCHEDULE_TAKEN ->
           new RefusedException(
               RefusedException.Code.ID_IN_USE,
-              "there is another schedule \""
+              "schedule \""
                   + id
-                  + "\"; replace it, delete it first, or take another id");
+                  + "\" already exists; replace it, delete it first, or choose another id");
       case SCHEDULE_CHANGED ->
           new RefusedException(
               RefusedException.Code.ID_IN_USE,
               "nothing was done to schedule \""
                   + id
-                  + "\": somebody else has changed it, or started a run of it, since you looked at"
-                  + " it; look again");
+                  + "\": it was modified or triggered after you read it; reload it and try again");
       case TOO_MANY_SCHEDULES ->
           new LimitExceededException(
               "schedule \"" + id + "\" was not created: the limit on schedules is reached");
@@ -978,7 +977,7 @@ final class Commands {
               (command instanceof Command.CreateSchedule
                       ? "schedule \"" + id + "\" was not saved"
                       : "workflow \"" + id + "\" was not started")
-                  + ": there is no queue of the name "
+                  + ": there is no queue named "
                   + quotedQueueName(command)
                   + "; raftoral queue list shows the queues, and queue put creates one");
       case QUEUE_CHANGED ->
@@ -986,7 +985,7 @@ final class Commands {
               RefusedException.Code.ID_IN_USE,
               "nothing was done to queue \""
                   + id
-                  + "\": somebody else has changed it since you looked at it; look again");
+                  + "\": it was modified after you read it; reload it and try again");
       case TOO_MANY_QUEUES ->
           new LimitExceededException(
               "queue \"" + id + "\" was not created: the limit on queues is reached");
@@ -994,7 +993,7 @@ final class Commands {
           badRequest(
               "queue \""
                   + id
-                  + "\" was not deleted, as runs wait there: let them begin, or purge it first");
+                  + "\" was not deleted because it still has queued runs: wait for them to start, or purge it first");
       case QUEUE_FULL ->
           new RefusedException(
               RefusedException.Code.OVERLOADED,
@@ -1010,7 +1009,7 @@ final class Commands {
                   + id
                   + "\" was not started: queue "
                   + quotedQueueName(command)
-                  + " takes no more runs until it is resumed; try again later");
+                  + " is draining and accepts no new runs until it is resumed; try again later");
       case DUPLICATE ->
           new RefusedException(
               RefusedException.Code.ID_IN_USE,
@@ -1049,8 +1048,7 @@ final class Commands {
         RefusedException.Code.RUN_ENDED,
         "nothing was done to workflow \""
             + id
-            + "\": it was restarted or started anew since the run that this was meant for;"
-            + " look at it again");
+            + "\": the targeted run has been replaced by a newer run; reload the workflow and try again");
   }
 
   static RefusedException runEnded(String id) {
@@ -1058,7 +1056,7 @@ final class Commands {
         RefusedException.Code.RUN_ENDED,
         "workflow \""
             + id
-            + "\" has ended, and takes no more requests: raftoral workflow describe shows how, and restart"
-            + " resumes it from a journal position");
+            + "\" has ended and accepts no more requests: raftoral workflow describe shows its outcome,"
+ + " and restart resumes it from a journal position");
   }
 }

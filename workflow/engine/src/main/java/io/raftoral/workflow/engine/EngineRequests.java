@@ -186,7 +186,7 @@ public final class EngineRequests {
     if (to == null || bound == null || stopCause != null) {
       throw new RefusedException(
           RefusedException.Code.UNAVAILABLE,
-          "node " + config.node() + " is not running; ask another one");
+          "node " + config.node() + " is not running; try another node");
     }
     boolean forOwner = isForOwner(request);
     if (!(forOwner ? ownsSlotOf(request) : to.isLeader())) {
@@ -363,7 +363,7 @@ public final class EngineRequests {
   private @Nullable String overloadReason() {
     String held = startRejectionReason == null ? memoryRejection() : startRejectionReason;
     return held == null && isLogOverloaded()
-        ? "the leader has more to do than it can write down, and lets running workflows go first"
+        ? "the leader's log writes are overloaded, so running workflows take priority over new ones"
         : held;
   }
 

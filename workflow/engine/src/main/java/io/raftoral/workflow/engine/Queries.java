@@ -59,7 +59,7 @@ final class Queries {
     if (query != null && open != null && open.isSafeMode()) {
       throw new RefusedException(
           RefusedException.Code.UNAVAILABLE,
-          "the node is in safe mode and executes no queries; ask another one");
+          "the node is in safe mode and executes no queries; try another node");
     }
     if (query != null) {
       return execute(newest, info, query, argumentJson, variables);

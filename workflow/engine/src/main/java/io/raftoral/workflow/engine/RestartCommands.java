@@ -109,10 +109,9 @@ final class RestartCommands {
         throw new LimitExceededException(
             "the journal of workflow \""
                 + source.workflowId()
-                + "\" up to that position, and the signals after it, have"
-                + " more than "
+                + "\" up to that position, plus the signals after it, exceeds the copy limit of "
                 + MAX_BYTES
-                + " bytes, which is more than can be copied; restart it from an earlier one");
+                + " bytes; restart from an earlier position");
       }
     }
 
@@ -221,9 +220,9 @@ final class RestartCommands {
               + source.run()
               + ", and position "
               + request.position()
-              + " is one of run "
+              + " belongs to run "
               + request.run()
-              + ": look at its history again");
+              + ": reload its history");
     }
   }
 

@@ -531,7 +531,7 @@ public final class WorkflowEngine implements StateMachine {
     if (now == null || stopped) {
       throw new RefusedException(
           RefusedException.Code.UNAVAILABLE,
-          "node " + config.node() + " is not running; ask another one");
+          "node " + config.node() + " is not running; try another node");
     }
     leadership.transfer(now.group, now.proposer, now.runs, node);
   }
@@ -876,7 +876,7 @@ public final class WorkflowEngine implements StateMachine {
       now.runs.stop(abandon);
     }
     NodeStoppedException why =
-        new NodeStoppedException("node " + config.node() + " was stopped; ask another one");
+        new NodeStoppedException("node " + config.node() + " was stopped; try another node");
     requests.stop(why);
     waits.stop(why);
     index.close();

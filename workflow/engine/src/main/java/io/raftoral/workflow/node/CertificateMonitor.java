@@ -98,10 +98,10 @@ final class CertificateMonitor implements AutoCloseable {
     String end = Instant.ofEpochMilli(context.expiresAtMs()).toString();
     return List.of(
         leftMs <= 0
-            ? "its certificate ended on "
+            ? "its certificate expired on "
                 + end
                 + ": nodes and clients can no longer connect to it; replace it"
-            : "its certificate ends on "
+            : "its certificate expires on "
                 + end
                 + ", in "
                 + formatDuration(Duration.ofMillis(leftMs))

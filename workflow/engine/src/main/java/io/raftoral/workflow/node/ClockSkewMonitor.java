@@ -128,7 +128,7 @@ final class ClockSkewMonitor implements AutoCloseable {
       warnings.add(
           "workflow time is "
               + formatDuration(aheadMs)
-              + " ahead because a clock was wrong: it runs a tenth slower until it matches real time");
+              + " ahead because a clock was wrong: it runs 10% slower until it matches real time");
     }
     return warnings;
   }

@@ -97,7 +97,7 @@ final class CommandRouter {
     } else if (destination == Message.NOBODY) {
       String why = replica.noDestinationReason(request);
       lastFailure =
-          why == null ? members.self().name() + " knows no node that can execute it" : why;
+          why == null ? members.self().name() + " cannot find a node that can execute it" : why;
       scheduleRetry();
     } else {
       forward(destination);

@@ -139,8 +139,7 @@ final class DiskSpaceMonitor implements AutoCloseable {
   private String retentionWarning() {
     return "less than a quarter of the disk is left, "
         + formatSize(condition.freeDiskBytes())
-        + ", and runs that have ended are kept for"
-        + " ever, "
+        + ", and finished runs are kept forever, "
         + engine.status().endedRuns()
         + " so far: set a retention on every node";
   }
@@ -232,7 +231,8 @@ final class DiskSpaceMonitor implements AutoCloseable {
     }
     if (condition.diskLow() && !wasLow) {
       log.warn(
-          "Node {} has only {} of disk left, and stops when that is gone: make room on the disk of its data directory",
+          "Node {} has only {} of disk left, and stops when the disk is full: free up space on the"
+ + " disk of its data directory",
           members.self().name(),
           formatSize(condition.freeDiskBytes()));
     } else if (wasLow && !condition.diskLow()) {

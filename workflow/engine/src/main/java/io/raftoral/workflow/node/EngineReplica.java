@@ -449,11 +449,11 @@ final class EngineReplica implements Replica {
     return seconds < LOG_STALL_WARNING_SECONDS
         ? List.of()
         : List.of(
-            "its log has taken no line for "
+            "its log output has been stalled for "
                 + seconds
                 + " s, and "
                 + QueuedLog.dropped()
-                + " are lost: check for a full disk or a stalled log consumer");
+                + " lines were dropped: check for a full disk or a stalled log consumer");
   }
 
   /**

@@ -71,7 +71,7 @@ record MembershipRequests(
           return new NodeIdentity.ClusterInfo(known.roster(), known.founders(), known.origin());
         }
         problem =
-            "it does not know "
+            "it has no member named "
                 + settings.name()
                 + ": add it first, with `raftoral cluster add "
                 + settings.name()

@@ -130,7 +130,7 @@ final class ReadRequests {
     if (backup.view().isEmpty()) {
       if (backup.stale()) {
         // A node that has just started may still have much of its log to apply.
-        failAtDeadline(pending, "the node has not applied its log in time");
+        failAtDeadline(pending, "the node did not apply its log in time");
         Futures.whenDone(
             replica.localBarrier(),
             applied -> threads.submit(pending.answer(), backups::openBackup),

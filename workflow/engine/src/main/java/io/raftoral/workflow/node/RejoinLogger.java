@@ -39,7 +39,7 @@ final class RejoinLogger {
     String name = members.self().name();
     if (!status.amnesic()) {
       if (catchUpLogged) {
-        log.info("Node {} has caught up, and takes part in decisions again", name);
+        log.info("Node {} has caught up and votes again", name);
       }
       return;
     }

@@ -147,7 +147,7 @@ final class RequestServer implements RequestHandler {
     if (caller != null && !members.isAuthorized(caller, call.request().plain())) {
       String why =
           caller
-              + " may not ask this: the request requires the certificate of the member that it comes from";
+              + " is not authorized: this request requires the certificate of the member that sends it";
       send(reply, new Answer.Refused(Refusal.BAD_REQUEST, why));
       return;
     }

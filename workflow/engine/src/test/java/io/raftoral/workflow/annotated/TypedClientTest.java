@@ -258,7 +258,7 @@ class TypedClientTest {
 
       assertThatThrownBy(() -> run.signal(Parcel::hook, "", "x"))
           .isInstanceOf(RefusedException.class)
-          .hasMessageContaining("the id of a request is text of 1 to 256 bytes");
+          .hasMessageContaining("the id of a request must be a string of 1 to 256 bytes");
       assertThatThrownBy(() -> run.signal(Parcel::close, "event-19")).hasMessageContaining("close is no @Signal method");
 
       run.update(Parcel::close, "request-3");
@@ -424,7 +424,7 @@ class TypedClientTest {
       assertThat(client.find(Three.class, "three@" + from).<String>result(PATIENCE)).isEqualTo("due b2d");
       assertThatThrownBy(() -> schedules.create("three", yearly, Nothing::go, ScheduleOptions.DEFAULT))
           .isInstanceOf(RefusedException.class)
-          .hasMessageContaining("there is another schedule");
+          .hasMessageContaining("already exists; replace it");
       schedules.put("three", yearly, Nothing::go, ScheduleOptions.DEFAULT);
       assertThat(schedules.describe("three").type()).isEqualTo("Nothing");
     }

@@ -256,6 +256,6 @@ class BranchesTest extends Scenarios {
   void aLimitIsAtLeastOneAndMayBeMoreThanThereAre() {
     everywhere((context, input) -> context.all(List.of(() -> "a", () -> "b"), Integer.MAX_VALUE) + "" + context.all(List.of(), 1), "[a, b][]");
     TestCluster three = started((context, input) -> context.all(List.of(() -> "a"), 0).toString());
-    assertThat(three.describe(2, "w").failureMessage()).contains("at least 1 branch has to run at once, not 0");
+    assertThat(three.describe(2, "w").failureMessage()).contains("the branch concurrency must be at least 1, but is 0");
   }
 }

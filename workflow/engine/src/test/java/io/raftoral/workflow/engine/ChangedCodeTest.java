@@ -30,7 +30,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class ChangedCodeTest {
   private static final Pattern ADVICE =
       Pattern.compile(
-          "if \\(changed\\(\"([^\"]+)\"\\)\\) \\{ what is new } else \\{ what was there before }");
+          "if \\(changed\\(\"([^\"]+)\"\\)\\) \\{ new code } else \\{ old code }");
 
   private static String effect(WorkflowContext context, String name) {
     return context.sideEffect(name, String.class, call -> name + " ").call();
@@ -222,6 +222,6 @@ class ChangedCodeTest {
     release(three, order((context, input) -> effect(context, "sms")));
 
     assertThat(three.describe(2, "open").problem())
-        .contains("the code has lost changed(\"sms\")", "put it back");
+        .contains("the code no longer calls changed(\"sms\")", "Restore the call");
   }
 }

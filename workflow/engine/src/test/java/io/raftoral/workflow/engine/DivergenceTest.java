@@ -173,7 +173,7 @@ class DivergenceTest {
     three.settle();
 
     assertThat(three.engine(2).status().blockedRuns()).isEqualTo(1);
-    assertThat(three.describe(2, "bad").problem()).contains("diverged at position 1");
+    assertThat(three.describe(2, "bad").problem()).contains("diverged at journal position 1");
     assertThat(three.describe(2, "good").problem()).isNull();
     assertThat(three.describe(1, "bad").problem()).isNull();
 

@@ -285,7 +285,7 @@ class FormatTest {
         .isInstanceOf(RefusedException.class)
         .hasMessage(
             "a start that replaces an ended run needs every member of the cluster to run a newer release, which is missing on"
-                + " member 2, which was not up yet, n3");
+                + " member 2 (not started yet), n3");
     capabilities.setFormat(Format.NEWEST);
     capabilities.requireFormat(Format.NEWEST, "a start that replaces an ended run");
   }

@@ -139,7 +139,7 @@ class HandedOnChildrenTest extends Scenarios {
     three.settle();
     for (int node = 1; node <= 3; node++) {
       assertThat(three.describe(node, "w").summary().status()).isEqualTo(RunStatus.FAILED);
-      assertThat(three.describe(node, "w").failureTrace()).contains("children cannot be handed on while some member");
+      assertThat(three.describe(node, "w").failureTrace()).contains("children cannot be transferred to the next run while a member");
       assertThat(three.node(node).blocked).isEmpty();
     }
   }

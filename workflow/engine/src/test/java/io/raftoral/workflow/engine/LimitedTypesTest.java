@@ -422,11 +422,11 @@ class LimitedTypesTest {
     three.share().open().elect(1);
     three.settle();
     assertThat(three.start("program", "order", "\"l\"").exceptionNow())
-        .hasMessageContaining("member 1, which was not up yet");
+        .hasMessageContaining("member 1 (not started yet)");
     three.announce(1);
     three.announce(2);
     assertThat(three.start("program", "order", "\"l\"").exceptionNow())
-        .hasMessageContaining("member 3, which was not up yet");
+        .hasMessageContaining("member 3 (not started yet)");
 
     three.announce(3);
     three.advance(4_000);
@@ -472,7 +472,7 @@ class LimitedTypesTest {
     two.announceAll();
     assertThat(two.start("program", "order", "\"l\"").exceptionNow())
         .hasMessageContainingAll(
-            "runs on nodes with label gpu", "owners=every-node", "n2 cannot run it");
+            "runs on nodes with label gpu", "owners=every-node", "n2 cannot run this type");
     two.crash(2);
     two.node(2).labels = Set.of("gpu");
     two.restart(2);

@@ -80,7 +80,7 @@ class MeantRunTest {
         .cause()
         .isInstanceOfSatisfying(
             RefusedException.class, refused -> assertThat(refused.code()).isEqualTo(RefusedException.Code.RUN_ENDED))
-        .hasMessageContaining("\"w\": it was restarted or started anew");
+        .hasMessageContaining("\"w\": the targeted run has been replaced by a newer run");
   }
 
   @Test
@@ -126,7 +126,7 @@ class MeantRunTest {
       assertThat(ask(three, word("continue", first))).isCompleted();
     }
     assertThat(run(three)).isGreaterThan(first + 2);
-    assertThatThrownBy(ask(three, restart(1, first))::join).hasMessageContaining("position 1 is one of run " + first);
+    assertThatThrownBy(ask(three, restart(1, first))::join).hasMessageContaining("position 1 belongs to run " + first);
     assertThat(ask(three, restart(0, first))).isCompleted();
     assertReplaced(ask(three, word("continue", first)));
 

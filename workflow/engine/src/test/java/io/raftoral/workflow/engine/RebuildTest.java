@@ -213,7 +213,7 @@ class RebuildTest {
     three.node(1).group.mode(TestGroup.Mode.APPEND);
     assertThat(three.start("program", "new", "\"a\"").exceptionNow())
         .isInstanceOf(RefusedException.class)
-        .hasMessageContaining("lets running workflows go first");
+        .hasMessageContaining("running workflows take priority");
     assertThat(three.engine(1).status().refusedStarts()).isEqualTo(1);
 
     three.advance(300);

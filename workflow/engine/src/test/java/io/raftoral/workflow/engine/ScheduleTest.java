@@ -224,7 +224,7 @@ class ScheduleTest {
     create(three, schedule);
     assertThatThrownBy(() -> create(three, plain))
         .as("one without headers")
-        .hasMessageContaining("there is another schedule");
+        .hasMessageContaining("already exists; replace it");
     three.advance(MINUTE);
     String run = runs(three).getFirst().workflowId();
     assertThat(three.describe(2, run).headers()).isEqualTo(schedule.headers());

@@ -130,7 +130,7 @@ class ToleratedChangesTest {
     cluster.startAll("''");
     cluster.deploy(newer);
     cluster.signalAll("ship", "''");
-    cluster.assertAllBlocked("diverged at position 1");
+    cluster.assertAllBlocked("diverged at journal position 1");
   }
 
   @Test

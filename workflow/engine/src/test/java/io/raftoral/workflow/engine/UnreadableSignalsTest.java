@@ -87,7 +87,7 @@ class UnreadableSignalsTest extends Scenarios {
     TestCluster three = running(Registration.of(Counter.class, true, LintPolicy.parse("warning")));
     CompletableFuture<?> sent = sent(three, "subtract", "u", "1", true);
     assertThat(sent).isCompletedExceptionally();
-    assertThat(sent.exceptionNow()).hasMessage("workflow \"w\" has no update \"subtract\", but []");
+    assertThat(sent.exceptionNow()).hasMessage("workflow \"w\" has no update \"subtract\"; its updates are []");
   }
 
   @Test

@@ -49,7 +49,7 @@ class CertificateWatchTest {
     assertThat(warnings(Duration.ofDays(365), Duration.ofDays(366)))
         .singleElement()
         .asString()
-        .contains("ended on");
+        .contains("expired on");
   }
 
   @Test
@@ -81,7 +81,7 @@ class CertificateWatchTest {
       assertThat(node.status().warnings())
           .singleElement()
           .asString()
-          .startsWith("its certificate ends on");
+          .startsWith("its certificate expires on");
     }
   }
 

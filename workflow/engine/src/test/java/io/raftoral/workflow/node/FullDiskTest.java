@@ -99,7 +99,7 @@ class FullDiskTest {
                     .asString()
                     .contains(
                         "4000 MiB",
-                        "runs that have ended are kept for ever, 1 so far",
+                        "finished runs are kept forever, 1 so far",
                         "set a retention"));
   }
 

@@ -57,7 +57,7 @@ class HangingLogTest {
       RaftoralNode any = cluster.leader();
       await()
           .atMost(TestCluster.PATIENCE)
-          .until(() -> any.client().clusterStatus().nodes().getFirst().warnings().toString().contains("its log has taken no line"));
+          .until(() -> any.client().clusterStatus().nodes().getFirst().warnings().toString().contains("its log output has been stalled"));
       cluster.stop(cluster.leader());
       assertThat(cluster.leader().client().start(GREETING, "last", "you").result()).isEqualTo("hello you");
     } finally {

@@ -64,7 +64,7 @@ class OwnWordTest {
             Answer.Refused.class,
             refused -> {
               assertThat(refused.refusal()).isEqualTo(Refusal.BAD_REQUEST);
-              assertThat(refused.message()).contains("may not ask this");
+              assertThat(refused.message()).contains("is not authorized");
             });
   }
 

@@ -72,7 +72,7 @@ class SecretRequestsTest {
     WorkflowHandle<String> run = client.start(TYPE, "long", new Order(name, 1));
     run.signal("go", new Order(name, 2));
     assertThat(run.result()).isEqualTo(name);
-    assertThatThrownBy(() -> client.start(TYPE, "longer", new Order(name + "x".repeat(100), 1))).hasMessageContaining("more than the 2097152");
+    assertThatThrownBy(() -> client.start(TYPE, "longer", new Order(name + "x".repeat(100), 1))).hasMessageContaining("exceeds the payload limit of 2097152");
   }
 
   @Test

@@ -105,6 +105,6 @@ class WrongClockTest {
     aheadMs.put("n1", 0L);
     long ahead = client().start(NOW, "after", 0L).result();
     assertThat(ahead).as("never back").isGreaterThan(System.currentTimeMillis() + DAY / 2);
-    await().atMost(TestCluster.PATIENCE).until(() -> leader().warnings().toString().contains("a tenth slower"));
+    await().atMost(TestCluster.PATIENCE).until(() -> leader().warnings().toString().contains("10% slower"));
   }
 }

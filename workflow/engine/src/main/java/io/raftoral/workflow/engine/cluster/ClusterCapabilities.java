@@ -308,7 +308,7 @@ public final class ClusterCapabilities implements Ownership.Policy {
             .map(
                 member ->
                     announced.get(member) == null
-                        ? "member " + member + ", which was not up yet"
+                        ? "member " + member + " (not started yet)"
                         : announced.get(member).name())
             .toList();
     throw new RefusedException(
@@ -460,7 +460,7 @@ public final class ClusterCapabilities implements Ownership.Policy {
 
   private String describeMember(long member) {
     NodeTypes announced = nodes.get(member);
-    return announced == null ? "member " + member + ", which was not up yet," : announced.name();
+    return announced == null ? "member " + member + " (not started yet)" : announced.name();
   }
 
   /** Names of the members that lack the newest version that is registered here. */

@@ -679,7 +679,7 @@ public final class Runs {
     if (!changes.has(changeId)) {
       throw new RefusedException(
           RefusedException.Code.BAD_REQUEST,
-          "no workflow code has come to changed(\""
+          "no workflow code has reached changed(\""
               + changeId
               + "\") on node "
               + services.config().node()

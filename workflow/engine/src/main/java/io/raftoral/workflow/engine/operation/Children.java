@@ -57,7 +57,7 @@ final class Children {
       throw new IllegalArgumentException(
           "child \""
               + id
-              + "\" has a deduplication key, which only runs can have that a client starts");
+              + "\" has a deduplication key, which is supported only for runs that a client starts");
     }
     String what = "the input of child " + id;
     byte[] json = context.payloads().encodeStable(what, type.inputType(), input);
@@ -168,7 +168,7 @@ final class Children {
   /** Returns why a child cannot be added to the queue, or null if it can. */
   private @Nullable String queueRejectionReason(QueueEntry entry) {
     if (context.services().capabilities().format() < Format.THIRD) {
-      return "a member of the cluster runs a release that knows no queues; try again when all are upgraded";
+      return "a member of the cluster runs a release that does not support queues; try again when all are upgraded";
     }
     return context.services().reader().hasQueue(entry.queue())
         ? null

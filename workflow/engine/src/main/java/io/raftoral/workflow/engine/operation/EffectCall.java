@@ -213,7 +213,7 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
   public Effect<T> withLimit(QueueEntry entry) {
     if (!entry.deduplicationKey().isEmpty()) {
       throw new IllegalArgumentException(
-          "effect " + name + " has a deduplication key, which only runs can have");
+          "effect " + name + " has a deduplication key, which is supported only for runs");
     }
     return with(call -> call.queueEntry = entry);
   }
@@ -767,9 +767,9 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
       String unreadable = context.payloads().unreadable(type);
       if (unreadable != null) {
         String message =
-            "what effect "
+            "effect "
                 + name
-                + " returns could not be read back, so it was not run: "
+                + " was not run because its return type cannot be deserialized: "
                 + unreadable;
         return toOutcome(markNonRetryable(logFailure(new PayloadException(message)), ""));
       }

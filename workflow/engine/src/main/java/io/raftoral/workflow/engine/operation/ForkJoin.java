@@ -133,7 +133,7 @@ final class ForkJoin {
   <T extends @Nullable Object> List<T> all(
       List<? extends Callable<? extends T>> callables, int atOnce) {
     if (atOnce < 1) {
-      throw new IllegalArgumentException("at least 1 branch has to run at once, not " + atOnce);
+      throw new IllegalArgumentException("the branch concurrency must be at least 1, but is " + atOnce);
     }
     if (callables.isEmpty()) {
       return List.of();
@@ -154,7 +154,7 @@ final class ForkJoin {
   <T extends @Nullable Object> T firstResult(
       Outcome.Join join, List<? extends Callable<? extends T>> callables) {
     if (callables.isEmpty()) {
-      throw new IllegalArgumentException("there is no branch that could be decisive");
+      throw new IllegalArgumentException("at least one branch is required");
     }
     List<Task<T>> tasks = new ArrayList<>();
     int decidedBy = forkAndJoin(join, callables, tasks, MAX_BRANCHES);

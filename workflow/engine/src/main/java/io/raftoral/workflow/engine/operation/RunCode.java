@@ -67,7 +67,7 @@ public final class RunCode implements RunProgram {
   }
 
   private static final String CHILD_HANDOVER_UNSUPPORTED =
-      "children cannot be handed on while some member of the cluster has release 0.2.0 or an older one";
+      "children cannot be transferred to the next run while a member of the cluster runs release 0.2.0 or older";
 
   @Override
   public @Nullable String missingCodeMessage() {
@@ -205,9 +205,9 @@ public final class RunCode implements RunProgram {
                 + info.workflowId()
                 + " has "
                 + json.length
-                + " bytes, more than the "
+                + " bytes, which exceeds the payload limit of "
                 + max
-                + " that a payload may have");
+                + " bytes");
       }
       return new Operation.End(
           Outcome.Ended.of(new Result.Value(json)),

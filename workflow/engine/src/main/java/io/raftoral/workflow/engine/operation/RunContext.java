@@ -606,9 +606,9 @@ public final class RunContext implements RunOfFormat {
                     + info.workflowId()
                     + " has "
                     + json.length
-                    + " bytes as JSON, more than the "
+                    + " bytes as JSON, which exceeds the payload limit of "
                     + max
-                    + " that a payload may have"));
+                    + " bytes"));
   }
 
   /** Returns the JSON of a stored value, decrypting it if necessary. */
@@ -656,7 +656,7 @@ public final class RunContext implements RunOfFormat {
     }
     if (hasSurrogates(name) && !StandardCharsets.UTF_8.newEncoder().canEncode(name)) {
       throw new IllegalArgumentException(
-          what + " name \"" + name + "\" holds half of a surrogate pair");
+          what + " name \"" + name + "\" contains an unpaired surrogate");
     }
   }
 

@@ -49,7 +49,7 @@ final class RunCounts {
       Map<String, Long> all = sums();
       if (!all.containsKey(name) && all.size() >= MAX_NAMES) {
         throw new IllegalStateException(
-            "a run counts at most " + MAX_NAMES + " names, and " + name + " would be one more");
+            "a run can have at most " + MAX_NAMES + " counters, so counter " + name + " cannot be added");
       }
       own = sum(own, Map.of(name, amount));
     }

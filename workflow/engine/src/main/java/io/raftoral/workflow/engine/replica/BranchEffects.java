@@ -552,7 +552,7 @@ public final class BranchEffects {
         if (effect.timedOut && effect.timeoutOutcome != null) {
           recordTimeoutOutcome(effect.timeoutOutcome.get());
         }
-        host.discardAndRebuild("an effect does not end");
+        host.discardAndRebuild("an effect did not return after an interrupt");
       } else {
         effect.finished = true;
         branch.wakeUp();

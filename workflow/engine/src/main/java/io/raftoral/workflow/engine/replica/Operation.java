@@ -132,11 +132,11 @@ public sealed interface Operation {
   static RunProblem nonDeterminism(long position, String expected, String actual) {
     String line = ApplicationFrames.line();
     String message =
-        "the replica diverged at position "
+        "the replay diverged at journal position "
             + position
-            + ": recorded is \""
+            + ": the journal records \""
             + expected
-            + "\", but the same code asks for \""
+            + "\", but the same code now requests \""
             + actual
             + "\" at "
             + (line.isEmpty() ? "an unknown line" : line)
@@ -186,11 +186,11 @@ public sealed interface Operation {
     String known = ApplicationFrames.line();
     String line = this instanceof End ? "its end" : known.isEmpty() ? "an unknown line" : known;
     String message =
-        "the replica diverged at position "
+        "the replay diverged at journal position "
             + recorded.position()
-            + ": recorded is \""
+            + ": the journal records \""
             + expected
-            + "\", but its code asks for \""
+            + "\", but the workflow code requests \""
             + describe(values)
             + "\" at "
             + line
@@ -224,7 +224,7 @@ public sealed interface Operation {
     }
     String line = ApplicationFrames.line();
     String message =
-        "the replica diverged at position "
+        "the replay diverged at journal position "
             + recorded.position()
             + ": "
             + argument
@@ -253,13 +253,15 @@ public sealed interface Operation {
             + older.newest
             + ": deploy the newer code again";
       }
-      return "the code has lost changed(\""
+      return "the code no longer calls changed(\""
           + marked.changeId()
-          + "\"), with which this run began: put it back until all such runs have ended, and start the nodes with that";
+          + "\"), which this run recorded. Restore the call and redeploy; keep it until all such runs have finished";
     }
-    return "if the code was changed since the run began, let such runs go on as they were, and start the nodes with that: if (changed(\""
+    return "if the code changed after the run started, keep the old path for existing runs and"
+ + " redeploy: if (changed(\""
         + suggestChangeId(recorded, isTaken)
-        + "\")) { what is new } else { what was there before }. Otherwise the code does not do the same on every node, as it has to";
+        + "\")) { new code } else { old code }. Otherwise the workflow code is not deterministic: move"
+ + " nondeterministic calls into a side effect";
   }
 
   /** Suggests an unused change ID that is derived from the operation's name. */

@@ -361,7 +361,7 @@ public final class RunHost implements GuardedRun {
         }
       } else {
         if (branch != null && branch.journal().hasBeenActive()) {
-          discardAndRebuild("the journal holds what another thread has computed");
+          discardAndRebuild("the journal contains a value that another thread computed");
           branch = null;
         }
         onDrainingProposalApplied(by, path, first);

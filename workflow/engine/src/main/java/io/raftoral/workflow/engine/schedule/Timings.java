@@ -66,17 +66,17 @@ public final class Timings {
     while (next != Schedule.NEVER && next < toMs) {
       if (times.size() == max) {
         throw badRequest(
-            "more than "
+            "the schedule has more than "
                 + max
-                + " times lie between "
+                + " due times between "
                 + formatRange(fromMs, toMs)
-                + "; ask for a part of them at a time");
+                + "; request a shorter range");
       }
       times.add(next);
       next = next(timing, next);
     }
     if (times.isEmpty()) {
-      throw badRequest("no time of the schedule lies between " + formatRange(fromMs, toMs));
+      throw badRequest("the schedule has no due time between " + formatRange(fromMs, toMs));
     }
     return times;
   }

@@ -187,9 +187,9 @@ public final class StateImage {
         byte version = part.get();
         if (version != VERSION) {
           throw new IllegalArgumentException(
-              "a part of a state has version "
+              "a snapshot chunk has version "
                   + version
-                  + ", this release knows version "
+                  + ", but this release supports version "
                   + VERSION
                   + "; use the release that wrote it, or a newer one");
         }
@@ -221,14 +221,14 @@ public final class StateImage {
         }
       } catch (BufferUnderflowException e) {
         throw new IllegalArgumentException(
-            "a part of a state is cut off after " + data.length + " bytes", e);
+            "a snapshot chunk is truncated after " + data.length + " bytes", e);
       }
     }
 
     private static int checkLength(int length, ByteBuffer in) {
       if (length < 0 || length > in.remaining()) {
         throw new IllegalArgumentException(
-            "a part of a state holds a record of " + length + " bytes; it is damaged");
+            "a snapshot chunk contains a record of " + length + " bytes; it is damaged");
       }
       return length;
     }

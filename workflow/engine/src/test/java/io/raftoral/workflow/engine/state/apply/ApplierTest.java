@@ -335,7 +335,7 @@ class ApplierTest {
     newer[0]++;
 
     StateImage.Staging staging = new StateImage.Staging(keys, store, at);
-    assertThatThrownBy(() -> staging.add(cut)).hasMessageContaining("part of a state is cut off");
+    assertThatThrownBy(() -> staging.add(cut)).hasMessageContaining("snapshot chunk is truncated");
     assertThatThrownBy(() -> staging.add(newer)).hasMessageContaining("version 2");
     StateImage.Staging incomplete = new StateImage.Staging(keys, store, at);
     parts.subList(0, parts.size() - 1).forEach(incomplete::add);
