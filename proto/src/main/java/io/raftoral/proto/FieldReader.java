@@ -86,7 +86,7 @@ final class FieldReader {
     T record = body.read(this);
     in.checkLastTagWas(0);
     if (in.getBytesUntilLimit() != 0) {
-      throw new DecodeException(name + " does not end where it says");
+      throw new DecodeException(name + " does not match its declared length");
     }
     in.popLimit(limit);
     return record;

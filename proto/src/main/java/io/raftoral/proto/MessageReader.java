@@ -170,13 +170,13 @@ final class MessageReader {
       case TIMEOUT_NOW -> new Message.TimeoutNow(from, to, term);
       case FORWARDED_PROPOSAL -> {
         if (proposals == null) {
-          throw new DecodeException("a forwarded proposal holds nothing");
+          throw new DecodeException("a forwarded proposal has no entries");
         }
         yield new Message.ForwardedProposal(from, to, List.copyOf(proposals));
       }
       case FORWARDED_CONF_CHANGE -> {
         if (change == null) {
-          throw new DecodeException("a forwarded change holds none");
+          throw new DecodeException("a forwarded membership change is empty");
         }
         yield new Message.ForwardedConfChange(from, to, change);
       }
@@ -208,7 +208,7 @@ final class MessageReader {
 
   private int crc() throws DecodeException {
     if (third >>> Integer.SIZE != 0) {
-      throw new DecodeException("a part of a snapshot has a check sum of more than 32 bits");
+      throw new DecodeException("a snapshot chunk has a checksum of more than 32 bits");
     }
     return (int) third;
   }
@@ -248,7 +248,7 @@ final class MessageReader {
       throw new DecodeException("a snapshot of term " + metadata.term() + " is sent in term " + term);
     }
     if (metadata.confState().equals(ConfState.EMPTY)) {
-      throw new DecodeException("a snapshot's conf_state names nobody");
+      throw new DecodeException("a snapshot's conf_state has no members");
     }
     return new Message.InstallSnapshot(from, to, term, new Snapshot(metadata, snapshotData), founding);
   }

@@ -59,7 +59,7 @@ public final class RaftCodec {
     try {
       write(message, out);
     } catch (IOException e) {
-      throw new AssertionError("an array that was made to measure is too small", e);
+      throw new AssertionError("the precomputed message size is too small", e);
     }
     out.checkNoSpaceLeft();
     return bytes;
@@ -79,7 +79,7 @@ public final class RaftCodec {
     try {
       return new MessageReader().read(new FieldReader(in));
     } catch (InvalidProtocolBufferException e) {
-      throw new DecodeException("a message is no valid protobuf: " + e.getMessage(), e);
+      throw new DecodeException("a message is not valid protobuf: " + e.getMessage(), e);
     } catch (IOException e) {
       throw new DecodeException("a message cannot be read: " + e.getMessage(), e);
     }

@@ -120,7 +120,7 @@ class RaftCodecTest {
         message().setTerm(0).setForwardedConfChange(ForwardedConfChange.newBuilder().setChange(change)),
         "kind is missing");
     assertRefused(
-        message().setTerm(0).setForwardedConfChange(ForwardedConfChange.getDefaultInstance()), "holds none");
+        message().setTerm(0).setForwardedConfChange(ForwardedConfChange.getDefaultInstance()), "change is empty");
   }
 
   @Test
@@ -137,7 +137,7 @@ class RaftCodecTest {
         "not ascending");
     assertRefused(
         message().setInstallSnapshot(body.setMetadata(metadata.setConfState(ConfState.newBuilder()))),
-        "names nobody");
+        "has no members");
   }
 
   @Test

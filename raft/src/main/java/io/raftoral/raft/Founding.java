@@ -105,9 +105,9 @@ final class Founding {
     boolean follows = core.leader() != Message.NOBODY && core.leader() != message.from();
     if (leads && (number < theirs ? !follows : outlives())) {
       throw core.violation(
-          "node " + message.from() + " leads a group that was founded anew, apart from the one that this node has data of:"
-              + " most founders had no data at that time. The two are not mixed. To go on with this node's data, restore all"
-              + " nodes from a backup of it; to go on with the leader's, start this node with an empty directory");
+          "node " + message.from() + " leads a group that was founded anew (bootstrapped again) while most initial members had no data."
+ + " This node's data belongs to the earlier group and cannot be merged. To keep this node's data, restore all"
+ + " nodes from a backup of it; to keep the leader's, start this node with an empty directory");
     }
     return true;
   }

@@ -41,7 +41,7 @@ final class Progress {
    */
   Progress(long next, RaftConfig config, RaftInvariantViolation.Place place) {
     if (next < 1) {
-      throw place.violated(next, "flow control: what is sent next must be at least 1");
+      throw place.violated(next, "flow control: the next index must be at least 1");
     }
     this.next = next;
     this.config = config;
@@ -115,7 +115,7 @@ final class Progress {
           paused = true;
         }
       }
-      case SNAPSHOT -> throw place.violated(next, "flow control: an append was sent while a snapshot is under way");
+      case SNAPSHOT -> throw place.violated(next, "flow control: an append was sent while a snapshot is in flight");
     }
   }
 

@@ -65,7 +65,7 @@ final class RaftCore {
     try {
       this.membership = Membership.of(storage.confState());
     } catch (ConfChanger.InvalidChangeException e) {
-      throw violation("the storage holds a configuration that cannot be: " + e.getMessage());
+      throw violation("the storage holds an invalid configuration: " + e.getMessage());
     }
     // A restarted node must not take an answer to its former life for one to its present one.
     this.readTicket = random.nextLong() >>> 1;

@@ -254,7 +254,7 @@ public final class RawNode {
   public Ready ready() {
     if (!asyncStorage && acknowledged < number) {
       throw new IllegalStateException(
-          "Ready " + number + " is not advanced yet, and asyncStorage is off: work it off before taking the next one");
+          "Ready " + number + " is not advanced yet, and asyncStorage is off: process it and call advance before taking the next one");
     }
     number++;
     SoftState softState = core.isSoftState(lastSoftState) ? null : core.softState();

@@ -342,7 +342,7 @@ class LeaderAndFollowerTest {
     // Node 3 was not heard of, and its log ends somewhere before.
     assertThat(node.step(new Message.AppendRejected(3, 1, 1, 1, 0, 0))).as("an old answer").isEmpty();
     node.raw().reportUnreachable(3);
-    assertThat(node.step(new Message.HeartbeatResponse(3, 1, 1, 1))).as("no snapshot was made yet").isEmpty();
+    assertThat(node.step(new Message.HeartbeatResponse(3, 1, 1, 1))).as("no snapshot has been created yet").isEmpty();
     node.storage.createSnapshot(2, THREE, new byte[0]);
     assertThat(node.step(new Message.HeartbeatResponse(3, 1, 1, 1)))
         .singleElement()

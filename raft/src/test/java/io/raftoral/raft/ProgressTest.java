@@ -87,7 +87,7 @@ class ProgressTest {
     assertThat(progress.next()).isEqualTo(10);
     assertThatThrownBy(() -> progress.sentEntries(1, 1))
         .isInstanceOf(RaftInvariantViolation.class)
-        .hasMessage("node 1, term 3, index 10: flow control: an append was sent while a snapshot is under way");
+        .hasMessage("node 1, term 3, index 10: flow control: an append was sent while a snapshot is in flight");
     progress.becomeProbe();
     assertThat(progress.next()).as("delivered").isEqualTo(10);
     assertThat(progress.status(2, false).pendingSnapshot()).isZero();
@@ -194,7 +194,7 @@ class ProgressTest {
     assertThat(progress.isPaused()).isTrue();
     assertThatThrownBy(() -> progress(0))
         .isInstanceOf(RaftInvariantViolation.class)
-        .hasMessage("node 1, term 3, index 0: flow control: what is sent next must be at least 1");
+        .hasMessage("node 1, term 3, index 0: flow control: the next index must be at least 1");
   }
 
   @Test

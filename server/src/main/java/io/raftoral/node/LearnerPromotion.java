@@ -38,7 +38,7 @@ public final class LearnerPromotion {
   public void start() {
     ConfState configuration = state.configuration();
     if (configuration.voters().contains(self.id())) {
-      log.info("Node {} has caught up, and votes", self.name());
+      log.info("Node {} has caught up and is now a voter", self.name());
       return;
     }
     boolean shouldVote =
@@ -57,7 +57,7 @@ public final class LearnerPromotion {
                     log.warn("Node {} cannot request its promotion to voter", self.name(), failure);
                     return;
                   }
-                  rejection.ifPresent(reason -> log.info("Node {} does not vote yet: {}", self.name(), reason));
+                  rejection.ifPresent(reason -> log.info("Node {} is not a voter yet: {}", self.name(), reason));
                   timer.schedule(INTERVAL_MS, this::start);
                 });
   }

@@ -98,7 +98,7 @@ public final class MemberChanges {
     if (known.isEmpty() && wasRemoved(roster, name)) {
       throw refused(
           Kind.BAD_REQUEST,
-          name + " was removed, and a name is not used again: give the new node another one");
+          name + " was removed, and names cannot be reused: give the new node another name");
     }
     Optional<Roster.Node> neighbour =
         roster.members().stream()
@@ -138,7 +138,7 @@ public final class MemberChanges {
                     Kind.UNAVAILABLE,
                     node.name() + " has not caught up: it has " + (peer == null ? 0 : peer.match()) + " of "
                         + status.lastIndex() + " entries"
-                        + (isSilent(peer) ? " and does not answer; is it started?" : ""));
+                        + (isSilent(peer) ? " and is unresponsive; is it running?" : ""));
               }
               List<Long> voters = new ArrayList<>(state.configuration().voters());
               voters.add(node.id());
@@ -168,7 +168,7 @@ public final class MemberChanges {
             status -> {
               if (node.id() == members.self().id()) {
                 handOver(status);
-                throw refused(Kind.NO_LEADER, name + " leads, and hands over before it is removed");
+                throw refused(Kind.NO_LEADER, name + " is the leader, and must transfer leadership before it is removed");
               }
               return configure(ConfChange.Kind.REMOVE, node);
             })
@@ -186,7 +186,7 @@ public final class MemberChanges {
     }
     List<Long> left = configuration.voters().stream().filter(voter -> voter != node.id()).toList();
     if (left.isEmpty()) {
-      throw refused(Kind.BAD_REQUEST, node.name() + " is the last node that votes: the cluster would be gone without it");
+      throw refused(Kind.BAD_REQUEST, node.name() + " is the last voter and cannot be removed");
     }
     return requireMajority(left, "without " + node.name());
   }
@@ -208,7 +208,7 @@ public final class MemberChanges {
         .thenCompose(
             status -> {
               if (status.role() != RoleName.LEADER) {
-                throw refused(Kind.NO_LEADER, members.self().name() + " does not lead any more");
+                throw refused(Kind.NO_LEADER, members.self().name() + " is no longer the leader");
               }
               List<Long> silent = voters.stream().filter(voter -> !holds(status, voter, index)).toList();
               if (voters.size() - silent.size() > voters.size() / 2) {
@@ -220,7 +220,7 @@ public final class MemberChanges {
                     Kind.BAD_REQUEST,
                     how + " there would be no majority, because " + silent.stream().map(members::nameOf).toList()
                         + " of the " + voters.size()
-                        + " nodes that would vote do not answer: start them, or remove them first");
+                        + " resulting voters are unresponsive: start them, or remove them first");
               }
               CompletableFuture<Boolean> paused = new CompletableFuture<>();
               timer.schedule(POLL_MS, () -> paused.complete(true));
@@ -254,7 +254,7 @@ public final class MemberChanges {
         .thenCompose(
             applied -> {
               if (!state.roster().equals(next)) {
-                throw refused(Kind.UNAVAILABLE, "another change of the members came first");
+                throw refused(Kind.UNAVAILABLE, "a concurrent membership change was committed first");
               }
               return done();
             });
@@ -272,7 +272,7 @@ public final class MemberChanges {
                     case REMOVE -> !isMember(node.id());
                   };
               if (!there) {
-                throw refused(Kind.UNAVAILABLE, "the change of " + node.name() + " was lost with its leader");
+                throw refused(Kind.UNAVAILABLE, "the membership change for " + node.name() + " was lost in a leader change");
               }
               return done();
             });
@@ -298,12 +298,12 @@ public final class MemberChanges {
             appended.completeExceptionally(
                 switch (reason) {
                   case NO_LEADER, NOT_LEADER, TRANSFERRING, NOT_A_MEMBER ->
-                      MemberChanges.refused(Kind.NO_LEADER, members.self().name() + " does not lead");
-                  case OVERLOADED -> MemberChanges.refused(Kind.OVERLOADED, "the leader has too much uncommitted");
+                      MemberChanges.refused(Kind.NO_LEADER, members.self().name() + " is not the leader");
+                  case OVERLOADED -> MemberChanges.refused(Kind.OVERLOADED, "the leader has too many uncommitted entries");
                   case CHANGE_PENDING ->
-                      MemberChanges.refused(Kind.UNAVAILABLE, "another change of the members is under way");
+                      MemberChanges.refused(Kind.UNAVAILABLE, "another membership change is in progress");
                   case INVALID_CHANGE ->
-                      MemberChanges.refused(Kind.BAD_REQUEST, "the change leads to no valid configuration");
+                      MemberChanges.refused(Kind.BAD_REQUEST, "the change would result in an invalid configuration");
                   case STOPPED -> MemberChanges.refused(Kind.UNAVAILABLE, members.self().name() + " is being stopped");
                 });
           }
@@ -337,7 +337,7 @@ public final class MemberChanges {
             () ->
                 refused(
                     Kind.BAD_REQUEST,
-                    "no node is called " + name + "; the members are "
+                    "no node is named " + name + "; the members are "
                         + roster().members().stream().map(Roster.Node::name).toList()));
   }
 

@@ -96,10 +96,10 @@ public class MemberTable {
     for (ClusterMember member : all()) {
       String found = corrections.apply(member.id());
       if (found != null) {
-        String wrong = member.name() + " does not answer at " + member.address() + ", but at " + found;
+        String wrong = member.name() + " is not reachable at " + member.address() + ", but at " + found;
         warnings.add(
             addresses.containsKey(member.name())
-                ? wrong + ": correct this node's list of peers, and start it anew"
+                ? wrong + ": correct this node's peer list and restart it"
                 : wrong + ", though it was added with the first address");
       }
     }

@@ -119,7 +119,7 @@ class ServerClusterTest {
     try (TestServers servers = new TestServers(root, 1)) {
       RaftServer first = servers.start("n1");
       first.submit(bytes("a")).join();
-      assertNotApplied(first.removeMember("n1"), Reason.INVALID_REQUEST, "last node");
+      assertNotApplied(first.removeMember("n1"), Reason.INVALID_REQUEST, "last voter");
       assertNotApplied(first.removeMember("n9"), Reason.INVALID_REQUEST, "n9");
       first.addVoter("n2", servers.address("n2")).join();
       RaftServer second = servers.start("n2");

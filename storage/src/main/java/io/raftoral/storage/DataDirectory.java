@@ -102,7 +102,7 @@ public final class DataDirectory implements AutoCloseable {
           throw new StorageException(
               StorageException.Kind.FOREIGN,
               "directory " + directory + " is not empty (it holds '" + strangers(directory).getFirst()
-                  + "'), and nothing is overwritten; name an empty or new one, or empty it first");
+                  + "'), and will not be overwritten; choose an empty or new directory, or empty it first");
         }
         Files.write(marker, new byte[0]);
         Directories.sync(directory);
@@ -197,8 +197,8 @@ public final class DataDirectory implements AutoCloseable {
     } catch (NumberFormatException damaged) {
       throw new StorageException(
           StorageException.Kind.DAMAGED,
-          "file " + file + " is damaged: it has to hold the number of the node's last process; write a later time than that of its last"
-              + " start into it, in milliseconds since 1970",
+          "file " + file + " is damaged: it must hold the node's last process generation; write a timestamp later than the node's last"
+ + " start into it, in epoch milliseconds",
           damaged);
     }
   }
@@ -247,7 +247,7 @@ public final class DataDirectory implements AutoCloseable {
     if (Files.exists(directory.resolve(FILLING))) {
       throw new StorageException(
           StorageException.Kind.DAMAGED,
-          "data directory " + directory + " was being restored from a backup, and that was cut short; restore it again");
+          "data directory " + directory + " holds an incomplete restore from a backup; restore it again");
     }
     Path file = directory.resolve(IDENTITY);
     if (Files.exists(file)) {
@@ -261,14 +261,14 @@ public final class DataDirectory implements AutoCloseable {
     if (names.contains(LOG) || names.contains(STATE)) {
       throw new StorageException(
           StorageException.Kind.DAMAGED,
-          "data directory " + directory + " holds a node's data but its file " + IDENTITY + " is missing, so it cannot be"
-              + " told whose data this is; restore the file from a backup or choose an empty directory");
+          "data directory " + directory + " holds a node's data but its file " + IDENTITY + " is missing, so the node that owns it"
+ + " is unknown; restore the file from a backup or choose an empty directory");
     }
     List<String> strangers = strangers(directory);
     if (!strangers.isEmpty()) {
       throw new StorageException(
           StorageException.Kind.FOREIGN,
-          "directory " + directory + " holds files that are not a node's (such as '" + strangers.getFirst()
+          "directory " + directory + " holds unrelated files (such as '" + strangers.getFirst()
               + "'); choose an empty or new directory for the node's data");
     }
     identity.write(file);
@@ -301,9 +301,9 @@ public final class DataDirectory implements AutoCloseable {
     if (Files.exists(directory.resolve(STATE + CREATED)) && !Files.exists(log)) {
       throw new StorageException(
           StorageException.Kind.DAMAGED,
-          "data directory " + directory + " holds a node's state, but its log is gone (there is no " + log
-              + "), and with it what the node has promised; restore directory '" + LOG + "' and its files beside it, or"
-              + " let the node join its cluster again with an empty data directory");
+          "data directory " + directory + " holds a node's state, but its Raft log is missing (there is no " + log
+              + "), including its votes and acknowledged entries; restore directory '" + LOG + "' and the files next to it, or"
+              + " let the node rejoin its cluster with an empty data directory");
     }
   }
 
@@ -318,9 +318,9 @@ public final class DataDirectory implements AutoCloseable {
     if (!there.equals(wanted)) {
       throw new StorageException(
           StorageException.Kind.FOREIGN,
-          owner + ", which was founded with members " + there.initialMembers() + " and is number " + there.nodeId()
-              + "; now it was started as number " + wanted.nodeId() + " with members " + wanted.initialMembers()
-              + ". Start it with the members it was founded with, or use an empty directory for another cluster");
+          owner + ", which was bootstrapped with members " + there.initialMembers() + " and has node ID " + there.nodeId()
+              + "; now it was started with node ID " + wanted.nodeId() + " and members " + wanted.initialMembers()
+              + ". Start it with the initial members, or use an empty directory for another cluster");
     }
   }
 
@@ -333,7 +333,7 @@ public final class DataDirectory implements AutoCloseable {
     if (StorageException.isFull(lower)) {
       return new StorageException(
           StorageException.Kind.FULL,
-          "the device of data directory " + directory + " takes nothing more; " + StorageException.Kind.FULL.remedy(), e);
+          "the disk of data directory " + directory + " is full; " + StorageException.Kind.FULL.remedy(), e);
     }
     if (e instanceof FileAlreadyExistsException || lower.contains("not a directory")) {
       return new StorageException(

@@ -78,7 +78,7 @@ final class DirectoryLock implements AutoCloseable {
       channel.close();
     } catch (IOException e) {
       throw new StorageException(
-          StorageException.Kind.IO, "cannot let go of the lock of data directory " + realDirectory + ": " + e, e);
+          StorageException.Kind.IO, "cannot release the lock on data directory " + realDirectory + ": " + e, e);
     } finally {
       OPEN_IN_THIS_PROCESS.remove(realDirectory);
     }

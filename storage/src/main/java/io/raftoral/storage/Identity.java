@@ -63,7 +63,7 @@ public record Identity(
     Long listed = members.get(node);
     if (listed != null && listed != nodeId) {
       throw new IllegalArgumentException(
-          "node '" + node + "' has number " + nodeId + " but is listed among the members with number " + listed);
+          "node '" + node + "' has ID " + nodeId + " but is listed among the members with ID " + listed);
     }
     initialMembers = Collections.unmodifiableSortedMap(members);
   }
@@ -82,7 +82,7 @@ public record Identity(
 
   private static void requirePositive(String name, long id) {
     if (id <= 0) {
-      throw new IllegalArgumentException("number of node '" + name + "' must be positive, not " + id);
+      throw new IllegalArgumentException("the ID of node '" + name + "' must be positive, not " + id);
     }
   }
 
@@ -97,8 +97,8 @@ public record Identity(
     if (version > VERSION) {
       throw new StorageException(
           StorageException.Kind.NEWER_FORMAT,
-          file + " has format version " + version + ", this software knows versions up to " + VERSION
-              + "; start the newer version of the software that wrote the directory");
+          file + " has format version " + version + ", but this release supports versions up to " + VERSION
+              + "; run the newer release that wrote the directory");
     }
     String body = ChecksummedText.body(text);
     if (version < 1 || body.isEmpty()) {
@@ -158,6 +158,6 @@ public record Identity(
     return new StorageException(
         StorageException.Kind.DAMAGED,
         "identity file " + file + " is damaged: " + what + "; restore the file from a backup, or remove the whole data"
-            + " directory and let the node join its cluster again as a new member");
+            + " directory and let the node rejoin its cluster as a new member");
   }
 }

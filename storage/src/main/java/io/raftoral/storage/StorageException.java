@@ -36,14 +36,13 @@ public final class StorageException extends RuntimeException {
     public String remedy() {
       return switch (this) {
         case FULL ->
-            "remove or move other files, and start the node again: df -h shows whether space is used up, df -i whether the"
-                + " number of files is";
+            "remove or move other files, and start the node again: df -h shows free space, and df -i shows"
+ + " free inodes";
         case LOCKED -> "stop the process that uses it";
         case READ_ONLY -> "check the owner, the permissions and how the file system is mounted";
         case DAMAGED ->
-            "a file is missing or its contents have changed: keep the directory for examination, check the disk, and let the"
-                + " node join its cluster again with an empty data directory";
-        case NEWER_FORMAT -> "start the newer version of the software that wrote it";
+            "a file is missing or its contents have changed: keep the directory for examination, check the disk, and let the node rejoin its cluster with an empty data directory";
+        case NEWER_FORMAT -> "run the newer release that wrote it";
         default -> "check the disk and the system's log, then start the node again";
       };
     }
@@ -88,7 +87,7 @@ public final class StorageException extends RuntimeException {
     return new StorageException(
         Kind.DAMAGED,
         store + " is damaged: " + what
-            + ". Put the file back as it was, or let the node join its cluster again with an empty data directory");
+            + ". Restore the original file, or let the node rejoin its cluster with an empty data directory");
   }
 
   /** What went wrong, for programs. */

@@ -474,8 +474,8 @@ public abstract class StateStoreContract {
     void keysMustAscendAndBelongToTheRange() {
       try (StateStore.Replacement replacement = begin()) {
         replacement.put(bytes("m5"), bytes("1"));
-        assertThatThrownBy(() -> replacement.put(bytes("m5"), bytes("2"))).hasMessageContaining("come after");
-        assertThatThrownBy(() -> replacement.put(bytes("m4"), bytes("2"))).hasMessageContaining("come after");
+        assertThatThrownBy(() -> replacement.put(bytes("m5"), bytes("2"))).hasMessageContaining("strictly ascending");
+        assertThatThrownBy(() -> replacement.put(bytes("m4"), bytes("2"))).hasMessageContaining("strictly ascending");
         assertThatThrownBy(() -> replacement.put(bytes("n"), bytes("2"))).hasMessageContaining("outside");
         assertThatThrownBy(() -> replacement.put(bytes("a"), bytes("2"))).hasMessageContaining("outside");
       }

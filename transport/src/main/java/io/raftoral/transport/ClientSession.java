@@ -80,7 +80,7 @@ final class ClientSession {
     @Override
     public void send(byte[] body) {
       if (!sent.compareAndSet(false, true)) {
-        throw new IllegalStateException("request " + id + " was answered already");
+        throw new IllegalStateException("request " + id + " already has a response");
       }
       answer = body;
       answered.add(this);
@@ -191,7 +191,7 @@ final class ClientSession {
               channel.alloc(),
               entry.id,
               RequestRefused.Code.CODE_FAILED,
-              "the answer has "
+              "the response has "
                   + entry.answer.length
                   + " bytes; the limit is "
                   + limits.maxBodyBytes()));
@@ -208,7 +208,7 @@ final class ClientSession {
     if (pending != null && pending.totalPendingWriteBytes() > limits.replyQueueBytes()) {
       connection.end(
           CloseCode.CLOSE_CODE_SLOW_READER,
-          "more than " + limits.replyQueueBytes() + " bytes of answers wait to be read");
+          "more than " + limits.replyQueueBytes() + " bytes of responses are waiting to be read");
     }
   }
 

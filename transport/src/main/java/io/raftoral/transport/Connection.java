@@ -115,7 +115,7 @@ abstract class Connection extends ByteToMessageDecoder {
     lastHeardNs = System.nanoTime();
     lastCheckNs = lastHeardNs;
     int timeoutMs = limits.handshakeTimeoutMs();
-    String overdue = (accepted ? "no Hello within " : "no answer to Hello within ") + timeoutMs + " ms";
+    String overdue = (accepted ? "no Hello within " : "no response to Hello within ") + timeoutMs + " ms";
     timer =
         channel
             .eventLoop()
@@ -171,7 +171,7 @@ abstract class Connection extends ByteToMessageDecoder {
     }
     lastCheckNs = nowNs;
     if (nowNs - lastHeardNs > TimeUnit.MILLISECONDS.toNanos(limits.idleTimeoutMs())) {
-      end(CloseCode.CLOSE_CODE_IDLE, "nothing heard for " + limits.idleTimeoutMs() + " ms");
+      end(CloseCode.CLOSE_CODE_IDLE, "no data received for " + limits.idleTimeoutMs() + " ms");
     } else if (channel.isActive()) {
       tick();
     }
@@ -325,7 +325,7 @@ abstract class Connection extends ByteToMessageDecoder {
       }
       byte next = in.readByte();
       if (magicLeft == Frames.magicBytes() && next == Pipelines.TLS_HANDSHAKE) {
-        String reason = "speaks TLS, but this node has no certificates and speaks plaintext";
+        String reason = "uses TLS, but this node has no certificates and uses plaintext";
         endWithoutTls(reason, reason);
         return;
       }
@@ -342,7 +342,7 @@ abstract class Connection extends ByteToMessageDecoder {
     if (length < 1 || length > maxFrameBytes) {
       throw ProtocolException.malformed(
           isHttp(length)
-              ? "it speaks HTTP, as consoles and services do: a node's own port is another, the one of --listen"
+              ? "it speaks HTTP, so this is probably a console or application port: use the node's --listen port"
               : "a frame of " + Integer.toUnsignedString(length) + " bytes, want 1 to " + maxFrameBytes);
     }
     if (in.readableBytes() < Frames.PREFIX_BYTES + length) {
@@ -351,7 +351,7 @@ abstract class Connection extends ByteToMessageDecoder {
     }
     ByteBuf content = in.slice(start + Frames.PREFIX_BYTES, length);
     if (Frames.crcOf(content) != in.getInt(start + 4)) {
-      throw ProtocolException.malformed("a frame of " + length + " bytes with a wrong check sum");
+      throw ProtocolException.malformed("a frame of " + length + " bytes with a wrong checksum");
     }
     FrameType type = FrameType.forNumber(content.readByte());
     if (type == null || type == FrameType.FRAME_TYPE_UNSPECIFIED) {

@@ -62,7 +62,7 @@ final class Frames {
     try {
       return parser.parseFrom(body.nioBuffer());
     } catch (InvalidProtocolBufferException e) {
-      throw ProtocolException.malformed(what + " that is no valid protobuf");
+      throw ProtocolException.malformed(what + " that is not valid protobuf");
     }
   }
 
@@ -220,7 +220,7 @@ final class Frames {
         }
       }
     } catch (IOException e) {
-      throw ProtocolException.malformed("a request that is no valid protobuf");
+      throw ProtocolException.malformed("a request that is not valid protobuf");
     }
     if (id <= 0 || timeoutMs < 0) {
       throw ProtocolException.malformed("a request with id " + id + " and a timeout of " + timeoutMs + " ms");
@@ -241,7 +241,7 @@ final class Frames {
         }
       }
     } catch (IOException e) {
-      throw ProtocolException.malformed("an answer that is no valid protobuf");
+      throw ProtocolException.malformed("a response that is not valid protobuf");
     }
     return new Reply(id, body);
   }

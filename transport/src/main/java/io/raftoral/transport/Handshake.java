@@ -116,7 +116,7 @@ final class Handshake {
     if (known == null) {
       throw new ProtocolException(
           CloseCode.CLOSE_CODE_UNKNOWN_NODE,
-          "node " + sender + " is no member of cluster '" + self.cluster() + "' as " + self.node() + " knows it");
+          "node " + sender + " is not a member of cluster '" + self.cluster() + "' according to " + self.node());
     }
     checkMember(hello.getNodeId(), hello.getNodeName(), self, peers);
     if (hello.getTargetId() != self.nodeId() || !hello.getTargetName().equals(self.node())) {
@@ -186,7 +186,7 @@ final class Handshake {
     if (!fits) {
       throw new ProtocolException(
           CloseCode.CLOSE_CODE_CERTIFICATE,
-          "the certificate belongs to " + identity + " and does not entitle to speak as "
+          "the certificate belongs to " + identity + " and does not authorize connecting as "
               + (peer ? "node " + hello.getNodeName() : "a client") + " of cluster '" + self.cluster() + "'");
     }
   }

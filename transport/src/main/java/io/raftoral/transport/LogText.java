@@ -105,7 +105,7 @@ final class LogText {
     return switch (failure) {
       case CertificateExpiredException e -> "its certificate has expired (" + e.getMessage() + ")";
       case CertificateNotYetValidException e -> "its certificate is not valid yet (" + e.getMessage() + ")";
-      case CertPathBuilderException ignored -> "its certificate is not signed by an authority that is trusted here";
+      case CertPathBuilderException ignored -> "its certificate is not signed by a trusted certificate authority";
       case CertPathValidatorException e when e.getCause() == null ->
           "its certificate cannot be trusted: " + e.getMessage();
       default -> byMessage(String.valueOf(failure.getMessage()).toLowerCase(Locale.ROOT));
@@ -121,15 +121,15 @@ final class LogText {
       String alert = message.substring(alertAt + ALERT.length());
       return switch (alert) {
         case "certificate_unknown", "unknown_ca", "certificate_expired", "bad_certificate" ->
-            "the other side does not accept our certificate: it has expired, or is not signed by an authority that is"
-                + " trusted there (" + alert + ")";
-        case "certificate_required" -> "the other side wants a certificate (" + alert + ")";
+            "the other side does not accept our certificate: it has expired, or is not signed by a certificate authority"
+ + " that it trusts (" + alert + ")";
+        case "certificate_required" -> "the other side requires a client certificate (" + alert + ")";
         case "protocol_version" -> "the other side does not speak TLS 1.3";
         default -> "the other side ended the TLS handshake: " + alert;
       };
     }
     if (message.contains("empty client certificate chain") || message.contains("empty server certificate chain")) {
-      return "it showed no certificate";
+      return "it presented no certificate";
     }
     if (message.contains("not an ssl/tls record")) {
       return "it does not speak TLS: is it a node without certificates, or another service?";

@@ -106,7 +106,7 @@ final class MessageFrames {
         }
       }
     } catch (IOException e) {
-      throw ProtocolException.malformed("a batch that is no valid protobuf: " + e.getMessage());
+      throw ProtocolException.malformed("a batch that is not valid protobuf: " + e.getMessage());
     } catch (DecodeException e) {
       throw ProtocolException.malformed("a batch with a bad message: " + e.getMessage());
     }
@@ -264,15 +264,15 @@ final class MessageFrames {
     CRC32C crc = new CRC32C();
     crc.update(partial.bytes, 0, partial.total);
     if ((int) crc.getValue() != partial.crc) {
-      throw ProtocolException.malformed("a message in fragments with a wrong check sum");
+      throw ProtocolException.malformed("a fragmented message with a wrong checksum");
     }
     if (partial.group <= 0) {
-      throw ProtocolException.malformed("a message in fragments of group " + partial.group);
+      throw ProtocolException.malformed("a fragmented message of group " + partial.group);
     }
     try {
       consumer.accept(partial.group, RaftCodec.decodeMessage(partial.bytes));
     } catch (DecodeException e) {
-      throw ProtocolException.malformed("a message in fragments that is bad: " + e.getMessage());
+      throw ProtocolException.malformed("an invalid fragmented message: " + e.getMessage());
     }
   }
 }

@@ -149,8 +149,8 @@ public final class NettyRequestChannel extends DialedLink implements RequestChan
               + host
               + ":"
               + port
-              + " would be asked in plaintext beyond this machine; say so by name"
-              + " (insecure)");
+              + " would receive plaintext requests over the network; configure TLS,"
+ + " or allow plaintext explicitly (insecure)");
     }
     if (port < 1 || port > 65535) {
       throw new TransportException(
@@ -297,7 +297,7 @@ public final class NettyRequestChannel extends DialedLink implements RequestChan
    */
   void serverStarted(long newIncarnation) {
     if (ready && connection != null && newIncarnation > incarnation) {
-      connection.abandon("it has started anew");
+      connection.abandon("it has restarted");
     }
   }
 
@@ -412,7 +412,7 @@ public final class NettyRequestChannel extends DialedLink implements RequestChan
   private RequestFailedException timedOut(Pending pending, boolean maybeExecuted) {
     return new RequestFailedException(
         Reason.TIMED_OUT,
-        "no answer from "
+        "no response from "
             + resolver
             + " within "
             + pending.timeout().toMillis()

@@ -74,7 +74,7 @@ public final class NettyTransport implements Transport, AutoCloseable {
    */
   public synchronized void start(Receiver receiver, RequestHandler requests) {
     if (running != null || ended) {
-      throw new TransportException(TransportException.Kind.CLOSED, "the transport was started before");
+      throw new TransportException(TransportException.Kind.CLOSED, "the transport has already been started");
     }
     requireOwnCertificate();
     requireSecure(config.peers().values());
@@ -122,15 +122,15 @@ public final class NettyTransport implements Transport, AutoCloseable {
     }
     if (beyondLoopback && !remote.isEmpty()) {
       LOG.warn(
-          "{}: connections are neither encrypted nor authenticated (insecure): whoever can reach {} can read and change"
-              + " everything",
+          "{}: connections are neither encrypted nor authenticated (insecure): anyone who can reach {} can read and change"
+ + " all data",
           config.node(),
           config.listenHost() + ":" + config.listenPort());
     } else if (!remote.isEmpty()) {
       throw new TransportException(
           TransportException.Kind.INSECURE,
-          "without TLS, " + remote + " would be spoken to in plaintext beyond this machine; give it certificates, say"
-              + " so by name (insecure), or use loopback addresses");
+          "without TLS, " + remote + " would be contacted in plaintext over the network; configure certificates,"
+ + " allow plaintext explicitly (insecure), or use loopback addresses");
     }
   }
 
@@ -246,7 +246,7 @@ public final class NettyTransport implements Transport, AutoCloseable {
   private RequestChannel channel(NodeContext.Lane lane) {
     RequestChannel channel = running().requestChannel(lane);
     if (channel == null) {
-      throw new TransportException(TransportException.Kind.BAD_ADDRESS, "node " + lane.node() + " is no member");
+      throw new TransportException(TransportException.Kind.BAD_ADDRESS, "node " + lane.node() + " is not a member");
     }
     return channel;
   }

@@ -170,14 +170,14 @@ final class NodeContext {
     if (previous != null && previous.incarnation() > hello.getIncarnation()) {
       throw new ProtocolException(
           CloseCode.CLOSE_CODE_DUPLICATE_NODE,
-          "a later start of " + hello.getNodeName() + " is connected: does the same node run twice?");
+          "a newer process of " + hello.getNodeName() + " is connected: is the same node running twice?");
     }
     if (previous != null && previous.incarnation() != hello.getIncarnation() && previous.isHeard()) {
       String who = hello.getNodeName();
       Impostor found =
           new Impostor(
-              who + " runs at " + previous.origin() + ", and a second process at " + connection.origin(hello) + " says that it is " + who
-                  + " too: stop that one, whose data directory was probably copied",
+              who + " runs at " + previous.origin() + ", and a second process at " + connection.origin(hello) + " also claims to be " + who
+                  + ": stop the second process; its data directory was probably copied",
               System.nanoTime());
       impostors.put(id, found);
       throw new ProtocolException(CloseCode.CLOSE_CODE_DUPLICATE_NODE, found.text());
@@ -241,7 +241,7 @@ final class NodeContext {
     if (clients >= config.limits().admission().maxClients()) {
       throw new ProtocolException(
           CloseCode.CLOSE_CODE_TOO_MANY,
-          config.node() + " has " + clients + " clients and takes no more: set NodeBuilder.maxClients"
+          config.node() + " has " + clients + " clients, which is the limit: raise NodeBuilder.maxClients"
               + " (raftoral.limits.clients), or let each process share one client");
     }
     strangers.remove(connection);
@@ -271,7 +271,7 @@ final class NodeContext {
     inboundPeers.forEach(
         (id, connection) -> {
           if (!peers.containsKey(id)) {
-            connection.end(CloseCode.CLOSE_CODE_UNKNOWN_NODE, "node " + id + " is no member any more");
+            connection.end(CloseCode.CLOSE_CODE_UNKNOWN_NODE, "node " + id + " is no longer a member");
           }
         });
   }

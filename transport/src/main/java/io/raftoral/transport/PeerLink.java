@@ -217,7 +217,7 @@ final class PeerLink extends DialedLink {
       backoff.reset();
       attempt = 0;
       if (connection != null) {
-        connection.abandon(address.name() + " has started anew");
+        connection.abandon(address.name() + " has restarted");
       } else {
         // Its name is still being looked up.
         dialing = false;
@@ -301,7 +301,7 @@ final class PeerLink extends DialedLink {
   private void complain(String text) {
     if (!text.equals(lastComplaint)) {
       lastComplaint = text;
-      Connection.LOG.info("{}: {}; trying again until it works", node.config.node(), text);
+      Connection.LOG.info("{}: {}; retrying", node.config.node(), text);
     }
   }
 
@@ -339,12 +339,12 @@ final class PeerLink extends DialedLink {
     String correction = resolver.correction();
     if (!stays) {
       Connection opened = connection;
-      loop.execute(() -> abandon(opened, "it runs, so its configured address is tried again"));
+      loop.execute(() -> abandon(opened, "the peer is running, so its configured address is retried"));
     } else if (correction == null) {
       Connection.LOG.info("{}: connected to {}", node.config.node(), address);
     } else {
       Connection.LOG.warn(
-          "{}: connected to {} at {}, since it does not answer at {}: correct the list of peers",
+          "{}: connected to {} at {}, because it is not reachable at {}: correct the peer list",
           node.config.node(),
           address.name(),
           correction,
@@ -369,7 +369,7 @@ final class PeerLink extends DialedLink {
   @Override
   void frame(FrameType type, ByteBuf body) throws ProtocolException {
     throw ProtocolException.malformed(
-        "a frame " + type + " where only answers of the transport belong");
+        "a frame " + type + " where only transport control frames are allowed");
   }
 
   @Override

@@ -96,7 +96,7 @@ class HostileBytesTest {
   void aFlippedBitIsSeen() throws IOException {
     byte[] hello = RawConnection.frame(FrameType.FRAME_TYPE_HELLO, client());
     hello[hello.length - 1] ^= 1;
-    assertMalformed("wrong check sum", RawConnection.magic(), hello);
+    assertMalformed("wrong checksum", RawConnection.magic(), hello);
   }
 
   @Test

@@ -323,7 +323,7 @@ class RequestTest {
     }
     CompletableFuture<byte[]> refused = channel(node).request(new byte[1], LONG);
     assertFailed(refused, Reason.REFUSED, false);
-    assertThat(refused.exceptionNow()).hasMessageContaining("takes no more: set NodeBuilder.maxClients");
+    assertThat(refused.exceptionNow()).hasMessageContaining("which is the limit: raise NodeBuilder.maxClients");
   }
 
   @Test

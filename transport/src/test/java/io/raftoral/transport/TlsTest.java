@@ -142,7 +142,7 @@ class TlsTest {
     assertRefused(
         node,
         tls(files),
-        "not signed by an authority that is trusted here",
+        "not signed by a trusted certificate authority",
         "the other side does not accept our certificate");
 
     // One that trusts everybody learns that it is not trusted itself.
@@ -152,7 +152,7 @@ class TlsTest {
         node,
         tls(gullible),
         "the other side does not accept our certificate",
-        "its certificate is not signed by an authority that is trusted here");
+        "its certificate is not signed by a trusted certificate authority");
   }
 
   private static void concatenate(Path to, Path... parts) {
@@ -238,7 +238,7 @@ class TlsTest {
         Close close = connection.readClose();
         assertThat(close.getCode()).isEqualTo(CloseCode.CLOSE_CODE_CERTIFICATE);
         assertThat(close.getReason())
-            .contains("belongs to " + holder + " and does not entitle to speak as node n2 of cluster 'test'");
+            .contains("belongs to " + holder + " and does not authorize connecting as node n2 of cluster 'test'");
         await().untilAsserted(() -> assertThat(log.text()).contains(close.getReason()));
       }
     }
@@ -268,7 +268,7 @@ class TlsTest {
           .isInstanceOf(SSLException.class)
           .hasMessageContaining("certificate_required");
     }
-    await().untilAsserted(() -> assertThat(log.text()).contains("it showed no certificate"));
+    await().untilAsserted(() -> assertThat(log.text()).contains("it presented no certificate"));
     assertThat(node.transport.stats().connectionsRefused()).containsOnlyKeys("certificate");
   }
 
@@ -300,7 +300,7 @@ class TlsTest {
         node,
         clientCertificate("ops"),
         "it does not speak TLS: is it a node without certificates",
-        "speaks TLS, but this node has no certificates",
+        "uses TLS, but this node has no certificates",
         "plaintext");
   }
 
@@ -336,7 +336,7 @@ class TlsTest {
         Files.copy(
             next.resolve(file), directory.resolve(file), java.nio.file.StandardCopyOption.REPLACE_EXISTING);
       }
-      await().untilAsserted(() -> assertThat(log.text()).contains("new certificates are in force"));
+      await().untilAsserted(() -> assertThat(log.text()).contains("the reloaded certificates apply"));
 
       assertThat(ask(node, newClient)).hasSize(3);
       assertThat(standing.request(new byte[2], PATIENCE).join()).hasSize(2);

@@ -19,7 +19,7 @@ public record Budget(long calls, long tokens, @Nullable BigDecimal cost) {
   public Budget {
     if (calls < 0 || tokens < 0 || cost != null && cost.signum() <= 0) {
       throw new ConfigurationException(
-          "a budget must not be negative, and one of money not zero: calls " + calls + ", tokens " + tokens + ", cost " + cost);
+          "budget limits must not be negative, and a cost limit must not be zero: calls " + calls + ", tokens " + tokens + ", cost " + cost);
     }
   }
 

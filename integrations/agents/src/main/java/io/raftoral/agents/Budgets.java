@@ -61,8 +61,8 @@ public record Budgets(Prices prices, Budget run, @Nullable TenantBudget tenant) 
       throw new BudgetExceededException(
           String.format(
               Locale.ROOT,
-              "%s has used up its budget for language models, with %s: it took %d calls, %d tokens and %s%s. Raise %s and restart the run, which"
-                  + " goes on from here; or let its code catch this and end without the model",
+              "%s has exhausted its model budget (%s): it used %d calls, %d tokens and %s%s. Raise %s and restart the run, which"
+ + " resumes from this call, or catch this exception in workflow code and finish without the model",
               who, usedUp, spent.calls(), spent.tokens(), spent.cost().toPlainString(), currency, property));
     }
   }

@@ -46,7 +46,7 @@ record DirectoryMediaStore(Path directory) implements MediaStore {
     Path file = file(name);
     try {
       if (Files.size(file) > LargeMedia.MAX_BYTES) {
-        throw new IOException(file + " has more than the " + LargeMedia.MAX_BYTES + " bytes that a medium may have");
+        throw new IOException(file + " exceeds the limit of " + LargeMedia.MAX_BYTES + " bytes for a media object");
       }
       return Optional.of(Files.readAllBytes(file));
     } catch (NoSuchFileException none) {
@@ -64,7 +64,7 @@ record DirectoryMediaStore(Path directory) implements MediaStore {
 
   private Path file(String name) {
     if (!NAME.matcher(name).matches()) {
-      throw new IllegalArgumentException("the name of a medium is its SHA-256 in 64 hexadecimal digits, and not \"" + name + "\"");
+      throw new IllegalArgumentException("a media name must be a SHA-256 hash of 64 hexadecimal digits, but is \"" + name + "\"");
     }
     return directory.resolve(name);
   }

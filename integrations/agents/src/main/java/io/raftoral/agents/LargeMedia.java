@@ -133,7 +133,7 @@ public final class LargeMedia {
    */
   public byte[] get(String reference) {
     if (!isReference(reference)) {
-      throw new IllegalArgumentException("a text of " + reference.length() + " characters is no reference to a medium: ask isReference first");
+      throw new IllegalArgumentException("a string of " + reference.length() + " characters is not a media reference: check isReference first");
     }
     String name = name(reference);
     MediaStore source = store("read");
@@ -141,12 +141,12 @@ public final class LargeMedia {
     try {
       bytes = source.get(name).orElse(null);
     } catch (IOException | RuntimeException failed) {
-      throw new StoreFailedException("medium " + name + " cannot be read from " + store + ": " + failed, failed);
+      throw new StoreFailedException("media object " + name + " cannot be read from " + store + ": " + failed, failed);
     }
     if (bytes == null || !sha256(bytes).equals(name)) {
       throw new MediaException(
-          "medium " + name + (bytes == null ? " is not in " : " has other bytes than it was given in ") + store + ": all nodes need the same"
-              + " store, which keeps media for as long as conversations have them. Put it back, and restart the run",
+          "media object " + name + (bytes == null ? " is not in " : " does not match its hash in ") + store + ": all nodes need the same"
+ + " store, which must retain media while conversations refer to them. Restore the object and restart the run",
           null);
     }
     return bytes;
@@ -205,13 +205,13 @@ public final class LargeMedia {
         return brief;
       } catch (RuntimeException failed) {
         if (fits(outcome)) {
-          LOG.warn("{} stays in the journal, since {} has not taken it", what, store, failed);
+          LOG.warn("{} stays in the journal because it could not be written to {}", what, store, failed);
           break;
         }
         if (attempt == PUTS || failed instanceof MediaException) {
           throw new MediaException(
-              what + " is too large for a journal, and " + store + " has not taken it (" + failed.getMessage() + "). Mend that and restart"
-                  + " the run, which makes this call again",
+              what + " is too large for the journal, and " + store + " could not store it (" + failed.getMessage() + "). Fix the store and restart"
+ + " the run, which repeats this call",
               failed);
         }
         Thread.sleep(PUT_PAUSE);
@@ -251,7 +251,7 @@ public final class LargeMedia {
         return false;
       }
       throw new MediaException(
-          "messages are too large for a journal, and the store has not taken them (" + failed.failureMessage() + "). Mend that and restart the run",
+          "messages are too large for the journal, and the media store could not store them (" + failed.failureMessage() + "). Fix the store and restart the run",
           failed);
     }
   }
@@ -267,21 +267,21 @@ public final class LargeMedia {
       if (!mayGiveUp || !fits(texts)) {
         throw failed;
       }
-      LOG.warn("large parts of messages stay in the run, since {} has not taken them", store, failed);
+      LOG.warn("large parts of messages stay in the run because they could not be written to {}", store, failed);
       return false;
     }
   }
 
   private String put(Content content) {
     if (content.bytes.length > MAX_BYTES) {
-      throw new MediaException("a medium has " + content.bytes.length + " bytes, and may have " + MAX_BYTES + ": give the model a link to it", null);
+      throw new MediaException("a media object has " + content.bytes.length + " bytes, but the limit is " + MAX_BYTES + ": give the model a URL instead", null);
     }
     String reference = content.reference();
     MediaStore target = store("kept");
     try {
       target.put(name(reference), content.bytes);
     } catch (IOException | RuntimeException failed) {
-      throw new StoreFailedException("a medium cannot be put into " + store + ": " + failed, failed);
+      throw new StoreFailedException("a media object cannot be written to " + store + ": " + failed, failed);
     }
     return reference;
   }
@@ -289,12 +289,12 @@ public final class LargeMedia {
   private MediaStore store(String done) {
     if (store == null) {
       throw new MediaException(
-          "a medium cannot be " + done + " without a MediaStore: give all nodes the same, as a bean, by raftoral.ai.media.directory, or by"
+          "a media object cannot be " + done + " without a MediaStore: configure the same store on all nodes, as a bean, with raftoral.ai.media.directory, or with"
               + " ModelCalls.withMedia",
           null);
     }
     if (ModelCalls.areRecorded()) {
-      throw new IllegalStateException("a medium would be " + done + " on every node: do it in a @SideEffect method, or outside of the workflow");
+      throw new IllegalStateException("a media object would be " + done + " on every node: do it in a @SideEffect method, or outside of the workflow");
     }
     return store;
   }

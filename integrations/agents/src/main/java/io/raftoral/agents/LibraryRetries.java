@@ -189,8 +189,8 @@ public final class LibraryRetries {
   private List<@Nullable Object> partsWithoutRetries(Object outer, Object model, Duration timeout) throws ReflectiveOperationException {
     if (!changes(model).isEmpty()) {
       throw new ConfigurationException(
-          "model " + outer.getClass().getName() + " asks by a " + libraryClass(model).getSimpleName() + " that repeats failed requests by itself,"
-              + " beside the durable retries of workflows; within a class of the application that cannot be changed for workflows alone: " + advice);
+          "model " + outer.getClass().getName() + " wraps a " + libraryClass(model).getSimpleName() + " that retries failed requests itself,"
+ + " in addition to the workflow's durable retries; inside an application class this cannot be disabled for workflows only: " + advice);
     }
     if (!clientChanges(model, timeout).isEmpty()) {
       LOG.warn(

@@ -259,7 +259,7 @@ public final class LibraryValues {
       }
       case "enum" -> constant((List<?>) value);
       case "record" -> record((List<?>) value);
-      default -> throw new IllegalStateException("a recorded answer holds a value of an unknown kind, " + kind);
+      default -> throw new IllegalStateException("a recorded response contains a value of an unknown kind, " + kind);
     };
   }
 
@@ -305,8 +305,8 @@ public final class LibraryValues {
 
   private static IllegalStateException gone(String what, @Nullable Throwable cause) {
     return new IllegalStateException(
-        "a recorded answer holds a " + what + ", which the library that reads it has no more, or has in another form: run the nodes with"
-            + " the version that wrote it until the run has ended",
+        "a recorded response contains a " + what + ", which is missing or different in this version of the library: run the nodes with"
+ + " the version that wrote it until the run has ended",
         cause);
   }
 }

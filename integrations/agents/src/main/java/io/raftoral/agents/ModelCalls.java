@@ -165,7 +165,7 @@ public record ModelCalls(RetryPolicy retry, Duration timeout, Budgets budgets, C
     } catch (Exception failed) {
       throw ProviderFailure.of(failed).told(failed);
     }
-    return media.fitted("the answer of model " + answer.model() + " to workflow " + effect.workflowId(), answer, ModelAnswer::change);
+    return media.fitted("the response of model " + answer.model() + " to workflow " + effect.workflowId(), answer, ModelAnswer::change);
   }
 
   private ModelAnswer answered(EffectContext effect, ModelAnswer answer) {
@@ -173,7 +173,7 @@ public record ModelCalls(RetryPolicy retry, Duration timeout, Budgets budgets, C
     try {
       listener.accept(paid);
     } catch (RuntimeException failed) {
-      LOG.warn("an answer of model {} was not counted", answer.model(), failed);
+      LOG.warn("a response of model {} was not counted", answer.model(), failed);
     }
     return paid;
   }

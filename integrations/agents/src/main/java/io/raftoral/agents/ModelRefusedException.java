@@ -10,7 +10,7 @@ public final class ModelRefusedException extends RuntimeException {
    * @param status HTTP's
    */
   public ModelRefusedException(int status, Throwable cause) {
-    super("the provider refuses the request with status " + status + ", and would again: " + cause, cause);
+    super("the provider rejected the request with status " + status + ", which is not retryable: " + cause, cause);
   }
 
   ModelRefusedException(UnusableAnswerException cause) {

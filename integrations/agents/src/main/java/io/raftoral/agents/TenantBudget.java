@@ -111,7 +111,7 @@ public record TenantBudget(Budget budget, Period period, String header, Supplier
       }
       LOG.debug("tenant {} has spent {}", tenant, sum);
     } catch (RaftoralException failed) {
-      LOG.warn("tenant {} has spent {}, which its account does not know", tenant, more, failed);
+      LOG.warn("tenant {} has spent {}, which could not be added to its account", tenant, more, failed);
     }
   }
 }

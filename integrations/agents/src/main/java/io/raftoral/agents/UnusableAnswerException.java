@@ -70,7 +70,7 @@ public final class UnusableAnswerException extends RuntimeException {
               "was cut off with finish reason " + message.finish() + " while it requested tool " + message.tools().getLast().name()
                   + ", so no tool was called. Raise the output token limit or change the prompt, then restart the run");
         }
-        LOG.warn("The answer of model {} was cut off with finish reason {}", answer.displayName(), message.finish());
+        LOG.warn("The response of model {} was cut off with finish reason {}", answer.displayName(), message.finish());
       }
     }
     return answer;

@@ -119,7 +119,7 @@ class BudgetTest {
     budget = new Budget(3, 0, null);
     assertThatThrownBy(() -> cluster.start(agent, "a", "").result())
         .isInstanceOf(WorkflowFailedException.class)
-        .hasMessageContaining("workflow a has used up its budget for language models, with 3 of 3 calls: it took 3 calls, 3300 tokens and 0.00252 EUR")
+        .hasMessageContaining("workflow a has exhausted its model budget (3 of 3 calls): it used 3 calls, 3300 tokens and 0.00252 EUR")
         .hasMessageContaining("Raise raftoral.ai.budget.run and restart the run");
     assertThat(asked).hasValue(3);
     budget = new Budget(0, 0, new BigDecimal("1"));

@@ -126,12 +126,12 @@ class MediaFaultsTest {
   @Test
   void whatFitsNowhereIsNotAskedForAgain() {
     failingPuts.set(Integer.MAX_VALUE);
-    assertThatThrownBy(cluster.start(painter, "p", TOO_LARGE)::result).hasMessageContainingAll("the answer of model m to workflow p", "no space left");
+    assertThatThrownBy(cluster.start(painter, "p", TOO_LARGE)::result).hasMessageContainingAll("the response of model m to workflow p", "no space left");
     assertThat(paid).hasValue(1);
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"is not in", "has other bytes"})
+  @ValueSource(strings = {"is not in", "does not match its hash"})
   void aMediumThatIsGoneOrChangedStopsTheRunUntilItIsBack(String fault) {
     SimulatedRun<String> run = cluster.start(painter, "p", TOO_LARGE);
     cluster.advance(Duration.ofMinutes(1));
@@ -140,7 +140,7 @@ class MediaFaultsTest {
     if (fault.equals("is not in")) {
       stored.clear();
     }
-    assertThatThrownBy(run::result).hasMessageContainingAll(fault, "Put it back, and restart the run");
+    assertThatThrownBy(run::result).hasMessageContainingAll(fault, "Restore the object and restart the run");
     assertThat(reads).hasValue(1);
     stored.putAll(backup);
     cluster.client().restart("p", cluster.client().restartPoint("p"));

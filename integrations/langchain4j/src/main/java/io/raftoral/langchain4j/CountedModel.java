@@ -58,7 +58,7 @@ final class CountedModel implements InvocationHandler {
     }
     if (ModelCalls.areRecorded()) {
       throw new IllegalStateException(
-          "workflow code has asked a model that is only counted, and would do so on every node: take DurableServices.model for it");
+          "workflow code called a model that is metered but not recorded, so every node would repeat the call: use DurableServices.model");
     }
     if (!Workflow.isEffect() || ModelCalls.areCountedByCaller()) {
       return call(plain, method, arguments);

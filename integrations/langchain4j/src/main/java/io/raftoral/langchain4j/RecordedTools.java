@@ -92,7 +92,7 @@ final class RecordedTools implements ToolProvider {
           .stream()
           .filter(each -> each.name().equals(name))
           .findFirst()
-          .orElseThrow(() -> new IllegalStateException("tool " + name + " is not offered any more, and was not called"))
+          .orElseThrow(() -> new IllegalStateException("tool " + name + " is no longer offered, and was not called"))
           .toolExecutor();
     }
   }

@@ -47,7 +47,7 @@ final class ServiceTool implements ToolExecutor {
     for (ToolSpecification each : offered) {
       if (!Boolean.TRUE.equals(each.metadata().get(MARK))) {
         throw new IllegalStateException(
-            "tool " + each.name() + " would run on every node: give its object to DurableServices.builder, or take DurableServices.tools"
+            "tool " + each.name() + " would run on every node: pass its object to DurableServices.builder, or use DurableServices.tools"
                 + " or DurableServices.provider");
       }
     }
@@ -59,9 +59,9 @@ final class ServiceTool implements ToolExecutor {
 
     ElsewhereException(String what) {
       super(
-          what + " of a workflow was called on thread " + Thread.currentThread().getName() + ", where no workflow runs: it would be called on"
-              + " every node, and nothing would be recorded. Let services return their answer itself, do not execute tools concurrently,"
-              + " or put the whole into a @SideEffect method");
+          what + " of a workflow was called on thread " + Thread.currentThread().getName() + ", which is not a workflow thread: it would be called on"
+              + " every node, and nothing would be recorded. Use synchronous return types and do not execute tools concurrently,"
+ + " or move the whole call into a @SideEffect method");
     }
   }
 

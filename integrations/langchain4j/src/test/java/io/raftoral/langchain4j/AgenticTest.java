@@ -148,7 +148,7 @@ class AgenticTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"CARELESS, tool search would run on every node", "ELSEWHERE, where no workflow runs"})
+  @CsvSource({"CARELESS, tool search would run on every node", "ELSEWHERE, which is not a workflow thread"})
   void whatWouldRunOnEveryNodeIsRefused(Order order, String why) {
     try (var careless = SimulatedCluster.of(3).register(Newsroom.class, model, library, order).effectsMayBlock().open()) {
       var run = careless.start(Newsroom::run, "n", "tea");

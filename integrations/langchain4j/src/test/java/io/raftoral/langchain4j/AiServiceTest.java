@@ -195,7 +195,7 @@ class AiServiceTest {
     ChatModel model = OpenAiChatModel.builder().baseUrl(provider.baseUrl()).apiKey("none").modelName("scripted").maxRetries(0).build();
     try (VirtualCluster hasty = SimulatedCluster.of(3).register(Hasty.class, model, shop).effectsMayBlock().open()) {
       SimulatedRun<String> run = hasty.start(Hasty::run, "h", "write to me");
-      assertThatThrownBy(run::result).hasStackTraceContaining("where no workflow runs");
+      assertThatThrownBy(run::result).hasStackTraceContaining("which is not a workflow thread");
     }
     assertThat(provider.requests()).hasSize(1);
   }

@@ -227,7 +227,7 @@ class LargeMediaTest {
   @ParameterizedTest
   @ValueSource(strings = {"large", "own"})
   void withoutAStoreTheRunSaysSoAndNobodyIsAskedAgain(String question) {
-    assertThatThrownBy(() -> talk(DurableServices.DEFAULT, claude, question)).hasMessageContaining("Give all nodes a MediaStore");
+    assertThatThrownBy(() -> talk(DurableServices.DEFAULT, claude, question)).hasMessageContaining("Configure a MediaStore on all nodes");
     assertThat(provider.requests()).hasSize(1);
     assertThat(camera.calls).hasValue(1);
   }

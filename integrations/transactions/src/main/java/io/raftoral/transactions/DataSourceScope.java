@@ -31,7 +31,7 @@ final class DataSourceScope implements TransactionScope {
   public <T extends @Nullable Object, E extends Exception> T inTransaction(TransactionBody<T, E> body) throws SQLException, E {
     if (open.get() != null) {
       throw new IllegalStateException(
-          "this thread is in a transaction already, which another one inside of it could not take part in: end that one first");
+          "this thread is already in a transaction, and nested transactions are not supported: end the current one first");
     }
     Connection connection = dataSource.getConnection();
     Open transaction = new Open(connection, new ArrayList<>());
@@ -103,7 +103,7 @@ final class DataSourceScope implements TransactionScope {
     Open current = open.get();
     if (current == null) {
       throw new IllegalStateException(
-          "thread " + Thread.currentThread().getName() + " is in no transaction of these: use transactions.inTransaction(…) or"
+          "thread " + Thread.currentThread().getName() + " is not in a transaction of this Transactions instance: use transactions.inTransaction(…) or"
               + " once(…), or joining(connection) for a transaction of your own");
     }
     return current;

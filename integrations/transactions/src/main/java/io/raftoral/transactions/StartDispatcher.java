@@ -95,7 +95,7 @@ public final class StartDispatcher implements AutoCloseable {
         }
       } catch (SQLException | RuntimeException failed) {
         if (!failing && !closed) {
-          Transactions.LOG.warn("workflows that transactions have started wait: their table cannot be read, and is tried again", failed);
+          Transactions.LOG.warn("transactional workflow starts are delayed because raftoral_starts cannot be read; retrying", failed);
         }
         failing = true;
         pauseMs = LONGEST_PAUSE_MS;
@@ -145,7 +145,7 @@ public final class StartDispatcher implements AutoCloseable {
         started.add(answer.row());
       } else if (answer.forGood()) {
         Transactions.LOG.warn(
-            "workflow \"{}\" was asked for by a transaction, and the cluster refuses it: {}", answer.row().workflowId(), answer.problem());
+            "workflow \"{}\" was started in a transaction, but the cluster rejected it: {}", answer.row().workflowId(), answer.problem());
         StartTable.fail(connection, answer.row(), answer.problem());
       } else {
         StartTable.postpone(connection, answer.row(), answer.problem(), pause(answer.row()));
@@ -178,7 +178,7 @@ public final class StartDispatcher implements AutoCloseable {
       throw new IllegalStateException("a start could not be sent", failed.getCause());
     } catch (InterruptedException stopped) {
       Thread.currentThread().interrupt();
-      throw new IllegalStateException("closed while starts were sent", stopped);
+      throw new IllegalStateException("closed while workflow starts were being sent", stopped);
     }
   }
 

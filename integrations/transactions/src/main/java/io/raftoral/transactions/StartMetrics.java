@@ -21,13 +21,13 @@ public final class StartMetrics implements MeterBinder {
   @Override
   public void bindTo(MeterRegistry registry) {
     Gauge.builder("raftoral.transactions.starts.waiting", starts, each -> each.counts().waiting())
-        .description("workflows that transactions have started and the cluster does not have yet")
+        .description("Transactional workflow starts not yet accepted by the cluster")
         .register(registry);
     Gauge.builder("raftoral.transactions.starts.failed", starts, each -> each.counts().failed())
-        .description("workflows that transactions have started and the cluster has refused for good")
+        .description("Transactional workflow starts that the cluster rejected permanently")
         .register(registry);
     TimeGauge.builder("raftoral.transactions.starts.oldest", starts, TimeUnit.MILLISECONDS, each -> each.counts().oldest().toMillis())
-        .description("how long the first of those that wait has waited")
+        .description("Age of the oldest pending workflow start")
         .register(registry);
   }
 }

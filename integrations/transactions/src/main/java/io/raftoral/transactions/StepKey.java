@@ -38,7 +38,7 @@ final class StepKey {
     }
     if (key.length() > MAX_LENGTH) {
       throw new ConfigurationException(
-          "the operation key " + operationKey + " takes " + key.length() + " characters, and " + MAX_LENGTH + " at most can be kept");
+          "the operation key " + operationKey + " has " + key.length() + " characters, but at most " + MAX_LENGTH + " can be stored");
     }
     return key.toString();
   }

@@ -96,7 +96,7 @@ final class Tables {
         };
     try (InputStream stream = Tables.class.getResourceAsStream(file)) {
       if (stream == null) {
-        throw new IllegalStateException("the file " + file + " is missing beside " + Tables.class + ": keep it where jars are merged");
+        throw new IllegalStateException("the file " + file + " is missing from the package of " + Tables.class + ": include it when shading jars");
       }
       return new String(stream.readAllBytes(), StandardCharsets.UTF_8);
     } catch (IOException broken) {

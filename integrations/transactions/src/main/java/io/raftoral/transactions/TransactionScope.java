@@ -33,7 +33,7 @@ public interface TransactionScope {
   default <T extends @Nullable Object, E extends Exception> T join(TransactionBody<T, E> statements) throws SQLException, E {
     Connection connection = current();
     if (connection.getAutoCommit()) {
-      throw new IllegalStateException("the statements would commit alone: call setAutoCommit(false) on the connection first");
+      throw new IllegalStateException("the statements would commit outside of a transaction: call setAutoCommit(false) on the connection first");
     }
     return statements.run(connection);
   }
@@ -44,7 +44,7 @@ public interface TransactionScope {
    * @throws ConfigurationException if this scope cannot set the level, which is the default
    */
   default TransactionScope withIsolation(int level) {
-    throw new ConfigurationException("the framework that begins these transactions also sets their isolation: give it there");
+    throw new ConfigurationException("the framework that begins these transactions also sets their isolation level: configure it there");
   }
 
   /** Has something done as soon as the transaction that this thread is in has committed. */

@@ -103,7 +103,7 @@ public final class Transactions extends WorkflowStarts {
   /** Transactions that are run again for so long after a deadlock, a serialization failure or a lost connection. */
   public Transactions withPatience(Duration changed) {
     if (changed.isNegative()) {
-      throw new ConfigurationException("the patience of transactions cannot be negative, but is " + changed);
+      throw new ConfigurationException("patience must not be negative, but is " + changed);
     }
     return new Transactions(database, scope, changed, maxPayloadBytes, outbox, envelopes);
   }
@@ -155,7 +155,7 @@ public final class Transactions extends WorkflowStarts {
     } catch (IllegalStateException outside) {
       throw new IllegalStateException(
           "no side effect runs on thread " + Thread.currentThread().getName() + ", so once(…) has no operation key to commit with: call"
-              + " it in a side effect, on the thread that runs it; inTransaction(…) does without a key",
+              + " it in a side effect, on the thread that runs it; inTransaction(…) needs no key",
           outside);
     }
   }
@@ -165,8 +165,8 @@ public final class Transactions extends WorkflowStarts {
     String name = "effect " + effect.effect() + " of workflow \"" + effect.workflowId() + "\"";
     if (!EffectUses.isFirst(effect, database)) {
       throw new IllegalStateException(
-          name + " has made its transaction: a second one would have the same operation key, and be given the first one's outcome;"
-              + " put both into one, or into two effects");
+          name + " has already run its transaction: a second one would have the same operation key and return the first one's outcome;"
+ + " merge them, or use two side effects");
     }
     String key = StepKey.of(effect.operationKey());
     CodecWait codec = new CodecWait(envelopes, name);
@@ -283,8 +283,8 @@ public final class Transactions extends WorkflowStarts {
     String json = json("the outcome of " + name, type, outcome);
     if (!StepTable.complete(connection, key, envelopes.seal(json))) {
       throw new IllegalStateException(
-          "the transaction of " + name + " had ended before its body: the body went on after a deadlock, or ended it by a statement of"
-              + " its own; what it did since is rolled back");
+          "the transaction of " + name + " ended before its body returned: the body continued after a deadlock, or ended it with its own"
+ + " statement; its later changes were rolled back");
     }
     commit.begin();
     return outcome;
@@ -298,7 +298,7 @@ public final class Transactions extends WorkflowStarts {
     int bytes = json.length() > maxPayloadBytes ? json.length() : json.getBytes(StandardCharsets.UTF_8).length;
     if (bytes > maxPayloadBytes) {
       throw new LimitExceededException(
-          what + " has " + bytes + " bytes, and may have " + maxPayloadBytes + ": keep the rest in rows of your own; nothing was committed");
+          what + " has " + bytes + " bytes, but the limit is " + maxPayloadBytes + ": store large data in your own tables; nothing was committed");
     }
     return json;
   }
@@ -321,7 +321,7 @@ public final class Transactions extends WorkflowStarts {
     String outcome = step.outcome();
     if (outcome == null) {
       throw new IllegalStateException(
-          "the body of " + name + " has ended its transaction itself and then failed, so part of its rows is there: put them right, and"
+          "the body of " + name + " ended its own transaction and then failed, so some of its rows are committed: repair them, and"
               + " delete its row in raftoral_steps to run it again");
     }
     String what = "the recorded outcome of " + name;
@@ -383,7 +383,7 @@ public final class Transactions extends WorkflowStarts {
         try {
           if (connection.getAutoCommit()) {
             throw new IllegalStateException(
-                "the start of workflow \"" + id + "\" would commit alone: call setAutoCommit(false) on its connection first");
+                "the start of workflow \"" + id + "\" would commit outside of a transaction: call setAutoCommit(false) on its connection first");
           }
           StartTable.insert(connection, outbox, type, id, envelopes.seal(input), options, envelopes);
         } catch (SQLException failed) {

@@ -44,7 +44,7 @@ public abstract class WorkflowStarts {
     int bytes = id.getBytes(StandardCharsets.UTF_8).length;
     if (bytes == 0 || bytes > MAX_ID_BYTES) {
       throw new ConfigurationException(
-          "the id of a run has 1 to " + MAX_ID_BYTES + " bytes, and not " + bytes + ": \"" + id + "\" of workflow type " + type);
+          "a workflow ID must have 1 to " + MAX_ID_BYTES + " bytes, but has " + bytes + ": \"" + id + "\" of workflow type " + type);
     }
     record(type, id, inputJson, StartOptions.DEFAULT);
   }
@@ -122,6 +122,6 @@ public abstract class WorkflowStarts {
         ServiceLoader.load(AnnotatedClasses.class, AnnotatedClasses.class.getClassLoader())
             .findFirst()
             .or(() -> ServiceLoader.load(AnnotatedClasses.class).findFirst())
-            .orElseThrow(() -> new ConfigurationException("keep the files of META-INF/services in jars that are merged"));
+            .orElseThrow(() -> new ConfigurationException("keep the META-INF/services files when shading jars"));
   }
 }

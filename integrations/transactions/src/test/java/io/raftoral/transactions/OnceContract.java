@@ -529,7 +529,7 @@ abstract class OnceContract {
                       return pay(connection);
                     }))
         .isInstanceOf(IllegalStateException.class)
-        .hasMessageContaining("had ended before its body");
+        .hasMessageContaining("ended before its body returned");
     assertThat(payments()).isZero();
     book(key);
     assertThat(payments()).isEqualTo(1);
@@ -549,7 +549,7 @@ abstract class OnceContract {
                       throw new IllegalArgumentException("half done");
                     }))
         .hasMessage("half done");
-    assertThatThrownBy(() -> book(key)).isInstanceOf(IllegalStateException.class).hasMessageContaining("put them right");
+    assertThatThrownBy(() -> book(key)).isInstanceOf(IllegalStateException.class).hasMessageContaining("repair them");
     assertThat(payments()).isEqualTo(1);
   }
 
@@ -619,7 +619,7 @@ abstract class OnceContract {
     assertThatThrownBy(
             () -> transactions.inTransaction(connection -> transactions.step(effect(newKey()), Receipt.class, this::pay)))
         .isInstanceOf(IllegalStateException.class)
-        .hasMessageContaining("in a transaction already");
+        .hasMessageContaining("already in a transaction");
     assertThat(payments()).isZero();
   }
 }

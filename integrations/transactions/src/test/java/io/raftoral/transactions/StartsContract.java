@@ -337,7 +337,7 @@ abstract class StartsContract {
   void whatCannotBeAStartFailsInTheTransaction() {
     assertThatThrownBy(() -> transactions.start(DOUBLE, "x", 1))
         .isInstanceOf(IllegalStateException.class)
-        .hasMessageContaining("in no transaction");
+        .hasMessageContaining(" is not in a ");
     assertThatThrownBy(() -> transactions.start(DOUBLE, "", 1)).isInstanceOf(ConfigurationException.class);
     assertThatThrownBy(
             () ->

@@ -141,7 +141,7 @@ public final class QueuedLog extends LegacyAbstractLogger {
     writingSinceNs = System.nanoTime();
     try {
       if (droppedBefore > told) {
-        target.warn("{} lines are missing here: the log did not take them in time", droppedBefore - told);
+        target.warn("{} log lines were dropped because the logging backend was too slow", droppedBefore - told);
         told = droppedBefore;
       }
       if (context != null) {

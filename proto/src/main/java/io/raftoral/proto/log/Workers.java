@@ -39,7 +39,7 @@ public final class Workers extends ThreadPoolExecutor {
   public void execute(Runnable task) {
     if (unfinished.incrementAndGet() - getCorePoolSize() > maxWaiting) {
       unfinished.decrementAndGet();
-      throw new RejectedExecutionException(maxWaiting + " tasks wait already");
+      throw new RejectedExecutionException(maxWaiting + " tasks are already queued");
     }
     super.execute(task);
   }

@@ -109,7 +109,7 @@ class QueuedLogTest {
 
     assertThat(written.lines).hasSize((int) (QueuedLog.MAX_WAITING + 10 - dropped + 2)).startsWith("INFO line 0", "INFO line 1");
     assertThat(written.lines.subList(written.lines.size() - 2, written.lines.size()))
-        .containsExactly("WARN " + dropped + " lines are missing here: the log did not take them in time", "INFO after");
+        .containsExactly("WARN " + dropped + " log lines were dropped because the logging backend was too slow", "INFO after");
   }
 
   @Test

@@ -96,8 +96,8 @@ final class ApplyQueue {
   void task(String what, Runnable action) {
     if (++tasks > MAX_TASKS) {
       throw new DriverException(
-          "group " + group.id() + ": the state machine has done nothing while its role changed " + MAX_TASKS
-              + " times; it hangs");
+          "group " + group.id() + ": the state machine made no progress during " + MAX_TASKS
+              + " role changes; it appears to be hung");
     }
     waiting.add(new Task(what, action));
     submit();

@@ -118,7 +118,7 @@ final class CommandPack {
     }
     if (data[0] != VERSION) {
       throw new IllegalArgumentException(
-          "entry has format version " + data[0] + ", this node knows " + VERSION + " alone; run a newer release");
+          "entry has format version " + data[0] + ", but this node supports only version " + VERSION + "; run a newer release");
     }
     Cursor cursor = new Cursor(data, 1);
     int count = cursor.varint();

@@ -28,7 +28,7 @@ public record DriverConfig(
   /** Refuses what makes no sense. */
   public DriverConfig {
     if (node <= 0) {
-      throw new IllegalArgumentException("a node's id is positive, but this one is " + node);
+      throw new IllegalArgumentException("a node ID must be positive, but is " + node);
     }
     if (tickNanos <= 0 || readTimeoutTicks <= 0 || readRetryTicks <= 0) {
       throw new IllegalArgumentException("times must be positive");
@@ -125,7 +125,7 @@ public record DriverConfig(
       positive("maxApplyLagBytes", maxApplyLagBytes);
       if (maxCommandBytes > maxProposalBytes) {
         throw new IllegalArgumentException(
-            "a command of maxCommandBytes=" + maxCommandBytes + " could never enter maxProposalBytes="
+            "a command of maxCommandBytes=" + maxCommandBytes + " does not fit in maxProposalBytes="
                 + maxProposalBytes);
       }
     }
@@ -198,7 +198,7 @@ public record DriverConfig(
     /** Refuses what lets nothing through. */
     public SnapshotTransfer {
       if (partBytes <= 0 || bytesPerTick <= 0 || retryTicks <= 0 || timeoutTicks <= 0) {
-        throw new IllegalArgumentException("bounds of a snapshot transfer must be positive");
+        throw new IllegalArgumentException("snapshot transfer limits must be positive");
       }
     }
   }

@@ -138,7 +138,7 @@ final class DriverContext {
   /** A listener threw. */
   void threw(Throwable thrown) {
     if (thrownByListeners == null) {
-      thrownByListeners = new DriverException("whoever was told by the driver threw: " + thrown, thrown);
+      thrownByListeners = new DriverException("a driver callback threw: " + thrown, thrown);
     } else if (thrownByListeners.getSuppressed().length < MAX_KEPT) {
       thrownByListeners.addSuppressed(thrown);
     }

@@ -102,7 +102,7 @@ public final class DriverThread implements DriverHost, AutoCloseable {
   /** Starts the loop of {@code driver}, which was made with this host and has all its groups. Once. */
   public void start(RaftDriver driver) {
     if (this.driver != null) {
-      throw new IllegalStateException("the driver of " + name + " was started before");
+      throw new IllegalStateException("the driver of " + name + " has already been started");
     }
     this.driver = driver;
     Thread started = Thread.ofPlatform().name("raftoral-" + name + "-loop").unstarted(() -> run(driver));

@@ -57,7 +57,7 @@ public record GroupConfig(
   public GroupConfig {
     bootstrapVoters = List.copyOf(bootstrapVoters);
     if (snapshotEntries <= 0 || snapshotBytes <= 0 || keepEntries < 0) {
-      throw new IllegalArgumentException("thresholds of compaction must be positive");
+      throw new IllegalArgumentException("compaction thresholds must be positive");
     }
   }
 

@@ -160,7 +160,7 @@ final class GroupHandle implements Group {
   @Override
   public void transferLeadership(long node, long term) {
     if (node <= 0) {
-      throw new IllegalArgumentException("a node's id is positive, but is " + node);
+      throw new IllegalArgumentException("a node ID must be positive, but is " + node);
     }
     if (successor.getAndSet(new Successor(node, term)) == null) {
       driver.inbox.call(

@@ -435,7 +435,7 @@ final class GroupLoop {
     if (receiver == null || !receiver.isOffered(metadata)) {
       throw new DriverException(
           "group " + id + ": the core wants the snapshot at index " + metadata.index()
-              + " installed, which nobody received");
+              + " installed, but it was never received");
     }
     receiver.install(
         applying,

@@ -13,11 +13,11 @@ public record ImageView(SnapshotMetadata metadata, byte[] image) implements Snap
   @Override
   public Part read(byte[] cursor, int maxBytes) {
     if (cursor.length != 0 && cursor.length != Integer.BYTES) {
-      throw new IllegalArgumentException("a cursor of " + cursor.length + " bytes was not made here");
+      throw new IllegalArgumentException("a snapshot cursor of " + cursor.length + " bytes is invalid");
     }
     int from = cursor.length == 0 ? 0 : ByteBuffer.wrap(cursor).getInt();
     if (from < 0 || from > image.length) {
-      throw new IllegalArgumentException("a cursor at " + from + " of " + image.length + " bytes was not made here");
+      throw new IllegalArgumentException("a snapshot cursor at " + from + " of " + image.length + " bytes is out of range");
     }
     int to = Math.min(image.length - from, Math.max(1, maxBytes)) + from;
     byte[] next = to == image.length ? START : ByteBuffer.allocate(Integer.BYTES).putInt(to).array();

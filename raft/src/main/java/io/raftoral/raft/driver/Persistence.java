@@ -115,7 +115,7 @@ final class Persistence implements LogStorage {
       throw new DriverException(
           "group " + group + ": the log begins at index " + log.firstIndex() + ", but the state ends at index "
               + applied.index() + "; entries in between are lost. The state directory is older than the log, or was"
-              + " removed. Restore both from one backup, or empty both while the others work, and this node gets everything from them");
+              + " removed. Restore both from one backup, or empty both while the other nodes are healthy, so that this node catches up from them");
     }
     boolean fits = log.lastIndex() >= applied.index() && log.term(applied.index()) == applied.term();
     // An empty disk may be a new one in the place of one that has voted.

@@ -80,14 +80,14 @@ public final class RaftDriver implements Transport.Receiver {
   public Group open(long group, GroupConfig groupConfig, StateMachine machine) {
     long node = context.node;
     if (started) {
-      throw new IllegalStateException("groups are opened before the driver runs; group " + group + " came too late");
+      throw new IllegalStateException("groups must be opened before the driver starts; group " + group + " was opened too late");
     }
     if (groupConfig.raft().node() != node) {
       throw new IllegalArgumentException(
           "group " + group + " is configured for node " + groupConfig.raft().node() + ", this is node " + node);
     }
     if (group <= 0 || find(group) != null) {
-      throw new IllegalArgumentException("group " + group + " is open already, or not positive");
+      throw new IllegalArgumentException("group " + group + " is already open, or its ID is not positive");
     }
     context.clock.prepare(groupConfig.raft().electionTicks());
     GroupLoop loop = new GroupLoop(group, groupConfig, log.open(group), machine, context);
@@ -495,7 +495,7 @@ public final class RaftDriver implements Transport.Receiver {
     @Override
     public void failed(Throwable cause) {
       context.fail(
-          "writing the log failed, and nothing that this node promised since can be relied upon: " + cause
+          "writing the log failed, so this node can no longer guarantee durability: " + cause
               + ". Check the disk, then start the node again",
           cause);
     }

@@ -151,7 +151,7 @@ public final class MemoryLogStorage implements LogStorage {
   @Override
   public Snapshot snapshot() {
     if (snapshot.metadata().index() == 0) {
-      throw new SnapshotUnavailableException("no snapshot was made yet");
+      throw new SnapshotUnavailableException("no snapshot has been created yet");
     }
     return snapshot;
   }

@@ -22,8 +22,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RaftLog {
   private static final String LOST =
-      ". Its storage has lost what it had acknowledged, or an older copy of it was put back: start this node with an empty directory"
-          + " while the others work, and it gets everything from them";
+      ". Its storage has lost acknowledged entries, or was replaced by an older copy: start this node with an empty directory while the other nodes are healthy, so that it catches up from them";
 
   /** No term: the entry was compacted, or does not exist yet. */
   public static final long UNKNOWN_TERM = -1;
@@ -251,7 +250,7 @@ public final class RaftLog {
       if (index > lastIndex()) {
         throw violations.of(
             index,
-            "this node is told that the entry is committed, and that it acknowledged it, but its log ends at " + lastIndex() + LOST);
+            "the leader reports that this node acknowledged the committed entry, but its log ends at " + lastIndex() + LOST);
       }
       committed = index;
     }

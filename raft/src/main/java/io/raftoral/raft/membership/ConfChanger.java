@@ -150,7 +150,7 @@ public final class ConfChanger {
       for (Change change : changes) {
         long node = change.nodeId();
         if (node < 0) {
-          throw new InvalidChangeException("node ids are positive: " + change);
+          throw new InvalidChangeException("node IDs must be positive: " + change);
         }
         if (node == 0) {
           continue; // Changes nothing: what is left of a change that the applying side has rejected.

@@ -169,7 +169,7 @@ class RaftLogTest {
     assertThat(log.maybeCommit(2, 1)).isFalse();
     assertThat(log.maybeCommit(3, 2)).isTrue();
     assertThatThrownBy(() -> log.commitTo(4))
-        .hasMessageContaining("start this node with an empty directory while the others work")
+        .hasMessageContaining("start this node with an empty directory while the other nodes are healthy")
         .isInstanceOf(RaftInvariantViolation.class)
         .hasMessageContaining("node 1, term 7, index 4")
         .hasMessageContaining("its log ends at 3");

@@ -62,8 +62,8 @@ final class Callers {
     if (before != null && before != me) {
       throw mistaken(
           "thread " + me.getName() + " uses the simulated cluster at " + ApplicationFrames.line() + ", while thread "
-              + before.getName() + " does: its time passes on one thread. Use it on that of the test, and in the bodies of side"
-              + " effects themselves");
+              + before.getName() + " is using it: the simulation is single-threaded. Use it only on the test thread, or directly in side"
+ + " effect bodies");
     }
     try {
       events.run();

@@ -17,7 +17,7 @@ public enum Disaster {
    * A follower that has been away since before the start gets a snapshot, becomes leader, and carries on: the others lose
    * power. Needs three nodes.
    */
-  SNAPSHOT_CATCH_UP(3, "a follower that knows all from a snapshot takes over");
+  SNAPSHOT_CATCH_UP(3, "a follower restored from a snapshot takes over");
 
   private final int nodes;
   private final String words;
@@ -44,9 +44,9 @@ public enum Disaster {
   /** What the leader has done since the step was committed. */
   enum Moment {
     COMMITTED("as soon as this was committed"),
-    NEXT_IS_LOST("when the leader had done what comes next, and nobody had heard of that"),
+    NEXT_IS_LOST("after the leader had executed the next step, but before that was replicated"),
     OUTCOME_IS_LOST(
-        "when the leader had announced the effect that comes next and run it, and nobody had heard how that went");
+        "after the leader had announced and run the next side effect, but before its outcome was replicated");
 
     private final String words;
 

@@ -112,11 +112,11 @@ public final class EveryStep<I, O extends @Nullable Object> {
   public void survives(Disaster disaster) {
     if (cluster.nodes().size() < disaster.nodes()) {
       throw new IllegalArgumentException(
-          "a cluster survives that "
+          "the failure in which "
               + disaster.words()
-              + " if it has "
+              + " requires "
               + disaster.nodes()
-              + " nodes, not "
+              + " nodes, but the cluster has "
               + cluster.nodes().size());
     }
     Session first = open(disaster);
@@ -256,7 +256,7 @@ public final class EveryStep<I, O extends @Nullable Object> {
   }
 
   private String title(String when) {
-    return "workflow " + type.name() + " goes wrong " + when;
+    return "workflow " + type.name() + " misbehaves " + when;
   }
 
   private String failure(String when, RunDescription run) {
@@ -369,7 +369,7 @@ public final class EveryStep<I, O extends @Nullable Object> {
       session.control().kill(leader);
       session.control().restart(away);
       session.await(
-          "a leader that helps n" + away + " up", () -> session.control().active() == witness);
+          "a leader to bring n" + away + " up to date", () -> session.control().active() == witness);
       if (session.snapshotsInstalled() == snapshots) {
         throw new IllegalStateException("n" + away + " caught up without a snapshot");
       }

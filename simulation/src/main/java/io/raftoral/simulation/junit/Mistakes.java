@@ -56,8 +56,8 @@ final class Mistakes {
     String seen =
         isArgument
             ? problem.message()
-            : "at " + problem.line() + " its code came to \"" + problem.actual() + "\" on n" + wrong.node + ", and to \""
-                + problem.expected() + "\" before";
+            : "at " + problem.line() + " its code produced \"" + problem.actual() + "\" on n" + wrong.node + ", but \""
+                + problem.expected() + "\" was recorded";
     WorkflowEngine engine = control.engine(wrong.node);
     RunDescription run = engine == null ? null : engine.views().describe(wrong.workflowId);
     List<String> suspects =
@@ -68,11 +68,11 @@ final class Mistakes {
             .sorted(Comparator.comparing(each -> !each.contains(place(problem.line()))))
             .toList();
     if (deployed && suspects.isEmpty()) {
-      return "workflow " + wrong.workflowId + " began with other code than was deployed: " + problem.message();
+      return "workflow " + wrong.workflowId + " was started with different code than is deployed: " + problem.message();
     }
     return "workflow " + wrong.workflowId + " is not deterministic: "
         + (suspects.isEmpty()
-            ? isArgument ? seen : seen + "; what differs from one call to the next has to come from the workflow's context, or from a side effect"
+            ? isArgument ? seen : seen + "; values that vary between executions must come from the workflow's context, or from a side effect"
             : String.join("\n  ", suspects) + "\n" + seen);
   }
 
@@ -97,8 +97,8 @@ final class Mistakes {
         return known;
       }
     }
-    return "code under test has waited for another thread, in Thread.sleep, on I/O or for a lock: in a simulation only side effects"
-        + " may, if the cluster is built with effectsMayBlock()";
+    return "the code under test blocked on another thread, Thread.sleep, I/O or a lock: in a simulation only side effects"
+ + " may block, and only if the cluster is built with effectsMayBlock()";
   }
 
   private static @Nullable String blocking(WorkflowEngine active) {
@@ -108,9 +108,9 @@ final class Mistakes {
         if (!line.isEmpty()) {
           return thread.activity().kind().equals("effect")
               ? "side effect " + thread.activity().name() + " of workflow " + run.workflowId() + " waits for another thread, at "
-                  + line + ": build the cluster with effectsMayBlock(), or let the test's double answer at once"
+                  + line + ": build the cluster with effectsMayBlock(), or make the test double return immediately"
               : "the code of workflow " + run.workflowId() + " blocks, at " + line + ": wait with the context's sleep, await and"
-                  + " receive, and do what blocks in a side effect";
+                  + " receive, and move blocking calls into a side effect";
         }
       }
     }
@@ -135,7 +135,7 @@ final class Mistakes {
     String endless =
         now.filter(each -> each.until() != null || each.kind().equals("code")).isEmpty()
             ? ""
-            : "; if it goes on for ever, let the test end it, with cancel or a signal, in everyStepOf by withRequestsAfter(…)";
+            : "; if it runs forever, end it from the test with cancel or a signal (in everyStepOf, use withRequestsAfter(…))";
     return now.map(each -> ": it " + each.text()).orElse("") + sent + ignored + endless;
   }
 

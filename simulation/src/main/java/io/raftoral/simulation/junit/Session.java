@@ -320,7 +320,7 @@ final class Session {
 
   /** Runs events, leaping over idle time, until something is so. */
   void await(String what, BooleanSupplier done) {
-    await(() -> what + " did not come", () -> "", done);
+    await(() -> what + " did not occur in time", () -> "", done);
   }
 
   private void await(Supplier<String> what, Supplier<String> why, BooleanSupplier done) {
@@ -636,7 +636,7 @@ final class Session {
       cluster.violated(
           Invariant.I9_JOURNAL,
           node,
-          "a replica of " + workflowId + " that goes on",
+          "an unblocked replica of " + workflowId,
           problem.message());
     }
   }

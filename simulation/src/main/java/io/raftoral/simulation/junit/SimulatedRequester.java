@@ -53,7 +53,7 @@ final class SimulatedRequester implements Requester {
               List.of(actsFor(replicas.workflowId()).views().replica(replicas.workflowId())));
       default ->
           throw new UnsupportedOperationException(
-              "operators' requests are not simulated; SimulatedCluster itself says who leads, and who is up");
+              "operator requests are not simulated; use SimulatedCluster to find the leader and the running nodes");
     };
   }
 
@@ -99,7 +99,7 @@ final class SimulatedRequester implements Requester {
         if (wait instanceof Request.AwaitEnd end) {
           session.awaitEnd(end.workflowId(), over);
         } else {
-          session.await("what the client waits for", over);
+          session.await("the client's response", over);
         }
       } else {
         session.awaitUntil(untilMs, () -> future.isDone() || session.control().active() != node);

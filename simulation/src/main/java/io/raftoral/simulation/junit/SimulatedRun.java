@@ -30,17 +30,17 @@ public interface SimulatedRun<O extends @Nullable Object> {
 
   /** Signals the run, with null for no value. Returns when the signal waits in the run's inbox. */
   default void signal(String signal, @Nullable Object value) {
-    throw new UnsupportedOperationException("this run takes no signal " + signal);
+    throw new UnsupportedOperationException("this run does not accept signal " + signal);
   }
 
   /** Updates the run, and returns its answer. */
   default <R extends @Nullable Object> R update(String update, Class<R> resultClass, @Nullable Object value) {
-    throw new UnsupportedOperationException("this run takes no update " + update);
+    throw new UnsupportedOperationException("this run does not accept update " + update);
   }
 
   /** Queries the run, or one of its variables. */
   default <R extends @Nullable Object> R query(String query, Class<R> resultClass) {
-    throw new UnsupportedOperationException("this run answers no query " + query);
+    throw new UnsupportedOperationException("this run does not support query " + query);
   }
 
   /** Cancels the run: its code gets an exception where it waits, and may compensate. */

@@ -138,7 +138,7 @@ public class VirtualCluster implements AutoCloseable {
       ending.end();
       if (!ending.deaths().left().isEmpty()) {
         throw new AssertionError(
-            "the leader was to die at an effect that no workflow came to: "
+            "the leader was set to crash at a side effect that no workflow reached: "
                 + ending.deaths().left());
       }
     }
@@ -320,7 +320,7 @@ public class VirtualCluster implements AutoCloseable {
   /** The node that acts for a workflow; lets time pass until there is one. */
   int actsFor(String id) {
     Session session = session();
-    session.await("a node that acts for " + id, () -> session.control().actsFor(id) != 0);
+    session.await("an owner for " + id, () -> session.control().actsFor(id) != 0);
     return session.control().actsFor(id);
   }
 

@@ -115,7 +115,7 @@ class DeployTest {
       }
     })
         .isInstanceOf(AssertionError.class)
-        .hasMessageContaining("workflow r began with other code than was deployed")
+        .hasMessageContaining("workflow r was started with different code than is deployed")
         .hasMessageContaining("DeployTest.java")
         .hasMessageContaining("changed(");
   }

@@ -187,7 +187,7 @@ class MarkerRolloutTest {
                   cluster.rollBack();
                 }
               })
-          .hasMessageContaining("began with other code than was deployed")
+          .hasMessageContaining("was started with different code than is deployed")
           .hasMessageContaining("version of fee")
           .hasMessageContaining(older.equals(marked) ? "version(\"fee\", 2)" : "changed(\"fee\")");
     }

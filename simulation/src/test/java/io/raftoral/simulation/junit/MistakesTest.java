@@ -226,7 +226,7 @@ class MistakesTest {
       cluster.advance(Duration.ofDays(100));
       assertThat(new Mistakes(cluster.session().control(), List.of(endless)).unfinished("w"))
           .startsWith(": it waits for a condition, since 2026-04-01")
-          .endsWith("; if it goes on for ever, let the test end it, with cancel or a signal, in everyStepOf by withRequestsAfter(…)");
+          .endsWith("; if it runs forever, end it from the test with cancel or a signal (in everyStepOf, use withRequestsAfter(…))");
     }
   }
 }

@@ -201,7 +201,7 @@ class SimulatedClusterTest {
   void workflowThatForgetsTheUnknownOutcomeIsFoundOutWithThePosition() {
     assertThatThrownBy(() -> cluster.assertSurvivesCrashAtEveryStep(careless, "news"))
         .isInstanceOf(AssertionError.class)
-        .hasMessageContaining("workflow careless goes wrong when the leader dies at position")
+        .hasMessageContaining("workflow careless misbehaves when the leader dies at position")
         .hasMessageContaining("expected: COMPLETED \"posted news\"")
         .hasMessageContaining("OutcomeUnknownException");
   }
@@ -210,7 +210,7 @@ class SimulatedClusterTest {
   void workflowThatForgetsTheUnknownOutcomeIsFoundOutWhenAllNodesDieAtOnce() {
     assertThatThrownBy(() -> cluster.everyStepOf(careless, "news", "x").survives(Disaster.COLD_RESTART))
         .isInstanceOf(AssertionError.class)
-        .hasMessageContaining("workflow careless goes wrong when all nodes die at once at position 0 (its start)")
+        .hasMessageContaining("workflow careless misbehaves when all nodes die at once at position 0 (its start)")
         .hasMessageContaining("OutcomeUnknownException");
   }
 
@@ -219,7 +219,7 @@ class SimulatedClusterTest {
     SimulatedCluster one = SimulatedCluster.of(1).register(reminder).build();
     assertThatThrownBy(() -> one.everyStepOf(reminder, "r", "milk").survives(Disaster.LEADER_CRASH))
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessage("a cluster survives that the leader dies if it has 3 nodes, not 1");
+        .hasMessage("the failure in which the leader dies requires 3 nodes, but the cluster has 1");
   }
 
   @Test

@@ -109,7 +109,7 @@ public final class GroupCommitLog implements LogStore {
     }
     StoredGroupLog log = new StoredGroupLog(backend.stored(), where, group, tailCacheBytes, (value, index) -> {});
     if (groups.putIfAbsent(group, log) != null) {
-      throw new IllegalStateException("group " + group + " was opened before");
+      throw new IllegalStateException("group " + group + " is already open");
     }
     return log;
   }
@@ -225,7 +225,7 @@ public final class GroupCommitLog implements LogStore {
       }
     } catch (RuntimeException | Error e) {
       // The caller's listener threw an exception: its view of the log and ours may differ from here on.
-      LOGGER.error("log store {}: the receiver of an answer failed; nothing more will be acknowledged", where, e);
+      LOGGER.error("log store {}: a completion callback failed; no further writes will be acknowledged", where, e);
       fail(e);
     }
   }

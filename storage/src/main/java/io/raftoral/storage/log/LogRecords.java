@@ -260,7 +260,7 @@ public final class LogRecords {
       }
       throw damaged(where, Family.LOG, key, "it has the unknown kind " + kind);
     } catch (BufferUnderflowException | IndexOutOfBoundsException e) {
-      throw damaged(where, Family.LOG, key, "it ends too early");
+      throw damaged(where, Family.LOG, key, "it is truncated");
     }
   }
 
@@ -269,7 +269,7 @@ public final class LogRecords {
     byte[] key = entryKey(group, index);
     ByteBuffer in = open(where, Family.LOG, key, value, VERSION);
     if (in.remaining() < ENTRY_HEADER_BYTES - 1) {
-      throw damaged(where, Family.LOG, key, "it ends too early");
+      throw damaged(where, Family.LOG, key, "it is truncated");
     }
     in.get();
     return in.getLong();
@@ -340,7 +340,7 @@ public final class LogRecords {
       }
       return record;
     } catch (BufferUnderflowException e) {
-      throw damaged(where, Family.META, key, "it ends too early");
+      throw damaged(where, Family.META, key, "it is truncated");
     }
   }
 
@@ -356,8 +356,8 @@ public final class LogRecords {
     if (value[0] < 1 || value[0] > newest) {
       throw new StorageException(
           StorageException.Kind.NEWER_FORMAT,
-          "log store " + where + " has format version " + value[0] + ", this software knows versions up to " + newest
-              + "; start the newer version of the software that wrote it");
+          "log store " + where + " has format version " + value[0] + ", but this release supports versions up to " + newest
+              + "; run the newer release that wrote it");
     }
     return ByteBuffer.wrap(value).limit(length).position(1);
   }
@@ -374,7 +374,7 @@ public final class LogRecords {
   static StorageException damaged(String where, String what) {
     return new StorageException(
         StorageException.Kind.DAMAGED,
-        "log store " + where + " is damaged: " + what + ". The node must not vote or answer from it. Keep the directory"
+        "log store " + where + " is damaged: " + what + ". The node must not vote or serve requests from it. Keep the directory"
             + " for examination, remove this node from the cluster, and let it join again with an empty data directory;"
             + " check the disk");
   }

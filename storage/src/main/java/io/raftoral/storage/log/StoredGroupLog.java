@@ -325,12 +325,12 @@ final class StoredGroupLog implements GroupLog {
     long expected = entries.isEmpty() ? 0 : entries.getFirst().index();
     if (!entries.isEmpty() && (expected < first || expected > end + 1)) {
       throw new IllegalArgumentException(
-          "entry " + expected + " of group " + group + " does not fit to the log of entries " + first + " to " + end);
+          "entry " + expected + " of group " + group + " is not contiguous with log entries " + first + " to " + end);
     }
     for (Entry entry : entries) {
       if (entry.index() != expected++) {
         throw new IllegalArgumentException(
-            "entry " + entry.index() + " of group " + group + " stands where " + (expected - 1) + " is due");
+            "entry " + entry.index() + " of group " + group + " was found where " + (expected - 1) + " was expected");
       }
     }
     if (!entries.isEmpty()) {

@@ -41,7 +41,7 @@ final class FileReplacement implements StateStore.Replacement {
     try {
       this.range = IncomingRange.create(state, from, to);
     } catch (IOException e) {
-      throw StorageException.of(name, "cannot make room for new content in " + IncomingRange.parent(state), e);
+      throw StorageException.of(name, "cannot prepare the incoming snapshot in " + IncomingRange.parent(state), e);
     }
     this.options = rocks.tuning().forIncomingFiles();
   }
@@ -65,7 +65,7 @@ final class FileReplacement implements StateStore.Replacement {
         finishFile();
       }
     } catch (RocksDBException e) {
-      throw RocksErrors.translate(name, "cannot write new content to " + range, e);
+      throw RocksErrors.translate(name, "cannot write the incoming snapshot to " + range, e);
     }
   }
 
@@ -77,7 +77,7 @@ final class FileReplacement implements StateStore.Replacement {
         // Also makes the file durable.
         current.finish();
       } catch (RocksDBException e) {
-        throw RocksErrors.translate(name, "cannot write new content to " + range, e);
+        throw RocksErrors.translate(name, "cannot write the incoming snapshot to " + range, e);
       }
     }
   }
@@ -98,9 +98,9 @@ final class FileReplacement implements StateStore.Replacement {
       range.decide();
       return range;
     } catch (RocksDBException e) {
-      throw RocksErrors.translate(name, "cannot complete new content in " + range, e);
+      throw RocksErrors.translate(name, "cannot finish the incoming snapshot in " + range, e);
     } catch (IOException e) {
-      throw StorageException.of(name, "cannot complete new content in " + range, e);
+      throw StorageException.of(name, "cannot finish the incoming snapshot in " + range, e);
     }
   }
 
@@ -120,7 +120,7 @@ final class FileReplacement implements StateStore.Replacement {
       rocks.replaceRange(range.from(), range.to(), range.offer());
       range.delete();
     } catch (IOException e) {
-      throw StorageException.of(name, "cannot install new content from " + range, e);
+      throw StorageException.of(name, "cannot install the incoming snapshot from " + range, e);
     }
   }
 

@@ -84,7 +84,7 @@ final class IncomingRange {
     }
     if (!lines.getFirst().equals(MAGIC)) {
       throw new StorageException(
-          Kind.NEWER_FORMAT, note + " is not of a format that is known here; start the newer version of the software");
+          Kind.NEWER_FORMAT, note + " has an unsupported format; run the newer release that wrote it");
     }
     byte[] from = HexFormat.of().parseHex(lines.get(1).substring("from ".length()));
     byte[] to = HexFormat.of().parseHex(lines.get(2).substring("to ".length()));
@@ -92,7 +92,7 @@ final class IncomingRange {
       List<String> words = List.of(line.split(" ", 3));
       Path file = directory.resolve(words.get(2));
       if (!Files.isRegularFile(file) || Files.size(file) != Long.parseLong(words.get(1))) {
-        throw damaged(file, "it is missing, or cut off, although it was complete when its installation began");
+        throw damaged(file, "it is missing or truncated, although it was complete when its installation began");
       }
     }
     return new IncomingRange(directory, from, to);
@@ -102,7 +102,7 @@ final class IncomingRange {
     return new StorageException(
         Kind.DAMAGED,
         file + " is damaged: " + what
-            + "; check the disk, and let the node join its cluster again with an empty data directory");
+            + "; check the disk, and let the node rejoin its cluster with an empty data directory");
   }
 
   byte[] from() {

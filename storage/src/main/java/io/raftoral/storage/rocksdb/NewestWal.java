@@ -59,7 +59,7 @@ final class NewestWal extends AbstractEventListener {
         noted = newest;
       }
     } catch (IOException e) {
-      throw StorageException.of(store, "cannot note its newest write-ahead log in " + note(directory), e);
+      throw StorageException.of(store, "cannot record its newest write-ahead log in " + note(directory), e);
     }
   }
 
@@ -73,11 +73,11 @@ final class NewestWal extends AbstractEventListener {
       String body = ChecksummedText.read(note);
       String number = body.substring(Math.min(body.length(), MAGIC.length())).strip();
       if (!body.startsWith(MAGIC) || !number.matches("\\d{1,18}")) {
-        throw StorageException.damaged(store, note + " is not what was written");
+        throw StorageException.damaged(store, note + " is corrupt");
       }
       if (newest(directory) < Long.parseLong(number)) {
         Path missing = directory.resolve(String.format(Locale.ROOT, "%06d", Long.parseLong(number)) + SUFFIX);
-        throw StorageException.damaged(store, missing + " is missing, and with it what this node promised last");
+        throw StorageException.damaged(store, missing + " is missing, including this node's latest votes and acknowledged entries");
       }
     } catch (IOException e) {
       throw StorageException.of(store, "cannot look for its write-ahead logs", e);

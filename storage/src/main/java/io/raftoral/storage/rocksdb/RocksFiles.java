@@ -67,7 +67,7 @@ final class RocksFiles {
       throw unreadable(e);
     }
     if (unreadable) {
-      throw damaged("its list of tables in " + directory + " has a record of a kind that such a list never has");
+      throw damaged("its RocksDB manifest in " + directory + " has a record of an invalid type");
     }
   }
 
@@ -147,6 +147,6 @@ final class RocksFiles {
   private StorageException damaged(String what) {
     return new StorageException(
         Kind.DAMAGED,
-        store + " is damaged: " + what + ". Put the files back, or let the node join its cluster again with an empty data directory");
+        store + " is damaged: " + what + ". Restore the files, or let the node rejoin its cluster with an empty data directory");
   }
 }

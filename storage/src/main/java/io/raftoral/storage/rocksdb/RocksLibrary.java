@@ -34,7 +34,7 @@ final class RocksLibrary {
           StorageException.Kind.IO,
           "RocksDB's native library cannot be loaded: " + (e.getCause() == null ? e : e.getCause())
               + "; it is unpacked into the temporary directory, " + System.getProperty("java.io.tmpdir")
-              + ", which has to let this process write and execute files: mount one there, or name another with -Djava.io.tmpdir=DIR",
+              + ", which must be writable and allow execution: mount such a file system there, or choose another directory with -Djava.io.tmpdir=DIR",
           e);
     }
   }

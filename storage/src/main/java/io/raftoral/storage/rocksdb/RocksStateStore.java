@@ -84,7 +84,7 @@ public final class RocksStateStore extends TableStateStore {
       ready = true;
       return new RocksStateStore(rocks, disk.apply(rocks), directory, name);
     } catch (IOException e) {
-      throw StorageException.of(name, "cannot look for new content in " + IncomingRange.parent(directory), e);
+      throw StorageException.of(name, "cannot check for an incoming snapshot in " + IncomingRange.parent(directory), e);
     } finally {
       if (!ready) {
         rocks.close();

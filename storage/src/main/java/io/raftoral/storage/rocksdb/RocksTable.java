@@ -245,7 +245,7 @@ final class RocksTable implements Table {
    */
   void replaceRange(byte[] from, byte[] to, IncomingRange.Offer offer) {
     if (lock.getReadHoldCount() > 0) {
-      throw new IllegalStateException(store + " cannot be changed by a visitor that walks over it");
+      throw new IllegalStateException(store + " cannot be modified during iteration");
     }
     lock.writeLock().lock();
     try (IngestExternalFileOptions options =
@@ -264,7 +264,7 @@ final class RocksTable implements Table {
         db.ingestExternalFile(state, offer.files(), options);
       }
     } catch (RocksDBException e) {
-      throw RocksErrors.translate(store, "cannot take over new content", e);
+      throw RocksErrors.translate(store, "cannot ingest the incoming snapshot", e);
     } finally {
       lock.writeLock().unlock();
     }
@@ -319,7 +319,7 @@ final class RocksTable implements Table {
     try {
       return db.getLongProperty(handle(family), name);
     } catch (RocksDBException e) {
-      throw RocksErrors.translate(store, "cannot be asked for " + name, e);
+      throw RocksErrors.translate(store, "cannot report property " + name, e);
     } finally {
       leave();
     }
@@ -328,7 +328,7 @@ final class RocksTable implements Table {
   /** Hands {@code visitor} the names of the files that it consists of, none of which is removed meanwhile. */
   void visitFiles(Consumer<List<String>> visitor) {
     run(
-        "cannot be asked for its files",
+        "cannot list its files",
         () -> {
           db.disableFileDeletions();
           try {
@@ -349,7 +349,7 @@ final class RocksTable implements Table {
 
   /** Reads every block of every file and compares it with its checksum. */
   void verifyChecksums() {
-    run("does not hold what was written", () -> db.verifyChecksum());
+    run("failed checksum verification", () -> db.verifyChecksum());
   }
 
   /** Writes the in-memory tables of a family to files. */
@@ -367,7 +367,7 @@ final class RocksTable implements Table {
   @Override
   public void close() {
     if (lock.getReadHoldCount() > 0) {
-      throw new IllegalStateException(store + " cannot be closed by a visitor that walks over it");
+      throw new IllegalStateException(store + " cannot be closed during iteration");
     }
     closed = true;
     lock.writeLock().lock();

@@ -147,7 +147,7 @@ final class RocksTuning implements AutoCloseable {
     properties.setProperty("track_and_verify_wals_in_manifest", "true");
     DBOptions made = DBOptions.getDBOptionsFromProps(properties);
     if (made == null) {
-      throw new IllegalStateException("RocksDB does not know its own options " + properties);
+      throw new IllegalStateException("RocksDB rejected the options " + properties);
     }
     return made;
   }
@@ -218,7 +218,7 @@ final class RocksTuning implements AutoCloseable {
         "rocksdb.FixedPrefix." + ORDERED_PREFIX_BYTES);
     ColumnFamilyOptions made = ColumnFamilyOptions.getColumnFamilyOptionsFromProps(properties);
     if (made == null) {
-      throw new IllegalStateException("RocksDB does not know its own options " + properties);
+      throw new IllegalStateException("RocksDB rejected the options " + properties);
     }
     return made;
   }

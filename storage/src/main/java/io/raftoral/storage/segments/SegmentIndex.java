@@ -213,7 +213,7 @@ final class SegmentIndex implements StoredLogs {
     return new StorageException(
         StorageException.Kind.DAMAGED,
         store + " is damaged: entry " + index + " of group " + group.number
-            + " is not where its write-ahead log had it. Let the node join its cluster again with an empty data directory");
+            + " is not where its write-ahead log had it. Let the node rejoin its cluster with an empty data directory");
   }
 
   private void requireOpen() {

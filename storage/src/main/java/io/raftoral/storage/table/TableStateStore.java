@@ -54,15 +54,15 @@ public class TableStateStore implements StateStore {
     if (stored == null) {
       throw new StorageException(
           StorageException.Kind.DAMAGED,
-          store + " is damaged: the record of its format version is missing; let the node join its cluster again with an"
+          store + " is damaged: the record of its format version is missing; let the node rejoin its cluster with an"
               + " empty data directory");
     }
     byte[] version = open(store, FORMAT, stored);
     if (version.length != 1 || version[0] != VERSION) {
       throw new StorageException(
           StorageException.Kind.NEWER_FORMAT,
-          store + " has format version " + (version.length == 0 ? 0 : version[0]) + ", this software knows version "
-              + VERSION + "; start the newer version of the software that wrote it");
+          store + " has format version " + (version.length == 0 ? 0 : version[0]) + ", but this release supports version "
+              + VERSION + "; run the newer release that wrote it");
     }
   }
 
@@ -71,8 +71,7 @@ public class TableStateStore implements StateStore {
       throw new StorageException(
           StorageException.Kind.DAMAGED,
           store + " is damaged: the record " + HexFormat.of().formatHex(key)
-              + " does not match its checksum; keep the directory for examination, check disk and memory, and let the node"
-              + " join its cluster again with an empty data directory");
+              + " does not match its checksum; keep the directory for examination, check disk and memory, and let the node rejoin its cluster with an empty data directory");
     }
     return Arrays.copyOf(stored, stored.length - RawBatch.CHECKSUM_BYTES);
   }
@@ -191,7 +190,7 @@ public class TableStateStore implements StateStore {
     if (before != null) {
       StorageException.Kind kind = before instanceof StorageException e ? e.kind() : StorageException.Kind.IO;
       throw new StorageException(
-          kind, name + " takes nothing more since an earlier write failed: " + before.getMessage(), before);
+          kind, name + " rejects writes because an earlier write failed: " + before.getMessage(), before);
     }
     try {
       work.run();
@@ -241,7 +240,7 @@ public class TableStateStore implements StateStore {
       throw new IllegalArgumentException("a key is outside of the range that is replaced");
     }
     if (last != null && Arrays.compareUnsigned(key, last) <= 0) {
-      throw new IllegalArgumentException("a key does not come after the one before it");
+      throw new IllegalArgumentException("keys must be in strictly ascending order");
     }
   }
 

@@ -114,7 +114,7 @@ final class SegmentFiles {
     String body = ChecksummedText.body(new String(directory.read(NOTE, MAX_NOTE_BYTES), StandardCharsets.UTF_8));
     String count = body.substring(Math.min(body.length(), MAGIC.length())).strip();
     if (!body.startsWith(MAGIC) || !count.matches("\\d{1,6}")) {
-      throw damaged(path(NOTE) + " is not what was written");
+      throw damaged(path(NOTE) + " is corrupt");
     }
     for (int index = 0; index < Integer.parseInt(count); index++) {
       if (!directory.exists(file(index))) {
@@ -131,7 +131,7 @@ final class SegmentFiles {
     for (int index = 0; index < count; index++) {
       Segment.Content head = new Segment.Content(directory.read(file(index), Segment.HEADER_BYTES));
       if (!head.hasHeader()) {
-        throw damaged("the head of " + path(file(index)) + " is not what was written");
+        throw damaged("the header of " + path(file(index)) + " is corrupt");
       }
       found.add(new Found(file(index), head.number(), head.first()));
     }
@@ -206,7 +206,7 @@ final class SegmentFiles {
   private StorageException unreadable(Found segment, Segment.Extent extent) {
     return damaged(
         "the record at byte " + extent.bytes() + " of " + path(segment.file())
-            + " is not what was written, and it was acknowledged");
+            + " is corrupt, and had been acknowledged");
   }
 
   /** Reads all records of a segment. */
@@ -224,7 +224,7 @@ final class SegmentFiles {
   }
 
   private StorageException missing(String file) {
-    return damaged(path(file) + " is missing, and with it what this node promised last");
+    return damaged(path(file) + " is missing, including this node's latest votes and acknowledged entries");
   }
 
   private StorageException damaged(String what) {

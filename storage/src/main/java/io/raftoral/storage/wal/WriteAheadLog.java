@@ -202,7 +202,7 @@ public final class WriteAheadLog implements AutoCloseable {
         return candidate;
       }
     }
-    throw new IllegalStateException("segment " + segment + " was let go of, or the log is closed");
+    throw new IllegalStateException("segment " + segment + " was released, or the log is closed");
   }
 
   /** How many files can be begun before one has to be {@linkplain #release released}. Any thread. */
@@ -244,7 +244,7 @@ public final class WriteAheadLog implements AutoCloseable {
   /** After a failure nothing may succeed: the pages that it was about may be lost, and look as if they were written. */
   private void begin() throws IOException {
     if (unfinished) {
-      throw new IOException("an earlier write or sync failed, so this log has to be opened anew");
+      throw new IOException("an earlier write or sync failed, so this log must be reopened");
     }
     unfinished = true;
   }
@@ -277,7 +277,7 @@ public final class WriteAheadLog implements AutoCloseable {
       failure =
           cause instanceof RuntimeException known
               ? known
-              : new IllegalStateException("what is in the log cannot be stored elsewhere: " + cause, cause);
+              : new IllegalStateException("the write-ahead log cannot be flushed to the backing store: " + cause, cause);
     }
     notifyAll();
   }

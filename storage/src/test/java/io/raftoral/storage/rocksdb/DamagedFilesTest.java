@@ -361,7 +361,7 @@ class DamagedFilesTest {
 
     assertThatThrownBy(() -> RocksStateStore.open(state, STATE_BUFFER_BYTES))
         .isInstanceOfSatisfying(StorageException.class, e -> assertThat(e.kind()).isEqualTo(Kind.DAMAGED))
-        .hasMessageContaining("list of tables")
+        .hasMessageContaining("RocksDB manifest")
         .hasMessageContaining(state.toString());
   }
 

@@ -55,8 +55,8 @@ class StateStoreFaultsTest {
     put(store, "a", new byte[1]);
     syncsFail[0] = true;
     assertThatThrownBy(store::flush).hasMessageContaining("Input/output error");
-    assertThatThrownBy(store::flush).hasMessageContaining("takes nothing more");
-    assertThatThrownBy(() -> put(store, "b", new byte[1])).hasMessageContaining("takes nothing more");
+    assertThatThrownBy(store::flush).hasMessageContaining("rejects writes");
+    assertThatThrownBy(() -> put(store, "b", new byte[1])).hasMessageContaining("rejects writes");
     assertThatThrownBy(store::close).isInstanceOf(StorageException.class);
     RocksStateStore again = RocksStateStore.open(temporary.resolve("state"));
     assertThat(again.get("b".getBytes(UTF_8))).isNull();
@@ -108,7 +108,7 @@ class StateStoreFaultsTest {
                       return true;
                     }))
         .isInstanceOf(IllegalStateException.class)
-        .hasMessageContaining("visitor");
+        .hasMessageContaining("during iteration");
     store.abandon();
   }
 

@@ -217,17 +217,17 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
       HttpAnswer answer = handler.handle(request);
       send(ctx, answer, sink, chunks, request.method().equals("HEAD"));
     } catch (IOException gone) {
-      LOG.debug("An answer to {} ends early", request.from(), gone);
+      LOG.debug("The response to {} ended early", request.from(), gone);
       cut(ctx);
     } catch (RuntimeException | Error e) {
-      LOG.error("{} {} cannot be answered", request.method(), request.path(), e);
+      LOG.error("{} {} failed", request.method(), request.path(), e);
       ctx.executor()
           .execute(
               () ->
                   refuse(
                       ctx,
                       HttpResponseStatus.INTERNAL_SERVER_ERROR,
-                      "this failed; see the server's log"));
+                      "internal error; see the server's log"));
     }
   }
 
@@ -260,7 +260,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
             streamed.writer().write(sink);
           }
         } catch (RuntimeException e) {
-          throw new IOException("the body of an answer could not be made", e);
+          throw new IOException("the response body could not be generated", e);
         }
       }
     }
@@ -286,7 +286,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
     try {
       channel.config().setOption(ChannelOption.SO_LINGER, resets ? 0 : -1);
     } catch (ChannelException closed) {
-      LOG.debug("A client has gone before its answer", closed);
+      LOG.debug("A client disconnected before its response was sent", closed);
     }
   }
 
@@ -335,12 +335,12 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
         }
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
-        throw new InterruptedIOException("the answer was interrupted");
+        throw new InterruptedIOException("the response was interrupted");
       } finally {
         lock.unlock();
       }
       if (!channel.isActive()) {
-        throw new IOException("the client is gone");
+        throw new IOException("the client has disconnected");
       }
     }
 

@@ -203,7 +203,7 @@ public final class HttpServer implements AutoCloseable {
     /** The content type with which every TLS connection begins (RFC 8446, 5.1). */
     private static final byte HANDSHAKE_RECORD = 0x16;
 
-    private static final String TEXT = "This port speaks TLS: write https:// in place of http://\n";
+    private static final String TEXT = "This port requires TLS: use https:// instead of http://\n";
 
     private static final byte[] ANSWER =
         ("HTTP/1.1 400 Bad Request\r\nContent-Type: text/plain\r\nContent-Length: "

@@ -166,7 +166,7 @@ public final class TlsContext {
       }
       current = next;
       unusable = "";
-      LOG.info("{}: new certificates are in force for new connections", shown());
+      LOG.info("{}: the reloaded certificates apply to new connections", shown());
       return true;
     } finally {
       lock.unlock();
@@ -222,7 +222,7 @@ public final class TlsContext {
       x509.checkValidity();
       return CertificateIdentity.of(x509);
     } catch (SSLPeerUnverifiedException e) {
-      throw new CertificateProblemException("no certificate was shown", e);
+      throw new CertificateProblemException("no certificate was presented", e);
     } catch (CertificateException e) {
       throw new CertificateProblemException("the certificate is not valid now: " + e.getMessage(), e);
     }

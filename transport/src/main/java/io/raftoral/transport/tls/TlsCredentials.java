@@ -189,7 +189,7 @@ record TlsCredentials(
           e.getCause() instanceof CertificateExpiredException
               ? parts.chainName() + " has expired, on " + parts.chain().getFirst().getNotAfter().toInstant()
                   + ": replace it"
-              : parts.chainName() + " is not vouched for by " + parts.authoritiesName() + ": " + e.getMessage(),
+              : parts.chainName() + " is not trusted by " + parts.authoritiesName() + ": " + e.getMessage(),
           e);
     } catch (GeneralSecurityException e) {
       throw new CertificateProblemException(parts.authoritiesName() + " cannot be used: " + e.getMessage(), e);

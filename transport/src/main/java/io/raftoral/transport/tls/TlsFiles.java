@@ -121,7 +121,7 @@ public record TlsFiles(Path authority, Path certificate, Path key) {
       try {
         blocks.add(new Block(matcher.group(1), Base64.getMimeDecoder().decode(matcher.group(2))));
       } catch (IllegalArgumentException e) {
-        throw new CertificateProblemException(file + ": " + matcher.group(1) + " is no valid base 64", e);
+        throw new CertificateProblemException(file + ": " + matcher.group(1) + " is not valid Base64", e);
       }
     }
     return blocks;

@@ -40,13 +40,13 @@ public record TlsKeyStores(
         authorities = List.of(chain.getLast());
       }
       if (authorities.isEmpty()) {
-        throw new CertificateProblemException("the key stores have no certificate of an authority that is to be trusted");
+        throw new CertificateProblemException("the key stores contain no trusted CA certificate");
       }
       if (chain.size() > 1 && authorities.contains(chain.getLast())) {
         chain.removeLast();
       }
       return new TlsCredentials.Parts(
-          "the store of trusted certificates",
+          "the trust store",
           authorities,
           "the key store's certificate",
           chain,

@@ -60,7 +60,7 @@ class CertificatesTest {
 
     assertUnusable(new TlsFiles(one.authority(), one.certificate(), two.key()), "n2.key is not the key of ");
     assertUnusable(
-        new TlsFiles(elsewhere.resolve("ca.pem"), one.certificate(), one.key()), "n1.pem is not vouched for by ");
+        new TlsFiles(elsewhere.resolve("ca.pem"), one.certificate(), one.key()), "n1.pem is not trusted by ");
     assertUnusable(TlsFiles.in(directory, "n3"), "n3.pem does not exist: ./raftoral certs");
     assertUnusable(
         new TlsFiles(one.authority(), one.key(), one.key()), "n1.key has no certificate: want PEM");
@@ -117,7 +117,7 @@ class CertificatesTest {
     assertThatThrownBy(() -> TlsContext.load(new TlsKeyStores(() -> trusted, null, "secret", () -> trusted)))
         .hasMessage("the key store has no key, but [ca]");
     assertThatThrownBy(() -> TlsContext.load(new TlsKeyStores(keys::get, null, "secret", keys::get)))
-        .hasMessageContaining("no certificate of an authority");
+        .hasMessageContaining("no trusted CA certificate");
   }
 
   @Test

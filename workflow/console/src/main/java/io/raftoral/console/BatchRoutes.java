@@ -120,7 +120,7 @@ final class BatchRoutes {
               List<Integer> stages = order.stages().isEmpty() ? null : order.stages();
               String id = BatchFile.Head.nameOf(key);
               AUDIT.info(
-                  "{} begins batch {}, {} runs: {}",
+                  "{} starts batch {}, {} runs: {}",
                   user,
                   id,
                   workflows.size(),

@@ -165,7 +165,7 @@ final class EventRoutes {
         Thread.sleep(TICK_MS);
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
-        throw new InterruptedIOException("the page is gone, or the console closes");
+        throw new InterruptedIOException("the client disconnected, or the console is closing");
       }
     }
 
@@ -203,7 +203,7 @@ final class EventRoutes {
         sent.remove("problem " + topic);
       } catch (RaftoralException e) {
         if (Thread.currentThread().isInterrupted()) {
-          throw new InterruptedIOException("the page is gone, or the console closes");
+          throw new InterruptedIOException("the client disconnected, or the console is closing");
         }
         Problem problem = Problem.of(e);
         if (sent.put("problem " + topic, new byte[0]) == null) {

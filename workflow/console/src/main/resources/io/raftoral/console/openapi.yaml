@@ -2,32 +2,32 @@ openapi: 3.1.0
 info:
   title: Raftoral
   version: "1"
-  summary: See workflows, and put them right, from any language.
+  summary: Inspect and operate workflows over HTTP.
   license: {name: MIT, identifier: MIT}
   description: |
-    Every node with a console serves this interface, and `raftoral console` serves it for a cluster. Any of them answers for
-    the whole cluster.
+    Every node with a console serves this API, and `raftoral console` serves it for a cluster. Any instance covers the whole
+    cluster.
 
-    **Ids.** A run has an id of its own: any text of at most 256 bytes. In a path it is percent-encoded, `/` as `%2F`.
+    **IDs.** A workflow ID is any string of at most 256 bytes. In a path it is percent-encoded, `/` as `%2F`.
 
-    **Values** of workflows (inputs, results, variables, signals, answers) are JSON, and stand in answers as such. A program
-    that has to keep their exact spelling, such as numbers with more digits than its language has, asks with `values=text`:
-    then each is an object `{"text": "…", "length": 12}` with the JSON as text, cut after `valueChars` characters.
+    **Values** of workflows (inputs, results, variables, signals, update and query results) are JSON and are embedded in responses.
+    To preserve their exact text, such as numbers with more digits than your language supports, pass `values=text`:
+    each value is then an object `{"text": "…", "length": 12}` with the JSON as a string, truncated after `valueChars` characters.
 
-    **Sending again.** A start, signal, update, cancellation, termination, restart, purge or batch with the same `Idempotency-Key` is
-    carried out once, however often it arrives, and at whichever node (a batch: at the same console). Without the header it gets a
-    new key, which is safe unless you repeat the call yourself.
+    **Idempotency.** A start, signal, update, cancellation, termination, restart, purge or batch with the same `Idempotency-Key` is
+    applied once, however often and at whichever node it arrives (for a batch: at the same console). A request without the header
+    gets a new key, which is safe unless you retry the request yourself.
 
-    **Trying first.** With `dryRun=true` a `POST` changes nothing. It answers what it would do, with the same as a `raftoral`
-    command.
+    **Dry runs.** With `dryRun=true` a `POST` changes nothing. The response describes what it would do and includes the equivalent
+    `raftoral` command.
 
-    **Problems** are `application/problem+json` (RFC 9457). `code` says what happened, for programs; `detail`, for people, what
-    to do. Where `retryable` is true the request was certainly not carried out, and may succeed later: see `Retry-After`.
+    **Errors** are `application/problem+json` (RFC 9457). `code` is machine-readable, and `detail` tells a person what to do.
+    If `retryable` is true, the request was not applied and may succeed later: see `Retry-After`.
 
-    **Who may.** On loopback everybody. Elsewhere the console needs TLS, and a client certificate or a token. A reader may send
-    `GET`, queries and dry runs. A worker token is valid only for `/tasks` and `/completions`. A browser's request has to come from the console's own page.
+    **Access control.** On loopback, everyone has access. Elsewhere the console requires TLS, and a client certificate or a token. A reader may send
+    `GET` requests, queries and dry runs. A worker token is valid only for `/tasks` and `/completions`. Browser requests must be same-origin.
 
-    What is added later are new paths, parameters, fields, event names and codes: ignore those that you do not know.
+    **Compatibility.** Later releases add paths, parameters, fields, event names and codes: ignore those that you do not know.
 servers:
   - url: /api/v1
 security:
@@ -35,12 +35,12 @@ security:
   - token: []
   - certificate: []
 tags:
-  - {name: cluster, description: "Nodes, counts, what happens"}
+  - {name: cluster, description: "Nodes, statistics and events"}
   - {name: runs, description: "Find and read runs"}
-  - {name: actions, description: "Start runs, talk to them, put them right"}
+  - {name: actions, description: "Start, signal, query and repair runs"}
   - {name: batches, description: "One action on many runs"}
-  - {name: schedules, description: "What starts runs again and again"}
-  - {name: queues, description: "Where runs and side effects wait for their turn"}
+  - {name: schedules, description: "Recurring workflow starts"}
+  - {name: queues, description: "Concurrency and rate limits for runs and side effects"}
   - {name: tasks, description: "The worker protocol, and completion by token"}
 
 paths:
@@ -48,10 +48,10 @@ paths:
     get:
       tags: [cluster]
       operationId: getSession
-      summary: Who you are here, and what you may do
+      summary: Get the caller's identity and role
       responses:
         "200":
-          description: You may read at least
+          description: The caller has at least read access
           content: {application/json: {schema: {$ref: "#/components/schemas/Session"}}}
         default: {$ref: "#/components/responses/Problem"}
 
@@ -70,10 +70,10 @@ paths:
     get:
       tags: [cluster]
       operationId: getCluster
-      summary: Every node, as it sees itself
+      summary: Get the status that each node reports
       responses:
         "200":
-          description: Nodes that do not answer are listed as such
+          description: Unresponsive nodes are listed as unreachable
           content: {application/json: {schema: {$ref: "#/components/schemas/Cluster"}}}
         default: {$ref: "#/components/responses/Problem"}
 
@@ -81,7 +81,7 @@ paths:
     get:
       tags: [cluster]
       operationId: getStatistics
-      summary: How many runs there are of each type and status, and which one has been stuck longest
+      summary: Get run counts by type and status, and the run that has been stuck longest
       responses:
         "200":
           description: The counts of one node, usually less than a second old
@@ -92,15 +92,15 @@ paths:
     get:
       tags: [cluster]
       operationId: getActivity
-      summary: What happened in the last hour, as counts over time
+      summary: Get activity counts for the last hour as a time series
       parameters:
         - name: stepSeconds
           in: query
-          description: How much time each number covers
+          description: The width of each time bucket
           schema: {type: integer, minimum: 1, maximum: 600, default: 10}
         - name: seconds
           in: query
-          description: How far back
+          description: How far back the series goes
           schema: {type: integer, minimum: 1, maximum: 3600, default: 3600}
       responses:
         "200":
@@ -112,10 +112,10 @@ paths:
     get:
       tags: [cluster]
       operationId: getEvents
-      summary: What changes, as it happens
+      summary: Stream changes as server-sent events
       description: |
-        Server-sent events. Each topic begins with its present state, so a connection that was lost is simply made again. Who
-        reads slowly gets the newest state and misses those in between. One connection serves a whole page.
+        Each topic starts with its current state, so a client that loses the connection simply reconnects. A slow
+        reader receives the newest state and misses intermediate ones. One connection serves a whole page.
 
         Where headers are needed (a token), read the stream with `fetch`: `EventSource` cannot send any.
 
@@ -124,23 +124,23 @@ paths:
         | `cluster` | `Cluster` | when a node changes, at most once a second |
         | `statistics` | `Statistics` | when counts change, at most once a second |
         | `activity` | `Activity`, with one step | each second |
-        | `run` | `RunChange` | when a run that was asked for changes, at most twice a second |
-        | `batch` | `Batch` | while it goes on, at most twice a second |
-        | `problem` | `Problem` | when a topic cannot be served at present; it goes on by itself |
+        | `run` | `RunChange` | when a subscribed run changes, at most twice a second |
+        | `batch` | `Batch` | while it is running, at most twice a second |
+        | `problem` | `Problem` | when a topic is temporarily unavailable; the topic resumes automatically |
       parameters:
         - name: topic
           in: query
-          description: What to hear of
+          description: The topics to subscribe to
           schema: {type: array, maxItems: 4, items: {type: string, enum: [cluster, statistics, activity, batches]}}
           explode: true
         - name: run
           in: query
-          description: Ids of runs to hear of
+          description: The workflow IDs to subscribe to
           schema: {type: array, maxItems: 16, items: {type: string}}
           explode: true
       responses:
         "200":
-          description: A stream without an end
+          description: An endless event stream
           content: {text/event-stream: {schema: {type: string}}}
         default: {$ref: "#/components/responses/Problem"}
 
@@ -148,7 +148,7 @@ paths:
     get:
       tags: [runs]
       operationId: listTypes
-      summary: The workflow types that this cluster runs, and what can be sent to their runs
+      summary: List the registered workflow types, with the signals, updates and queries that they accept
       responses:
         "200":
           description: Ordered by name
@@ -161,10 +161,10 @@ paths:
       operationId: listRuns
       summary: Find runs
       description: |
-        A page is full unless the list is over, or `where` has looked through very many runs one by one: then `examined` says how many, and
-        `nextPageToken` where to go on. With `Accept: application/x-ndjson` all matches arrive as they are found, one run a
-        line, without pages; stop reading when you have enough. With `Accept: text/csv` they are a table that spreadsheets open: texts
-        stay texts, whatever they begin with, and searchable values have columns. A value whose name is already a column, such as `status`,
+        A page is full unless it is the last one, or `where` has scanned very many runs: then `examined` is the number scanned, and
+        `nextPageToken` continues the scan. With `Accept: application/x-ndjson` all matches are streamed as they are found, one run per
+        line, without pagination; stop reading when you have enough. With `Accept: text/csv` the response is a table for spreadsheets: strings
+        are never interpreted as formulas, and searchable values have columns. A value whose name is already a column, such as `status`,
         gets the heading `values.status`.
       parameters:
         - {$ref: "#/components/parameters/type"}
@@ -187,18 +187,18 @@ paths:
         - name: dueBefore
           in: query
           description: |
-            Only open runs that wait for a time before this one, such as the end of a pause, a next attempt or a deadline: the next one
-            first, without further pages.
+            Only open runs with a timer due before this time, such as the end of a sleep, a retry or a deadline. The earliest comes
+            first, and there is only one page.
           schema: {type: string, format: date-time}
         - name: groupBy
           in: query
           description: |
-            Counts all that match by `release`, which is that of the service whose code has ended them, by `version`, which is that of their
-            types, or by a searchable value
+            Counts all matches by `release` (the service release that ended them), by `version` (their workflow type's version),
+            or by a searchable value
           schema: {type: string}
         - name: sort
           in: query
-          description: The order; `-` begins with the greatest or newest. Open runs count as ended last.
+          description: The sort order; `-` means descending. Open runs sort as if they had ended last.
           schema: {type: string, enum: [-started, started, -ended, ended, id, -id, type, -type], default: -started}
         - {$ref: "#/components/parameters/limit"}
         - {$ref: "#/components/parameters/pageToken"}
@@ -213,8 +213,8 @@ paths:
     post:
       tags: [actions]
       operationId: startRun
-      summary: Start a run, or find it
-      description: The same id means the same run. When this answers, no failure of a minority of nodes can lose it.
+      summary: Start a run, or return the existing one
+      description: The same ID identifies the same run. Once this responds, the run survives the failure of any minority of nodes.
       parameters:
         - {$ref: "#/components/parameters/idempotencyKey"}
         - {$ref: "#/components/parameters/dryRun"}
@@ -223,7 +223,7 @@ paths:
         content: {application/json: {schema: {$ref: "#/components/schemas/Start"}}}
       responses:
         "200":
-          description: The run is there; `Location` has its path
+          description: The run exists; `Location` has its path
           headers: {Location: {schema: {type: string}}}
           content: {application/json: {schema: {$ref: "#/components/schemas/Done"}}}
         default: {$ref: "#/components/responses/Problem"}
@@ -233,14 +233,14 @@ paths:
     get:
       tags: [runs]
       operationId: getRun
-      summary: One run in full, without its journal
+      summary: Get a run's details, without its journal
       parameters:
         - {$ref: "#/components/parameters/run"}
         - {$ref: "#/components/parameters/values"}
         - {$ref: "#/components/parameters/valueChars"}
       responses:
         "200":
-          description: At least as new as everything acknowledged before the call
+          description: Reflects every write acknowledged before the request
           content: {application/json: {schema: {$ref: "#/components/schemas/RunDetail"}}}
         default: {$ref: "#/components/responses/Problem"}
     delete:
@@ -265,11 +265,11 @@ paths:
     get:
       tags: [runs]
       operationId: awaitResult
-      summary: Wait for the end of a run
+      summary: Wait for a run to end
       parameters:
         - name: waitSeconds
           in: query
-          description: How long to wait; ask again to wait longer
+          description: How long to wait; repeat the request to wait longer
           schema: {type: integer, minimum: 0, maximum: 60, default: 30}
         - {$ref: "#/components/parameters/values"}
         - {$ref: "#/components/parameters/valueChars"}
@@ -287,11 +287,11 @@ paths:
     get:
       tags: [runs]
       operationId: listRunsOfId
-      summary: All runs of this id, newest first
-      description: A restart, and a workflow that continues as new, begin a new run of the same id.
+      summary: List all runs of this workflow ID, newest first
+      description: A restart and continue-as-new each create a new run with the same workflow ID.
       responses:
         "200":
-          description: The present run and those before it, as far as they are kept
+          description: The current run and the earlier runs that are still retained
           content: {application/json: {schema: {$ref: "#/components/schemas/RunPage"}}}
         default: {$ref: "#/components/responses/Problem"}
 
@@ -300,15 +300,15 @@ paths:
     get:
       tags: [runs]
       operationId: getJournal
-      summary: What the run has recorded
+      summary: Get a run's journal
       description: |
-        In order: the main branch first, then the others by depth and path. With `Accept: application/x-ndjson` the whole journal
-        arrives, one entry a line.
+        The main branch comes first, then the others by depth and path. With `Accept: application/x-ndjson` the whole journal
+        is streamed, one entry per line.
       parameters:
         - {$ref: "#/components/parameters/run"}
         - name: limit
           in: query
-          description: The most entries of a page
+          description: The maximum number of entries per page
           schema: {type: integer, minimum: 1, maximum: 1000, default: 1000}
         - {$ref: "#/components/parameters/pageToken"}
         - {$ref: "#/components/parameters/values"}
@@ -326,20 +326,20 @@ paths:
     get:
       tags: [runs]
       operationId: getTimeline
-      summary: What the run did when, as bars over time
+      summary: Get a run's timeline
       parameters:
         - {$ref: "#/components/parameters/run"}
         - name: limit
           in: query
-          description: The most bars. Of more, those that failed, are open or took longest are kept.
+          description: The maximum number of bars. If there are more, failed, open and longest bars are kept.
           schema: {type: integer, minimum: 1, maximum: 5000, default: 1000}
         - name: find
           in: query
-          description: Only bars whose kind and name have this in them, such as `charge`, whatever its case
+          description: Only bars whose kind and name contain this string, such as `charge`, ignoring case
           schema: {type: string}
       responses:
         "200":
-          description: Bars by their beginning
+          description: Bars ordered by start time
           content: {application/json: {schema: {$ref: "#/components/schemas/Timeline"}}}
         default: {$ref: "#/components/responses/Problem"}
 
@@ -348,27 +348,27 @@ paths:
     get:
       tags: [runs]
       operationId: getConversation
-      summary: What an agent and its language models have said to each other
+      summary: Get an agent's conversation with its language models
       description: |
-        The calls of models that `raftoral-spring-ai` and `raftoral-langchain4j` have recorded, in the journal's order. A run without any
+        The model calls recorded by `raftoral-spring-ai` and `raftoral-langchain4j`, in journal order. A run without model calls
         has an empty conversation.
       parameters:
         - {$ref: "#/components/parameters/run"}
         - name: limit
           in: query
-          description: The most calls; of more, these are the newest
+          description: The maximum number of calls; the newest are returned
           schema: {type: integer, minimum: 1, maximum: 1000, default: 200}
         - name: before
           in: query
-          description: Only calls with smaller numbers than this one, to read backwards
+          description: Only calls with a lower number than this, for paging backwards
           schema: {type: integer, minimum: 1}
         - name: textChars
           in: query
-          description: How much of each text
+          description: The maximum length of each text
           schema: {type: integer, minimum: 1, maximum: 1000000, default: 20000}
       responses:
         "200":
-          description: The newest calls, the eldest of them first
+          description: The newest calls, in chronological order
           content: {application/json: {schema: {$ref: "#/components/schemas/Conversation"}}}
         default: {$ref: "#/components/responses/Problem"}
 
@@ -379,12 +379,12 @@ paths:
     get:
       tags: [runs]
       operationId: getVariable
-      summary: A replicated variable and what it was before
+      summary: Get a replicated variable and its history
       parameters:
         - {$ref: "#/components/parameters/run"}
         - name: limit
           in: query
-          description: The most changes, counted from the newest
+          description: The maximum number of changes, counted from the newest
           schema: {type: integer, minimum: 1, maximum: 1000, default: 100}
         - {$ref: "#/components/parameters/values"}
         - {$ref: "#/components/parameters/valueChars"}
@@ -399,7 +399,7 @@ paths:
     get:
       tags: [runs]
       operationId: getReplicas
-      summary: What each node does about the run
+      summary: Get the state of the run's replica on each node
       responses:
         "200":
           description: One for each node
@@ -413,7 +413,7 @@ paths:
     post:
       tags: [actions]
       operationId: signalRun
-      summary: Hand a value to a run, and do not wait for what it does with it
+      summary: Send a signal to a run without waiting for it to be processed
       parameters:
         - {$ref: "#/components/parameters/idempotencyKey"}
         - {$ref: "#/components/parameters/meantRun"}
@@ -430,10 +430,10 @@ paths:
     post:
       tags: [actions]
       operationId: updateRun
-      summary: Hand a value to a run, and wait for its answer
+      summary: Send an update to a run and wait for its result
       description: |
-        If the workflow refuses it, the problem's code is `UPDATE_REFUSED`. If there is no answer in time it is `OUTCOME_UNKNOWN`:
-        the same `Idempotency-Key` waits again.
+        If the workflow rejects the update, the error code is `UPDATE_REFUSED`. On a timeout it is `OUTCOME_UNKNOWN`:
+        repeat the request with the same `Idempotency-Key` to continue waiting.
       parameters:
         - {$ref: "#/components/parameters/idempotencyKey"}
         - {$ref: "#/components/parameters/meantRun"}
@@ -450,8 +450,8 @@ paths:
     post:
       tags: [actions]
       operationId: queryRun
-      summary: Ask a run something; readers may
-      description: One of its type's queries, or the name of a replicated variable. Runs that sleep or have ended answer too.
+      summary: Query a run; allowed for readers
+      description: The name is a query of the workflow type or a replicated variable. Suspended and finished runs can be queried too.
       parameters:
         - {$ref: "#/components/parameters/dryRun"}
       requestBody: {$ref: "#/components/requestBodies/Value"}
@@ -464,7 +464,7 @@ paths:
     post:
       tags: [actions]
       operationId: cancelRun
-      summary: Ask a run to end; its code may undo what it did
+      summary: Cancel a run; its code may run compensations
       parameters:
         - {$ref: "#/components/parameters/idempotencyKey"}
         - {$ref: "#/components/parameters/meantRun"}
@@ -479,7 +479,7 @@ paths:
     post:
       tags: [actions]
       operationId: terminateRun
-      summary: End a run at once, without its code; nothing is undone
+      summary: Terminate a run immediately, without running its code or compensations
       parameters:
         - {$ref: "#/components/parameters/idempotencyKey"}
         - {$ref: "#/components/parameters/meantRun"}
@@ -494,8 +494,8 @@ paths:
     post:
       tags: [actions]
       operationId: restartRun
-      summary: Continue from a position of the journal, as a new run of the same id
-      description: With `dryRun=true` the answer's `restart` says what would be kept, and what would be done again.
+      summary: Restart from a journal position, as a new run with the same workflow ID
+      description: With `dryRun=true`, `restart` in the response lists what would be kept and what would be executed again.
       parameters:
         - {$ref: "#/components/parameters/idempotencyKey"}
         - {$ref: "#/components/parameters/meantRun"}
@@ -511,14 +511,14 @@ paths:
                   type: [integer, "null"]
                   minimum: 0
                   description: |
-                    The last position of the main branch that is kept; 0 begins anew. Without it the one before the side effect that
-                    failed last.
+                    The last position of the main branch to keep; 0 restarts from the beginning. Defaults to the position before the side
+                    effect that failed last.
                 dropSignals:
                   type: [boolean, "null"]
-                  description: Do not deliver signals and updates again that it received after the position
+                  description: Do not redeliver signals and updates that the run received after the position
       responses:
         "200":
-          description: It goes on as a new run
+          description: The workflow continues as a new run
           content: {application/json: {schema: {$ref: "#/components/schemas/Restarted"}}}
         default: {$ref: "#/components/responses/Problem"}
 
@@ -527,7 +527,7 @@ paths:
     post:
       tags: [actions]
       operationId: retryReplicas
-      summary: Let replicas that cannot go on read the journal again
+      summary: Retry blocked replicas by replaying the journal
       parameters:
         - {$ref: "#/components/parameters/dryRun"}
       requestBody: {$ref: "#/components/requestBodies/Node"}
@@ -542,8 +542,8 @@ paths:
     post:
       tags: [actions]
       operationId: skipReplicas
-      summary: Leave the run without a shadow where it cannot go on, until it ends
-      description: Refused for the active node.
+      summary: Skip a blocked shadow replica until the run ends
+      description: Rejected for the run's owner.
       parameters:
         - {$ref: "#/components/parameters/dryRun"}
       requestBody: {$ref: "#/components/requestBodies/Node"}
@@ -560,17 +560,17 @@ paths:
       summary: The latest batches of this console, newest first
       responses:
         "200":
-          description: At most 20. Those of a node's console are kept with its data
+          description: At most 20. A node's console stores them in the node's data directory
           content: {application/json: {schema: {$ref: "#/components/schemas/BatchList"}}}
         default: {$ref: "#/components/responses/Problem"}
     post:
       tags: [batches]
       operationId: startBatch
-      summary: Do one thing to many runs
+      summary: Apply one action to many runs
       description: |
-        Ask with `dryRun=true` first: `total` says how many runs there are, and `asOf` when they were counted. Send `asOf` back, so
-        that runs which started later are left alone. Only the newest run of an id is dealt with, and refused if another one takes its
-        place meanwhile. At most 100 000 runs; two batches at a time.
+        Send `dryRun=true` first: `total` is the number of runs, and `asOf` is when they were counted. Send `asOf` back to
+        exclude runs that started later. Only the newest run of a workflow ID is affected, and the action is rejected if another run
+        replaces it in the meantime. A batch has at most 100,000 runs, and two batches can run concurrently.
       parameters:
         - {$ref: "#/components/parameters/idempotencyKey"}
         - {$ref: "#/components/parameters/dryRun"}
@@ -582,7 +582,7 @@ paths:
           description: What it would do (`dryRun`)
           content: {application/json: {schema: {$ref: "#/components/schemas/Batch"}}}
         "202":
-          description: It has begun; `Location` has its path
+          description: The batch has started; `Location` has its path
           headers: {Location: {schema: {type: string}}}
           content: {application/json: {schema: {$ref: "#/components/schemas/Batch"}}}
         default: {$ref: "#/components/responses/Problem"}
@@ -592,7 +592,7 @@ paths:
     get:
       tags: [batches]
       operationId: getBatch
-      summary: How far a batch is
+      summary: Get a batch's progress
       responses:
         "200":
           description: Its counts
@@ -601,10 +601,10 @@ paths:
     delete:
       tags: [batches]
       operationId: stopBatch
-      summary: Stop a batch; what it has done stays done
+      summary: Stop a batch; completed actions are not undone
       responses:
         "200":
-          description: Where it stopped
+          description: The batch's progress when it stopped
           content: {application/json: {schema: {$ref: "#/components/schemas/Batch"}}}
         default: {$ref: "#/components/responses/Problem"}
 
@@ -613,16 +613,16 @@ paths:
     post:
       tags: [batches]
       operationId: continueBatch
-      summary: Go on with the runs that a batch has left
+      summary: Resume a batch with its remaining runs
       description: |
-        After it was stopped, or its console was. Runs without an answer are asked again with the same key, so that it counts once.
+        Use this after the batch or its console was stopped. Requests with an unknown outcome are retried with the same key, so each is applied once.
       parameters: [{$ref: "#/components/parameters/dryRun"}]
       responses:
         "200":
-          description: How far it is (`dryRun`)
+          description: The batch's progress (`dryRun`)
           content: {application/json: {schema: {$ref: "#/components/schemas/Batch"}}}
         "202":
-          description: It goes on
+          description: The batch has resumed
           headers: {Location: {schema: {type: string}}}
           content: {application/json: {schema: {$ref: "#/components/schemas/Batch"}}}
         default: {$ref: "#/components/responses/Problem"}
@@ -632,11 +632,11 @@ paths:
     get:
       tags: [batches]
       operationId: listOutcomes
-      summary: What became of each run
+      summary: List the outcome for each run of a batch
       parameters:
         - name: outcome
           in: query
-          description: Only these
+          description: Only runs with this outcome
           schema: {type: string, enum: [DONE, REFUSED, UNKNOWN, WAITING]}
         - {$ref: "#/components/parameters/limit"}
         - {$ref: "#/components/parameters/pageToken"}
@@ -665,7 +665,7 @@ paths:
     get:
       tags: [schedules]
       operationId: getSchedule
-      summary: One schedule, with its next times
+      summary: Get a schedule with its next due times
       parameters:
         - {$ref: "#/components/parameters/upcoming"}
         - {$ref: "#/components/parameters/values"}
@@ -679,13 +679,13 @@ paths:
       tags: [schedules]
       operationId: createSchedule
       summary: Create a schedule
-      description: If there is an equal one, nothing changes; if there is another one of this id, it is refused, unless it is to be replaced.
+      description: An identical schedule is left unchanged. A different schedule with this ID is rejected unless the request asks to replace it.
       parameters:
         - {$ref: "#/components/parameters/dryRun"}
         - {$ref: "#/components/parameters/revision"}
         - name: replace
           in: query
-          description: Change another schedule of this id to this one. It stays paused if it is, and goes on counting
+          description: Replace an existing schedule with this ID. Its paused state and counters are kept
           schema: {type: boolean, default: false}
       requestBody:
         required: true
@@ -696,7 +696,7 @@ paths:
     delete:
       tags: [schedules]
       operationId: deleteSchedule
-      summary: Delete a schedule; its open runs go on
+      summary: Delete a schedule; its open runs continue
       parameters: [{$ref: "#/components/parameters/dryRun"}, {$ref: "#/components/parameters/revision"}]
       responses:
         "200": {$ref: "#/components/responses/Done"}
@@ -718,7 +718,7 @@ paths:
     post:
       tags: [schedules]
       operationId: resumeSchedule
-      summary: Resume a schedule; times that have passed meanwhile are left out
+      summary: Resume a schedule; times missed while it was paused are skipped
       parameters: [{$ref: "#/components/parameters/dryRun"}, {$ref: "#/components/parameters/revision"}]
       responses:
         "200": {$ref: "#/components/responses/Done"}
@@ -740,8 +740,8 @@ paths:
     post:
       tags: [schedules]
       operationId: backfillSchedule
-      summary: Start runs for due times of a range that have none
-      description: At most 1000 times. With `dryRun=true` the answer's `times` has them.
+      summary: Backfill runs for the due times in a range that have no run
+      description: At most 1000 due times. With `dryRun=true`, `times` in the response lists them.
       parameters: [{$ref: "#/components/parameters/dryRun"}, {$ref: "#/components/parameters/revision"}]
       requestBody:
         required: true
@@ -751,11 +751,11 @@ paths:
               type: object
               required: [from, before]
               properties:
-                from: {type: string, format: date-time, description: "The first time that counts"}
-                before: {type: string, format: date-time, description: "The first time that no longer counts"}
+                from: {type: string, format: date-time, description: "The start of the range, inclusive"}
+                before: {type: string, format: date-time, description: "The end of the range, exclusive"}
       responses:
         "200":
-          description: They are started
+          description: The runs were started
           content: {application/json: {schema: {$ref: "#/components/schemas/Backfilled"}}}
         default: {$ref: "#/components/responses/Problem"}
 
@@ -766,7 +766,7 @@ paths:
       summary: All queues, by name
       responses:
         "200":
-          description: Without those that have their places, or wait for them
+          description: Without permit holders and waiters
           content: {application/json: {schema: {$ref: "#/components/schemas/QueueList"}}}
         default: {$ref: "#/components/responses/Problem"}
 
@@ -775,7 +775,7 @@ paths:
     get:
       tags: [queues]
       operationId: getQueue
-      summary: One queue, with up to 100 of those that have its places, and of those that wait
+      summary: Get a queue with up to 100 permit holders and 100 waiters
       responses:
         "200":
           description: Its committed state
@@ -784,7 +784,7 @@ paths:
     put:
       tags: [queues]
       operationId: putQueue
-      summary: Create a queue, or give it other limits, which take effect at once
+      summary: Create a queue or change its limits, with immediate effect
       parameters: [{$ref: "#/components/parameters/dryRun"}, {$ref: "#/components/parameters/queueRevision"}]
       requestBody:
         required: true
@@ -795,7 +795,7 @@ paths:
     delete:
       tags: [queues]
       operationId: deleteQueue
-      summary: Delete a queue in which nobody waits; what has begun goes on
+      summary: Delete a queue that has no waiters; running work continues
       parameters: [{$ref: "#/components/parameters/dryRun"}, {$ref: "#/components/parameters/queueRevision"}]
       responses:
         "200": {$ref: "#/components/responses/Done"}
@@ -806,7 +806,7 @@ paths:
     post:
       tags: [queues]
       operationId: pauseQueue
-      summary: Let nothing begin
+      summary: Pause a queue, which stops dispatching but still accepts new work
       parameters: [{$ref: "#/components/parameters/dryRun"}, {$ref: "#/components/parameters/queueRevision"}]
       responses:
         "200": {$ref: "#/components/responses/Done"}
@@ -817,7 +817,7 @@ paths:
     post:
       tags: [queues]
       operationId: resumeQueue
-      summary: Let a queue go on that is paused or drains
+      summary: Resume a paused or draining queue
       parameters: [{$ref: "#/components/parameters/dryRun"}, {$ref: "#/components/parameters/queueRevision"}]
       responses:
         "200": {$ref: "#/components/responses/Done"}
@@ -828,7 +828,7 @@ paths:
     post:
       tags: [queues]
       operationId: drainQueue
-      summary: Take no more; what waits begins
+      summary: Drain a queue, which rejects new work but still dispatches queued work
       parameters: [{$ref: "#/components/parameters/dryRun"}, {$ref: "#/components/parameters/queueRevision"}]
       responses:
         "200": {$ref: "#/components/responses/Done"}
@@ -839,7 +839,7 @@ paths:
     post:
       tags: [queues]
       operationId: purgeQueue
-      summary: End all runs that wait, as terminated
+      summary: Terminate all queued runs
       parameters:
         - {$ref: "#/components/parameters/dryRun"}
         - {$ref: "#/components/parameters/queueRevision"}
@@ -940,8 +940,8 @@ paths:
 
 components:
   securitySchemes:
-    token: {type: http, scheme: bearer, description: "A token that the console was given, for operators or for readers"}
-    certificate: {type: mutualTLS, description: "A certificate of the cluster's authority"}
+    token: {type: http, scheme: bearer, description: "An operator, reader or worker token configured for the console"}
+    certificate: {type: mutualTLS, description: "A client certificate signed by the cluster's certificate authority"}
 
   parameters:
     execution: {name: execution, in: path, required: true, description: "The `id` of an execution", schema: {type: string}}
@@ -949,13 +949,13 @@ components:
       name: id
       in: path
       required: true
-      description: The run's id, percent-encoded
+      description: The workflow ID, percent-encoded
       schema: {type: string, minLength: 1, maxLength: 256}
     name:
       name: name
       in: path
       required: true
-      description: What the workflow's code calls it, percent-encoded
+      description: The name used in the workflow code, percent-encoded
       schema: {type: string, minLength: 1}
     batch:
       name: batch
@@ -977,15 +977,15 @@ components:
     run:
       name: run
       in: query
-      description: The number of an earlier run of this id; the newest one if it is left out
+      description: The number of an earlier run of this workflow ID; defaults to the newest run
       schema: {type: integer, format: int64, minimum: 1}
     meantRun:
       name: run
       in: query
       description: |
-        The number of the run that is meant, such as the one that a person has looked at. If its id was restarted or started anew
-        since, the request is refused with `RUN_ENDED`. A run that continued as a new one counts as the same, but not for a restart
-        from one of its positions. Refused while a member of the cluster runs an older release.
+        The number of the intended run, such as the one that an operator has inspected. If the workflow was restarted or its ID reused
+        since, the request is rejected with `RUN_ENDED`. A run that continued as new counts as the same run, except for a restart
+        from one of its positions. Rejected while any cluster member runs an older release.
       schema: {type: integer, format: int64, minimum: 1}
     type:
       name: type
@@ -995,45 +995,45 @@ components:
     status:
       name: status
       in: query
-      description: Only runs that stand so; may be given several times
+      description: Only runs with this status; may be repeated
       schema: {type: array, items: {$ref: "#/components/schemas/Status"}}
       explode: true
     idPrefix:
       name: idPrefix
       in: query
-      description: Only runs whose id begins so
+      description: Only runs whose ID starts with this prefix
       schema: {type: string}
     text:
       name: text
       in: query
-      description: Only runs whose id, or one of whose searchable values, has this in it, whatever its case
+      description: Only runs whose ID or a searchable value contains this string, ignoring case
       schema: {type: string}
     failure:
       name: failure
       in: query
       description: |
-        Only runs that ended without a result, and whose error, or the reason of who ended them, has this in it. Case does not matter,
-        nor do numbers and ids in hexadecimal.
+        Only runs that ended without a result and whose error, cancellation reason or termination reason contains this string. Case,
+        numbers and hexadecimal IDs are ignored.
       schema: {type: string}
     startedFrom:
       name: startedFrom
       in: query
-      description: Only runs that were started then or later
+      description: Only runs started at or after this time
       schema: {type: string, format: date-time}
     startedBefore:
       name: startedBefore
       in: query
-      description: Only runs that were started before that
+      description: Only runs started before this time
       schema: {type: string, format: date-time}
     endedFrom:
       name: endedFrom
       in: query
-      description: Only runs that ended then or later
+      description: Only runs that ended at or after this time
       schema: {type: string, format: date-time}
     endedBefore:
       name: endedBefore
       in: query
-      description: Only runs that ended before that
+      description: Only runs that ended before this time
       schema: {type: string, format: date-time}
     parent:
       name: parent
@@ -1043,102 +1043,102 @@ components:
     stuckSeconds:
       name: stuckSeconds
       in: query
-      description: Only open runs that have been stuck for so many seconds, in a side effect, in their code, in a queue deadlock or on a missing queue
+      description: Only open runs that have been stuck for at least this many seconds, in a side effect, in their code, in a queue deadlock or on a missing queue
       schema: {type: integer, minimum: 0}
     diverged:
       name: diverged
       in: query
-      description: Only runs whose code did something else on a node than was recorded, now or earlier
+      description: Only runs whose code diverged from the journal on some node, now or earlier
       schema: {type: boolean, default: false}
     newest:
       name: newest
       in: query
       description: |
-        Only the newest run of each id: each workflow once, as it stands now. Without it the list has runs that were restarted, and
-        those that have continued as new ones, too.
+        Only the newest run of each workflow ID. Without this, the list also includes runs that were restarted or
+        continued as new.
       schema: {type: boolean, default: false}
     where:
       name: where
       in: query
       description: |
-        Only runs whose replicated variable or searchable value is this one: `cents>=1000`. Also `=`, `!=`, `<`, `<=`, `>`. What is
-        no JSON is a text. May be given several times, at most 16. What no type makes searchable is looked up in one run after the
-        other; what some do, in runs of these types alone.
+        Only runs whose replicated variable or searchable value satisfies a comparison such as `cents>=1000`. Also `=`, `!=`, `<`, `<=`, `>`. A value
+        that is not JSON is treated as a string. May be repeated up to 16 times. A name that no type declares searchable requires a scan of
+        the runs; otherwise only runs of the declaring types are searched.
       schema: {type: array, maxItems: 16, items: {type: string}}
       explode: true
     changed:
       name: changed
       in: query
       description: |
-        Only open runs that have taken the new way at the place `changed("…")` of this id in their code: while there are any, the call has
-        to stay in the code
+        Only open runs that took the new code path at the version marker `changed("…")` with this ID. While any exist, the call must
+        stay in the code
       schema: {type: string}
     unchanged:
       name: unchanged
       in: query
       description: |
-        Only open runs that had passed the place `changed("…")` of this id before it was there, or of which nobody can tell: while there
-        are any, the old code has to stay. The code of each run goes through its journal for that, so a page may have few runs or none
-        and `nextPageToken` all the same. Refused if the code of a node has not come to such a place since that node began.
+        Only open runs that passed the position of the version marker `changed("…")` before it was added, or for which that is unknown. While any
+        exist, the old code path must stay. Each run's journal is replayed to decide this, so a page may have few or no runs
+        and still a `nextPageToken`. Rejected if a node's code has not reached this marker since that node started.
       schema: {type: string}
     release:
       name: release
       in: query
       description: |
-        Only runs that the code of this release of the service has ended. A node knows its release from the jar with the workflow's
-        class: its `Implementation-Version`, the version with which Maven or its name names it, and else `code` with a hash.
+        Only runs that were ended by this release of the service. A node reads its release from the jar that contains the workflow
+        class: its `Implementation-Version`, the version in its Maven metadata or file name, or otherwise `code` with a hash.
       schema: {type: string}
     limit:
       name: limit
       in: query
-      description: The most entries of a page
+      description: The maximum number of entries per page
       schema: {type: integer, minimum: 1, maximum: 1000, default: 100}
     pageToken:
       name: pageToken
       in: query
-      description: "`nextPageToken` of the page before"
+      description: "The `nextPageToken` of the previous page"
       schema: {type: string}
     upcoming:
       name: upcoming
       in: query
-      description: How many of its next times to tell
+      description: How many upcoming due times to return
       schema: {type: integer, minimum: 0, maximum: 100, default: 5}
     values:
       name: values
       in: query
-      description: Whether values stand as JSON, or as `ValueText`
+      description: Whether values are embedded as JSON or as `ValueText`
       schema: {type: string, enum: [json, text], default: json}
     valueChars:
       name: valueChars
       in: query
-      description: With `values=text`, how much of each value to send; `length` tells how long it is
+      description: With `values=text`, the maximum number of characters per value; `length` is the full length
       schema: {type: integer, minimum: 0, maximum: 2000000, default: 2000000}
     revision:
       name: revision
       in: query
-      description: Only if nobody has changed the schedule since an answer had this revision, nor, for runs that are started, started another one
+      description: Apply only if the schedule still has this revision. A request that starts runs also requires that no other run was started since
       schema: {type: string}
     queueRevision:
       name: revision
       in: query
-      description: Only if nobody has changed the queue since an answer had this revision; `none` if there was no such queue
+      description: Apply only if the queue still has this revision; `none` if the queue did not exist
       schema: {type: string}
     dryRun:
       name: dryRun
       in: query
-      description: Change nothing, and say what would be done
+      description: Change nothing, and report what would be done
       schema: {type: boolean, default: false}
     idempotencyKey:
       name: Idempotency-Key
       in: header
       description: |
-        The same key is carried out once for each workflow id (a batch: for each console), also if it is sent again after minutes. With
-        another action or value a used key is refused as `ID_IN_USE`, and nothing is done. At most 256 bytes.
+        A key is applied once per workflow ID (for a batch: per console), even if the request is retried minutes later. Reusing a key with
+        another action or value is rejected with `ID_IN_USE` and has no effect. At most 256 bytes.
       schema: {type: string, minLength: 1, maxLength: 256}
 
   requestBodies:
     Value:
-      description: Any JSON value; none is `null`
+      description: Any JSON value; an empty body means `null`
       required: false
       content: {application/json: {schema: {}}}
     Reason:
@@ -1156,14 +1156,14 @@ components:
           schema:
             type: object
             properties:
-              node: {type: string, description: "Only the replica on this node; all that cannot go on if it is left out"}
+              node: {type: string, description: "Only the replica on this node; defaults to all blocked replicas"}
 
   responses:
     Done:
       description: Committed, or what would be done (`dryRun`)
       content: {application/json: {schema: {$ref: "#/components/schemas/Done"}}}
     Answered:
-      description: The run's answer
+      description: The result of the query or update
       content: {application/json: {schema: {$ref: "#/components/schemas/Answered"}}}
     Accepted:
       description: The report was accepted
@@ -1175,7 +1175,7 @@ components:
         | 400 | `BAD_REQUEST`, `LIMIT_EXCEEDED` |
         | 401 | `UNAUTHENTICATED` |
         | 403 | `FORBIDDEN`: the caller's role does not allow it, or the request is cross-origin |
-        | 421 | `FORBIDDEN`: the console is called by a name that it does not have |
+        | 421 | `FORBIDDEN`: the request's host name is not allowed |
         | 404 | `NOT_FOUND`, `UNKNOWN_WORKFLOW`, `UNKNOWN_TYPE` |
         | 405, 406, 413, 415 | `BAD_REQUEST` |
         | 409 | `ID_IN_USE`, `RUN_ENDED` |
@@ -1183,11 +1183,11 @@ components:
         | 410 | `EXECUTION_GONE`: the execution has ended; stop the task |
         | 413, 422 | `RESULT_TOO_LARGE`, `RESULT_MALFORMED`: the task has failed, and is not retried |
         | 422 | `UPDATE_REFUSED` |
-        | 429, 503 | `OVERLOADED`, `NO_LEADER`, `UNAVAILABLE`: not carried out, try again |
+        | 429, 503 | `OVERLOADED`, `NO_LEADER`, `UNAVAILABLE`: not applied; retry |
         | 500 | `FAILED`: a defect, see the console's log |
-        | 504 | `OUTCOME_UNKNOWN`: it may have been carried out; repeat it with the same `Idempotency-Key` |
+        | 504 | `OUTCOME_UNKNOWN`: may have been applied; retry with the same `Idempotency-Key` |
       headers:
-        Retry-After: {description: "Seconds, where trying again helps", schema: {type: integer}}
+        Retry-After: {description: "Seconds to wait before retrying, if the request is retryable", schema: {type: integer}}
       content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}
 
   schemas:
@@ -1200,8 +1200,8 @@ components:
         status: {type: integer}
         detail: {type: string, description: "What happened, to what, and what to do"}
         code: {type: string}
-        retryable: {type: boolean, description: "Certainly not carried out, and may succeed later"}
-        idempotencyKey: {type: string, description: "To be sent again, where the outcome is unknown"}
+        retryable: {type: boolean, description: "True if the request was not applied and may succeed later"}
+        idempotencyKey: {type: string, description: "The key to retry with if the outcome is unknown"}
 
     Value:
       description: JSON of a workflow; with `values=text` a `ValueText`
@@ -1210,8 +1210,8 @@ components:
       type: object
       required: [text, length]
       properties:
-        text: {type: string, description: "The value's JSON as it was written, or its beginning"}
-        length: {type: integer, description: "How many characters it has; more than `text` if it was cut"}
+        text: {type: string, description: "The value's original JSON, possibly truncated"}
+        length: {type: integer, description: "The full length in characters; longer than `text` if that was truncated"}
 
     Status:
       type: string
@@ -1322,12 +1322,12 @@ components:
       type: object
       required: [user, role, cluster, version]
       properties:
-        user: {type: string, description: "As the log names you: a certificate's or token's name, or `loopback`"}
+        user: {type: string, description: "The caller's name in the log: a certificate's or token's name, or `loopback`"}
         role: {type: string, enum: [operator, reader]}
         cluster: {type: string}
         version: {type: string, description: "Raftoral's release"}
         node: {type: [string, "null"], description: "The node that serves this console; null for `raftoral console`"}
-        peers: {type: string, description: "The cluster's nodes, for `RAFTORAL_PEERS` of the commands that answers show"}
+        peers: {type: string, description: "The cluster's nodes, as `RAFTORAL_PEERS` for the commands shown in responses"}
 
     Cluster:
       type: object
@@ -1344,25 +1344,25 @@ components:
       properties:
         node: {type: string}
         address: {type: string}
-        reachable: {type: boolean, description: "If not, all but its name and address is empty"}
+        reachable: {type: boolean, description: "If false, all fields but the name and address are empty"}
         role: {type: string, description: "`leader`, `follower` or `candidate`"}
         term: {type: integer, format: int64}
-        leader: {type: [string, "null"], description: "Whom it follows"}
-        active: {type: boolean, description: "Whether it leads, and is ready for that"}
-        share: {type: number, description: "For which part of the workflows it acts, from 0 to 1: the leader for all of them, unless they have owners"}
+        leader: {type: [string, "null"], description: "The leader that this node follows"}
+        active: {type: boolean, description: "Whether the node is the leader and ready to serve"}
+        share: {type: number, description: "The fraction of workflows that the node owns, from 0 to 1. Unless ownership is distributed, the leader owns all"}
         commitIndex: {type: integer, format: int64}
         appliedIndex: {type: integer, format: int64}
-        lag: {type: integer, format: int64, description: "How many entries it is behind the newest commit index of all nodes"}
+        lag: {type: integer, format: int64, description: "How many entries the node is behind the highest commit index of any node"}
         digestIndex: {type: integer, format: int64}
         stateDigest: {type: string, description: "Equal on all nodes at equal `digestIndex`"}
         openRuns: {type: integer, format: int64}
         endedRuns: {type: integer, format: int64}
-        blockedRuns: {type: integer, format: int64, description: "Runs whose replica cannot go on there"}
+        blockedRuns: {type: integer, format: int64, description: "Runs whose replica is blocked on this node"}
         freeDiskBytes: {type: [integer, "null"], format: int64}
-        clockAheadMs: {type: [integer, "null"], format: int64, description: "How far its clock is ahead of the median of all, if that is known"}
-        console: {type: [string, "null"], description: "Where its console is, if more than its own machine can reach that"}
-        format: {type: [integer, "null"], description: "What log and state may hold: from 3 on, actions can name the `run` that they are meant for"}
-        labels: {type: array, items: {type: string}, description: "What it was started with as `--label`, sorted. Types that need a label run only on nodes that have it"}
+        clockAheadMs: {type: [integer, "null"], format: int64, description: "The node's clock offset from the median of all nodes, if known"}
+        console: {type: [string, "null"], description: "The URL of the node's console, if it is reachable from other machines"}
+        format: {type: [integer, "null"], description: "The format of log and state. From format 3, actions can specify the intended `run`"}
+        labels: {type: array, items: {type: string}, description: "The node's `--label` values, sorted. Types that require a label run only on nodes that have it"}
         build:
           type: [object, "null"]
           description: "The node's build and the result of its replay check. Null for unreachable nodes and releases before 0.4.0"
@@ -1387,7 +1387,7 @@ components:
                   version: {type: integer}
                   changeId: {type: string}
                   waitingFor: {type: array, items: {type: string}}
-        warnings: {type: array, items: {type: string}, description: "What an operator should solve"}
+        warnings: {type: array, items: {type: string}, description: "Problems that need an operator's attention"}
 
     Statistics:
       type: object
@@ -1405,7 +1405,7 @@ components:
               status: {$ref: "#/components/schemas/Status"}
               runs: {type: integer, format: int64}
         workflows:
-          description: The same of the newest run of each id, so that a run which was restarted counts no more
+          description: The same counts for only the newest run of each workflow ID, which excludes restarted runs
           type: array
           items:
             type: object
@@ -1414,12 +1414,12 @@ components:
               type: {type: string}
               status: {$ref: "#/components/schemas/Status"}
               runs: {type: integer, format: int64}
-        troubled: {type: integer, format: int64, description: "Open runs that get nowhere"}
+        troubled: {type: integer, format: int64, description: "Open runs that are making no progress"}
         oldestStuck:
-          description: The run that has got nowhere for longest
+          description: The run that has been stuck longest
           oneOf: [{$ref: "#/components/schemas/Trouble"}, {type: "null"}]
-        failedLately: {type: integer, format: int64, description: "Workflows that failed or timed out within the last hour, and stand so still"}
-        failures: {type: array, items: {$ref: "#/components/schemas/FailureCount"}, description: "Why they did, the most frequent errors first, at most 5"}
+        failedLately: {type: integer, format: int64, description: "Workflows that failed or timed out within the last hour and still have that status"}
+        failures: {type: array, items: {$ref: "#/components/schemas/FailureCount"}, description: "Their errors, most frequent first, at most 5"}
         index: {$ref: "#/components/schemas/IndexState"}
 
     Trouble:
@@ -1436,29 +1436,29 @@ components:
       type: object
       required: [failure, runs]
       properties:
-        failure: {type: string, description: "For the parameter `failure`; numbers are `#`"}
+        failure: {type: string, description: "A value for the `failure` parameter; numbers are replaced by `#`"}
         runs: {type: integer, format: int64}
 
     IndexState:
       type: object
-      description: The index of runs on the node that answered. While it is built, lists lack runs.
+      description: The search index on the responding node. Lists are incomplete while it is being built.
       required: [ready, indexed]
       properties:
         ready: {type: boolean}
-        indexed: {type: integer, format: int64, description: "Runs that it has"}
-        omitted: {type: integer, format: int64, description: "Older runs that it leaves out to stay within its heap budget; 0 if none of them could match"}
+        indexed: {type: integer, format: int64, description: "The number of indexed runs"}
+        omitted: {type: integer, format: int64, description: "Older runs omitted to stay within the index's heap budget; 0 if none of them could match"}
         completeSince: {type: [string, "null"], format: date-time, description: "With omitted runs: every run that started at or after this time is indexed"}
 
     Activity:
       type: object
-      description: Counts by the answering node's clock. It counts while it is up; before that they are 0.
+      description: Counts by the responding node's clock. Counts from before the node started are 0.
       required: [from, stepSeconds, starts, ends, failures, effects]
       properties:
-        from: {type: string, format: date-time, description: "Where the first step begins"}
-        since: {type: string, format: date-time, description: "Since when this node has counted"}
+        from: {type: string, format: date-time, description: "The start of the first time bucket"}
+        since: {type: string, format: date-time, description: "When this node started counting"}
         stepSeconds: {type: integer}
         starts: {type: array, items: {type: integer, format: int64}}
-        ends: {type: array, items: {type: integer, format: int64}, description: "All ends, failures included"}
+        ends: {type: array, items: {type: integer, format: int64}, description: "Runs that ended, including failures"}
         failures: {type: array, items: {type: integer, format: int64}, description: "Runs that failed or timed out"}
         effects: {type: array, items: {type: integer, format: int64}, description: "Side effects that were recorded"}
 
@@ -1466,8 +1466,8 @@ components:
       type: object
       required: [workflow, run, type, version, status, startedAt, endedAt, checkpoints]
       properties:
-        workflow: {type: string, description: "Its id"}
-        run: {type: integer, format: int64, description: "Its number, unique in the cluster"}
+        workflow: {type: string, description: "The workflow ID"}
+        run: {type: integer, format: int64, description: "The run number, unique in the cluster"}
         type: {type: string}
         version: {type: integer}
         status: {$ref: "#/components/schemas/Status"}
@@ -1476,12 +1476,12 @@ components:
         checkpoints: {type: integer, format: int64, description: "Positions in its journal"}
         parent: {type: [string, "null"], description: "Id of the run that started it as a child"}
         activity:
-          description: What it does now, if it is open; of several branches the one that says most
+          description: The current activity of an open run; with several branches, the most informative one
           oneOf: [{$ref: "#/components/schemas/Doing"}, {type: "null"}]
-        successor: {type: [integer, "null"], format: int64, description: "Number of the run that has taken its place; null for the newest of its id"}
-        error: {type: [string, "null"], description: "Why it ended without a result: the exception's class and message, or the reason of who ended it"}
+        successor: {type: [integer, "null"], format: int64, description: "The number of the run that replaced this one; null for the newest run of a workflow ID"}
+        error: {type: [string, "null"], description: "Why the run ended without a result: the exception's class and message, or the cancellation or termination reason"}
         values:
-          description: In a list, what its type makes searchable; texts, numbers and truth values by name
+          description: In lists, the run's searchable values by name; strings, numbers and booleans
           type: [object, "null"]
           additionalProperties: true
 
@@ -1490,16 +1490,16 @@ components:
       required: [runs, nextPageToken]
       properties:
         runs: {type: array, items: {$ref: "#/components/schemas/Run"}}
-        nextPageToken: {type: [string, "null"], description: "Null if the list is over"}
-        total: {type: [integer, "null"], format: int64, description: "How many match in all; null where each had to be looked at, and where it is not known"}
-        examined: {type: integer, format: int64, description: "With `where`: how many runs were looked at for this page"}
+        nextPageToken: {type: [string, "null"], description: "Null on the last page"}
+        total: {type: [integer, "null"], format: int64, description: "The total number of matches; null if it is unknown or would require a scan"}
+        examined: {type: integer, format: int64, description: "With `where`: how many runs were scanned for this page"}
         index: {$ref: "#/components/schemas/IndexState"}
         failures:
-          description: Why those that match ended without a result, the most frequent errors first, at most 50. What differs in numbers alone is one
+          description: The errors of matching runs that ended without a result, most frequent first, at most 50. Errors that differ only in numbers are grouped
           type: array
           items: {$ref: "#/components/schemas/FailureCount"}
         groups:
-          description: With `groupBy`, how many there are of each, the most frequent first, at most 50
+          description: With `groupBy`, the count of each group, largest first, at most 50
           type: array
           items:
             type: object
@@ -1509,8 +1509,8 @@ components:
               runs: {type: integer, format: int64}
               open: {type: integer, format: int64}
               failed: {type: integer, format: int64, description: "Failed or timed out"}
-              tookMs: {type: [integer, "null"], format: int64, description: "Of those that completed, on average"}
-        command: {type: string, description: "The same list as a `raftoral` command, where there is one"}
+              tookMs: {type: [integer, "null"], format: int64, description: "The average duration of completed runs"}
+        command: {type: string, description: "The equivalent `raftoral` command, if there is one"}
 
     Failure:
       type: object
@@ -1518,7 +1518,7 @@ components:
       properties:
         type: {type: string, description: "Class of the exception"}
         message: {type: [string, "null"]}
-        trace: {type: [string, "null"], description: "With causes and lines"}
+        trace: {type: [string, "null"], description: "The stack trace, including causes"}
 
     RunDetail:
       allOf:
@@ -1529,7 +1529,7 @@ components:
             input: {$ref: "#/components/schemas/Value"}
             result: {$ref: "#/components/schemas/Value", description: "Only of a completed run"}
             failure: {oneOf: [{$ref: "#/components/schemas/Failure"}, {type: "null"}]}
-            problem: {type: [string, "null"], description: "What blocks it at the replica that answered"}
+            problem: {type: [string, "null"], description: "What blocks the run on the responding node"}
             variables:
               type: array
               description: In the order of their first assignment
@@ -1541,18 +1541,18 @@ components:
                   value: {$ref: "#/components/schemas/Value"}
             doing:
               type: array
-              description: What it does or waits for, on each branch
+              description: The current activity of each branch
               items: {$ref: "#/components/schemas/Doing"}
-            owner: {type: [string, "null"], description: "The node that acts for it, and runs its side effects; null if it has ended"}
+            owner: {type: [string, "null"], description: "The node that owns the run and executes its side effects; null if the run has ended"}
             predecessor: {type: [integer, "null"], format: int64, description: "Number of the run that it continues"}
-            headers: {type: object, additionalProperties: {type: string}, description: "What it was started with beside its input"}
+            headers: {type: object, additionalProperties: {type: string}, description: "The headers that the run was started with"}
             unreceived:
               type: array
-              description: Names of signals and updates that it was sent and has not received yet, the eldest first
+              description: Names of pending signals and updates that the run has not received yet, oldest first
               items: {type: string}
             actions:
               type: array
-              description: What people have done to it, by consoles and commands, the eldest first; the newest 100
+              description: The latest 100 operator actions from consoles and commands, oldest first
               items:
                 type: object
                 required: [at, kind, about, by]
@@ -1560,10 +1560,10 @@ components:
                   at: {type: string, format: date-time}
                   kind: {type: string, description: "`signal`, `update`, `cancel`, `terminate` or `restart`"}
                   about: {type: string, description: "The name of the signal or update, or the reason; empty if there is none"}
-                  by: {type: string, description: "Who: a certificate's or token's name, or `loopback`"}
+                  by: {type: string, description: "The operator: a certificate's or token's name, or `loopback`"}
             divergences:
               type: array
-              description: Nodes on which its code did something else than was recorded, now or earlier
+              description: Nodes on which the run's code diverged from the journal, now or earlier
               items:
                 type: object
                 required: [node, at, message]
@@ -1580,18 +1580,18 @@ components:
         kind:
           type: string
           description: |
-            `effect`; `retry`, an effect that failed and will be tried again; `timer`, `signal`, `child`, `condition`, `branches`, `queue`, `worker` and `memory`,
-            which it waits for; `compute` and `code`, which it runs; `blocked`, if it cannot go on
+            `effect`; `retry`, a failed side effect that will be retried; `timer`, `signal`, `child`, `condition`, `branches`, `queue`, `worker` and `memory`,
+            which the run waits for; `compute` and `code`, which it executes; or `blocked`
         name: {type: string}
         since: {type: [string, "null"], format: date-time}
-        until: {type: [string, "null"], format: date-time, description: "When a timer or time-out ends it"}
+        until: {type: [string, "null"], format: date-time, description: "When a timer or timeout ends the activity"}
         node: {type: [string, "null"]}
         attempt: {type: [integer, "null"]}
         lastError: {type: [string, "null"]}
         nextAttemptAt: {type: [string, "null"], format: date-time}
         failingSince: {type: [string, "null"], format: date-time, description: "When the first attempt began, if one has failed"}
         reportedAt: {type: [string, "null"], format: date-time, description: "When the effect reported progress last"}
-        reported: {$ref: "#/components/schemas/Value", description: "What it reported then, of one run alone; a text if it is long"}
+        reported: {$ref: "#/components/schemas/Value", description: "The latest progress report, only when a single run is requested; a string if it is long"}
 
     RunChange:
       type: object
@@ -1616,12 +1616,12 @@ components:
         branch: {type: string, description: "Empty for the main one; each fork adds `position.child.`"}
         position: {type: integer, format: int64}
         time: {type: string, format: date-time}
-        term: {type: integer, format: int64, description: "Of the leader that computed it"}
+        term: {type: integer, format: int64, description: "The term of the leader that computed the entry"}
         kind: {type: string, description: "`assign`, `effect`, …"}
         name: {type: string, description: "Empty where there is none"}
-        value: {$ref: "#/components/schemas/Value", description: "A failure's stack trace is a text"}
-        key: {type: [string, "null"], description: "As what an attempt of a side effect was known outside; that of the first one names the effect"}
-        input: {$ref: "#/components/schemas/Value", description: "With what a side effect was called, if it records that; at its first attempt"}
+        value: {$ref: "#/components/schemas/Value", description: "A failure's stack trace is a string"}
+        key: {type: [string, "null"], description: "The idempotency key of a side effect's attempt; the first attempt's key identifies the side effect"}
+        input: {$ref: "#/components/schemas/Value", description: "The side effect's arguments, if it records them; only on the first attempt"}
 
     JournalPage:
       type: object
@@ -1637,7 +1637,7 @@ components:
         from: {type: string, format: date-time}
         to: {type: string, format: date-time, description: "The run's end, or now"}
         bars: {type: array, items: {$ref: "#/components/schemas/Bar"}}
-        total: {type: integer, description: "How many there are; more than `bars` if some were left out"}
+        total: {type: integer, description: "The total number of bars; more than `bars` if some were omitted"}
 
     Bar:
       type: object
@@ -1646,25 +1646,25 @@ components:
         kind: {type: string, enum: [effect, attempt, timer, signal, branch, child, other]}
         name: {type: string}
         branch: {type: string}
-        position: {type: [integer, "null"], format: int64, description: "Where it is recorded; null while it is open"}
+        position: {type: [integer, "null"], format: int64, description: "The journal position; null while open"}
         from: {type: string, format: date-time}
         to: {type: [string, "null"], format: date-time, description: "Null while it is open"}
         state: {type: string, enum: [done, failed, open]}
         attempt: {type: [integer, "null"]}
         child: {type: [string, "null"], description: "Id of the child run"}
-        detail: {type: [string, "null"], description: "The outcome's or error's beginning"}
-        key: {type: [string, "null"], description: "As what a side effect was known outside, the same for all its attempts; of an attempt its own"}
-        input: {type: [string, "null"], description: "The beginning of the JSON with which a side effect was called, if it records that"}
+        detail: {type: [string, "null"], description: "The start of the outcome or error"}
+        key: {type: [string, "null"], description: "A side effect's operation key, which all its attempts share; for an attempt, its idempotency key"}
+        input: {type: [string, "null"], description: "The start of the side effect's JSON arguments, if it records them"}
 
     Conversation:
       type: object
       required: [turns, total, tokens, cost]
       properties:
         turns: {type: array, items: {$ref: "#/components/schemas/Turn"}}
-        total: {type: integer, description: "How many calls there are; more than `turns` if some were left out"}
+        total: {type: integer, description: "The total number of calls; more than `turns` if some were omitted"}
         tokens: {$ref: "#/components/schemas/Tokens"}
         cost:
-          description: Of all calls whose models have prices, in the currency of the newest; null if none has
+          description: The cost of all calls to models with a price, in the currency of the newest call; null if there is none
           oneOf: [{$ref: "#/components/schemas/Cost"}, {type: "null"}]
 
     Turn:
@@ -1674,14 +1674,14 @@ components:
       properties:
         number: {type: integer, description: "From 1"}
         branch: {type: string, description: "Empty for the main one"}
-        position: {type: [integer, "null"], format: int64, description: "Where it is recorded; null while it is open"}
+        position: {type: [integer, "null"], format: int64, description: "The journal position; null while open"}
         from: {type: string, format: date-time}
         to: {type: [string, "null"], format: date-time, description: "Null while it is open"}
         state: {type: string, enum: [done, failed, open]}
         attempts: {type: integer}
-        model: {type: [string, "null"], description: "As the provider calls it; null if it has not answered"}
+        model: {type: [string, "null"], description: "The provider's model name; null if there is no response yet"}
         told:
-          description: What was new to the model, without results of tools that it has asked for. Long texts are cut; empty while it is open
+          description: The messages added in this call, excluding results of requested tools. Long texts are truncated; empty while the call is open
           type: array
           items:
             type: object
@@ -1689,7 +1689,7 @@ components:
             properties:
               role: {type: string, description: "`system`, `user` or `tool`"}
               text: {type: string}
-        said: {type: [string, "null"], description: "Null if it has said nothing, or only wants tools to be called. Of an open turn what was heard so far, if its answer is streamed"}
+        said: {type: [string, "null"], description: "The response text; null if it is empty or only requests tools. For an open streaming call, the text received so far"}
         tools:
           type: array
           items:
@@ -1698,8 +1698,8 @@ components:
             properties:
               id: {type: string}
               name: {type: string}
-              arguments: {type: string, description: "JSON, the way the model wrote it"}
-              result: {type: [string, "null"], description: "What the model was told of it; null if it is not known yet"}
+              arguments: {type: string, description: "The JSON exactly as the model wrote it"}
+              result: {type: [string, "null"], description: "The tool result sent to the model; null if not known yet"}
         tokens: {$ref: "#/components/schemas/Tokens"}
         cost: {oneOf: [{$ref: "#/components/schemas/Cost"}, {type: "null"}]}
         error: {type: [string, "null"], description: "Of the last attempt, if none has succeeded"}
@@ -1708,7 +1708,7 @@ components:
       type: object
       required: [input, output, cacheRead, cacheWritten]
       properties:
-        input: {type: integer, format: int64, description: "Those from and for the provider's cache included"}
+        input: {type: integer, format: int64, description: "Includes tokens read from and written to the provider's cache"}
         output: {type: integer, format: int64}
         cacheRead: {type: integer, format: int64}
         cacheWritten: {type: integer, format: int64}
@@ -1744,7 +1744,7 @@ components:
       required: [replicas]
       properties:
         replicas: {type: array, items: {$ref: "#/components/schemas/Replica"}}
-        command: {type: string, description: "The same as a `raftoral` command"}
+        command: {type: string, description: "The equivalent `raftoral` command"}
 
     Replica:
       type: object
@@ -1752,7 +1752,7 @@ components:
       properties:
         node: {type: string}
         state: {type: string, enum: [UNREACHABLE, UNKNOWN, ACTIVE, SHADOW, COLD, ASLEEP, BLOCKED, ENDED]}
-        position: {type: [integer, "null"], format: int64, description: "How far this replica's main branch is"}
+        position: {type: [integer, "null"], format: int64, description: "The position of this replica's main branch"}
         problem:
           oneOf:
             - type: "null"
@@ -1773,12 +1773,12 @@ components:
       properties:
         type: {type: string}
         id: {type: string, minLength: 1, maxLength: 256}
-        input: {description: "What the workflow takes; null if it is left out"}
+        input: {description: "The workflow's input; defaults to null"}
         timeoutMs: {type: [integer, "null"], format: int64, minimum: 1, description: "How long the run may take"}
-        delayMs: {type: [integer, "null"], format: int64, minimum: 0, description: "How long it waits before its code begins"}
-        again: {type: string, enum: [NEVER, IF_FAILED, IF_ENDED], default: NEVER, description: "Whether a new run begins where the last one of this id has ended"}
+        delayMs: {type: [integer, "null"], format: int64, minimum: 0, description: "The delay before the workflow code starts"}
+        again: {type: string, enum: [NEVER, IF_FAILED, IF_ENDED], default: NEVER, description: "Whether to start a new run if the latest run of this workflow ID has ended"}
         signal:
-          description: Sent in the same step, whether the run begins or was there
+          description: A signal sent atomically with the start, whether the run is new or already exists
           type: object
           required: [name]
           properties:
@@ -1791,7 +1791,7 @@ components:
       required: [done, command]
       properties:
         done: {type: boolean, description: "False for a dry run"}
-        command: {type: string, description: "The same as a `raftoral` command, for a POSIX shell"}
+        command: {type: string, description: "The equivalent `raftoral` command, for a POSIX shell"}
 
     Answered:
       type: object
@@ -1812,11 +1812,11 @@ components:
           description: Only in a dry run
           required: [position, kept, again, signals]
           properties:
-            position: {type: integer, format: int64, description: "The last one of the main branch that is kept"}
-            kept: {type: integer, format: int64, description: "Positions that stay and are not done again"}
+            position: {type: integer, format: int64, description: "The last position of the main branch that is kept"}
+            kept: {type: integer, format: int64, description: "Positions that are kept and not executed again"}
             again:
               type: array
-              description: Side effects and children after the position, which may be done again; at most 100
+              description: Side effects and children after the position, which may be executed again; at most 100
               items:
                 type: object
                 required: [position, kind, name]
@@ -1858,14 +1858,14 @@ components:
         action: {type: string, enum: [CANCEL, TERMINATE, RESTART, SIGNAL, RETRY]}
         ids: {type: array, maxItems: 10000, items: {type: string}}
         runs:
-          description: The number of the run that is meant of each of the `ids`, in their order. One whose place another run has taken is refused
+          description: The intended run number for each of the `ids`, in the same order. The action is rejected for a run that has been replaced
           type: array
           maxItems: 10000
           items: {type: integer, format: int64, minimum: 1}
         filter: {$ref: "#/components/schemas/BatchFilter"}
         asOf: {type: string, format: date-time, description: "Leave out runs that started later"}
         reason: {type: string, description: "For `CANCEL` and `TERMINATE`"}
-        position: {type: [integer, "null"], minimum: 0, description: "For `RESTART`; 0 begins anew. Without it each run does again what failed last"}
+        position: {type: [integer, "null"], minimum: 0, description: "For `RESTART`; 0 restarts from the beginning. By default, each run repeats the side effect that failed last"}
         signal: {type: string, description: "The signal's name, for `SIGNAL`"}
         value: {description: "The signal's value"}
 
@@ -1876,17 +1876,17 @@ components:
         batch: {type: [string, "null"], description: "Its id; null for a dry run"}
         action: {type: string, enum: [CANCEL, TERMINATE, RESTART, SIGNAL, RETRY]}
         state: {type: string, enum: [PLANNED, RUNNING, FINISHED, STOPPED]}
-        total: {type: integer, description: "How many runs it is about"}
+        total: {type: integer, description: "The number of runs in the batch"}
         done: {type: integer}
-        refused: {type: integer, description: "Certainly not carried out"}
-        unknown: {type: integer, description: "No answer in time"}
-        left: {type: integer, description: "How many it would deal with if it went on"}
-        leftOut: {type: integer, description: "How many workflows match with earlier runs alone, which were restarted, continued or started anew since: they are left alone"}
+        refused: {type: integer, description: "Runs for which the action was not applied"}
+        unknown: {type: integer, description: "Runs for which the request timed out"}
+        left: {type: integer, description: "The number of runs that resuming the batch would process"}
+        leftOut: {type: integer, description: "Workflows that were skipped because only an earlier run matches, which has since been restarted, continued as new or replaced"}
         asOf: {type: string, format: date-time}
         startedAt: {type: [string, "null"], format: date-time}
         endedAt: {type: [string, "null"], format: date-time}
-        by: {type: string, description: "Who asked for it"}
-        command: {type: string, description: "The same for a POSIX shell"}
+        by: {type: string, description: "The user who started the batch"}
+        command: {type: string, description: "The equivalent command for a POSIX shell"}
 
     BatchList:
       type: object
@@ -1900,7 +1900,7 @@ components:
       properties:
         workflow: {type: string}
         outcome: {type: string, enum: [DONE, REFUSED, UNKNOWN, WAITING]}
-        code: {type: [string, "null"], description: "Why, as in `Problem`"}
+        code: {type: [string, "null"], description: "The error code, as in `Problem`"}
         detail: {type: [string, "null"]}
 
     OutcomePage:
@@ -1926,7 +1926,7 @@ components:
         signals: {type: array, items: {$ref: "#/components/schemas/Handler"}}
         updates: {type: array, items: {$ref: "#/components/schemas/Handler"}}
         queries: {type: array, items: {$ref: "#/components/schemas/Handler"}}
-        searchable: {type: array, items: {type: string}, description: "What its runs are found by besides their ids"}
+        searchable: {type: array, items: {type: string}, description: "The names of the type's searchable values"}
 
     Handler:
       type: object
@@ -1937,7 +1937,7 @@ components:
 
     Shape:
       description: |
-        A JSON Schema (2020-12) of what it takes, for a form; null or absent if it is not known. Uses `type`, `properties`,
+        A JSON Schema (2020-12) of the accepted value, for building a form; null or absent if unknown. Uses `type`, `properties`,
         `required`, `items`, `additionalProperties`, `enum`, `format`, `oneOf`, `$defs` and `$ref`.
       type: [object, "null"]
 
@@ -1953,7 +1953,7 @@ components:
         everyMs: {type: integer, format: int64, minimum: 1000}
         overlap: {$ref: "#/components/schemas/Overlap"}
         catchUpMs: {type: integer, format: int64, minimum: 1000, default: 3600000}
-        headers: {type: object, additionalProperties: {type: string}, description: "Of each run, beside its input"}
+        headers: {type: object, additionalProperties: {type: string}, description: "Headers for each started run"}
         queue: {$ref: "#/components/schemas/QueueEntry"}
 
     Overlap:
@@ -1973,7 +1973,7 @@ components:
         everyMs: {type: integer, format: int64}
         overlap: {$ref: "#/components/schemas/Overlap"}
         catchUpMs: {type: integer, format: int64}
-        headers: {type: object, additionalProperties: {type: string}, description: "Of each run, if there are any"}
+        headers: {type: object, additionalProperties: {type: string}, description: "Headers for each started run, if any"}
         queue: {$ref: "#/components/schemas/QueueEntry"}
         createdAt: {type: string, format: date-time}
         paused: {type: boolean}
@@ -1984,7 +1984,7 @@ components:
         started: {type: integer, format: int64}
         skipped: {type: integer, format: int64}
         waiting: {type: integer}
-        revision: {type: string, description: "Stands for what is said here, to change only that"}
+        revision: {type: string, description: "Identifies this state of the schedule, for conditional updates"}
 
     ScheduleList:
       type: object
@@ -1993,27 +1993,27 @@ components:
         schedules: {type: array, items: {$ref: "#/components/schemas/Schedule"}}
 
     QueueEntry:
-      description: Where a run waits until there is room for it
+      description: The queue in which the run waits for a permit
       type: object
       required: [name]
       properties:
         name: {type: string, minLength: 1, maxLength: 100}
-        key: {type: string, maxLength: 256, description: "Whose run it is: keys take turns"}
-        priority: {type: integer, minimum: 1, maximum: 9, default: 5, description: "1 goes first"}
-        deduplicationKey: {type: string, maxLength: 256, description: "While a run waits under it, another start with the same is refused"}
+        key: {type: string, maxLength: 256, description: "The fairness key: keys are served round-robin"}
+        priority: {type: integer, minimum: 1, maximum: 9, default: 5, description: "1 is the highest priority"}
+        deduplicationKey: {type: string, maxLength: 256, description: "While a run with this key is queued, another start with the same key is rejected"}
 
     QueueLimits:
       type: object
-      description: 0 stands for any number
+      description: 0 means unlimited
       properties:
-        running: {type: integer, minimum: 0, default: 0, description: "At a time"}
+        running: {type: integer, minimum: 0, default: 0, description: "The concurrency limit"}
         runningPerKey: {type: integer, minimum: 0, default: 0}
-        rate: {type: integer, minimum: 0, maximum: 1000000, default: 0, description: "So many begin in a period"}
+        rate: {type: integer, minimum: 0, maximum: 1000000, default: 0, description: "The maximum number of starts per period"}
         periodMs: {type: integer, format: int64, minimum: 1, maximum: 86400000, default: 1000}
         burst: {type: integer, minimum: 1, maximum: 1000000, description: "How many may start at once after an idle period. Defaults to 1 plus the whole number of starts that the rate allows in 50 ms"}
         waiting: {type: integer, format: int64, minimum: 1, default: 1000000}
-        keptForMs: {type: integer, format: int64, minimum: 5000, maximum: 86400000, default: 40000, description: "How long the place of a side effect is kept at least if it is interrupted or its node dies"}
-        longSleepMs: {type: integer, format: int64, minimum: 0, default: 0, description: "A run that sleeps for so long gives its place back; 0 if none does"}
+        keptForMs: {type: integer, format: int64, minimum: 5000, maximum: 86400000, default: 40000, description: "The minimum time for which a side effect keeps its permit after it is interrupted or its node fails"}
+        longSleepMs: {type: integer, format: int64, minimum: 0, default: 0, description: "A run that sleeps at least this long releases its permit; 0 disables this"}
 
     Queue:
       type: object
@@ -2026,12 +2026,12 @@ components:
         createdAt: {type: string, format: date-time}
         waiting: {type: integer, format: int64}
         running: {type: integer, format: int64}
-        begun: {type: integer, format: int64, description: "Since it was created"}
+        begun: {type: integer, format: int64, description: "Starts since the queue was created"}
         begunPerSecond: {type: number, description: "Over the last ten seconds"}
-        oldestAt: {type: [string, "null"], format: date-time, description: "Since when the one waits that waits for longest"}
-        revision: {type: string, description: "Stands for its limits, and whether it is paused or drains, to change only that"}
-        places: {type: array, items: {$ref: "#/components/schemas/QueuePlace"}, description: "At most 100. Not in lists"}
-        waits: {type: array, items: {$ref: "#/components/schemas/QueueWait"}, description: "At most 100, in the order in which they came. Not in lists"}
+        oldestAt: {type: [string, "null"], format: date-time, description: "When the longest-waiting entry was queued"}
+        revision: {type: string, description: "Identifies the queue's limits and its paused or draining state, for conditional updates"}
+        places: {type: array, items: {$ref: "#/components/schemas/QueuePlace"}, description: "Permit holders, at most 100. Not in lists"}
+        waits: {type: array, items: {$ref: "#/components/schemas/QueueWait"}, description: "Waiters in arrival order, at most 100. Not in lists"}
 
     QueuePlace:
       type: object
@@ -2039,7 +2039,7 @@ components:
       properties:
         workflow: {type: string}
         run: {type: integer, format: int64}
-        effect: {type: string, description: "The side effect that has the place; empty if the run itself has"}
+        effect: {type: string, description: "The side effect that holds the permit; empty if the run itself holds it"}
         key: {type: string}
         since: {type: string, format: date-time}
 
@@ -2049,9 +2049,9 @@ components:
       properties:
         workflow: {type: string}
         run: {type: integer, format: int64}
-        effect: {type: string, description: "The side effect that waits; empty if the run itself does"}
+        effect: {type: string, description: "The side effect that waits; empty if the run itself waits"}
         key: {type: string}
-        priority: {type: integer, minimum: 1, maximum: 9, description: "1 goes first"}
+        priority: {type: integer, minimum: 1, maximum: 9, description: "1 is the highest priority"}
         since: {type: string, format: date-time}
 
     QueueList:
@@ -2066,4 +2066,4 @@ components:
       properties:
         done: {type: boolean}
         command: {type: string}
-        times: {type: array, items: {type: string, format: date-time}, description: "Due times in the range; those that have a run already start none"}
+        times: {type: array, items: {type: string, format: date-time}, description: "Due times in the range; those that already have a run start none"}

@@ -105,7 +105,7 @@ public final class ScriptedProvider implements AutoCloseable {
       try {
         request = ScriptedRequest.of(JSON.readTree(exchange.getRequestBody().readAllBytes()));
       } catch (JacksonException noJson) {
-        send(exchange, 400, "application/json", error("the request is no JSON"));
+        send(exchange, 400, "application/json", error("the request is not valid JSON"));
         return;
       }
       boolean isAnthropic = exchange.getRequestURI().getPath().endsWith(AnthropicProtocol.PATH);

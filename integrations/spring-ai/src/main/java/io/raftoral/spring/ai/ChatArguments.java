@@ -28,8 +28,8 @@ final class ChatArguments implements WorkflowArgumentCustomizer {
         };
     if (!parameter.isInstance(fit)) {
       throw new ConfigurationException(
-          "workflow class " + workflow.getName() + " takes a " + parameter.getSimpleName() + ", which asks its provider on every node: take"
-              + " a ChatClient.Builder, ChatClient, ChatModel or ChatMemory, with a @Qualifier if there are several");
+          "workflow class " + workflow.getName() + " takes a " + parameter.getSimpleName() + ", which would call its provider on every node: inject"
+ + " a ChatClient.Builder, ChatClient, ChatModel or ChatMemory, with a @Qualifier if there are several");
     }
     return fit;
   }

@@ -23,7 +23,7 @@ final class CostMeter implements Consumer<ModelAnswer> {
       registry.ifAvailable(
           meters ->
               Counter.builder(NAME)
-                  .description("What answers of language models to workflows have cost")
+                  .description("Cost of model calls made by workflows")
                   .tag("gen_ai.response.model", answer.model())
                   .tag("currency", cost.currency())
                   .register(meters)

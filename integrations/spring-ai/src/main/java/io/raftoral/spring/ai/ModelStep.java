@@ -137,7 +137,7 @@ final class ModelStep implements CallAdvisor, StreamAdvisor {
   private static ChatResponse answered(ChatClientResponse response) {
     ChatResponse answer = response.chatResponse();
     if (answer == null) {
-      throw new IllegalStateException("the model has sent no answer");
+      throw new IllegalStateException("the model returned no response");
     }
     return answer;
   }

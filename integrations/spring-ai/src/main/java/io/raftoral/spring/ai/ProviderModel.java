@@ -64,8 +64,8 @@ final class ProviderModel implements ChatModel {
       return copy;
     } catch (ReflectiveOperationException | IllegalArgumentException changed) {
       throw new ConfigurationException(
-          "the model of a " + copy.getClass().getName() + " cannot be made fit for workflows: use ChatClient.builder(model), of a release of"
-              + " Spring AI that docs/agents.md names",
+          "the model of a " + copy.getClass().getName() + " cannot be adapted for workflows: use ChatClient.builder(model) with a"
+ + " Spring AI version listed in docs/agents.md",
           changed);
     }
   }

@@ -19,16 +19,16 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 /**
  * Settings below {@code raftoral.ai}.
  *
- * @param attempts how often a workflow asks a model that fails, the first time included
- * @param backoff how long to wait after the first failure, and twice as long after each further one; longer if the provider says so
- * @param maxBackoff the longest wait, unless the provider asks for more
- * @param timeout how long an answer may take
- * @param repeatableTools names of tools of other beans that may run again if their node dies meanwhile; all others run at most once
- * @param stream whether all answers can be heard while they are given, and not only those to {@code stream()}
- * @param currency of all money here
- * @param prices of a million tokens, such as {@code prices.gpt-5-mini.input}, by the beginnings of the models' names
- * @param budget how much calls of models may take; a model that is asked when it is used up fails the run
- * @param media where images, audio and texts are kept that are too large for a journal
+ * @param attempts maximum attempts per model call, including the first
+ * @param backoff delay after the first failure, doubled after each further one; longer if the provider requests it
+ * @param maxBackoff maximum retry delay, unless the provider requests a longer one
+ * @param timeout timeout of one model response
+ * @param repeatableTools names of other beans' tools that may be executed again if their node fails; all others run at most once
+ * @param stream whether all responses are streamed to listeners, not only those of {@code stream()}
+ * @param currency currency of all prices and cost budgets
+ * @param prices prices per million tokens by model name prefix, such as {@code prices.gpt-5-mini.input}
+ * @param budget limits on model usage; a model call after the budget is exhausted fails the run
+ * @param media storage for images, audio and text that are too large for the journal
  */
 @ConfigurationProperties("raftoral.ai")
 record RaftoralAiProperties(
@@ -45,26 +45,26 @@ record RaftoralAiProperties(
   private static final Set<String> PRICED = Set.of("input", "output", "cacheread", "cachewrite");
 
   /**
-   * Of large media.
+   * Storage for large media.
    *
-   * @param directory which all nodes share; not used if the application has a bean of type MediaStore
+   * @param directory media directory shared by all nodes; ignored if the application has a MediaStore bean
    */
   record MediaSettings(@Nullable String directory) {}
 
   /**
-   * How much calls of models may take.
+   * Limits on model usage.
    *
-   * @param run each run
-   * @param tenant all runs with the same header together
+   * @param run budget of each run
+   * @param tenant budget shared by all runs with the same tenant header
    */
   record BudgetSettings(@DefaultValue RunBudget run, @DefaultValue TenantSettings tenant) {}
 
   /**
-   * Of a run.
+   * The budget of each run.
    *
-   * @param calls the most calls that are answered; 0 for any number
-   * @param tokens the most tokens of requests and answers together; 0 for any number
-   * @param cost the most money
+   * @param calls maximum number of answered model calls; 0 for unlimited
+   * @param tokens maximum number of input and output tokens combined; 0 for unlimited
+   * @param cost maximum cost
    */
   record RunBudget(@DefaultValue("0") long calls, @DefaultValue("0") long tokens, @Nullable BigDecimal cost) {
     Budget limit() {
@@ -73,13 +73,13 @@ record RaftoralAiProperties(
   }
 
   /**
-   * Of a tenant.
+   * The budget of each tenant.
    *
-   * @param calls the most calls that are answered; 0 for any number
-   * @param tokens the most tokens of requests and answers together; 0 for any number
-   * @param cost the most money
-   * @param period after which it may take as much again, of UTC
-   * @param header of the runs, that says whose they are
+   * @param calls maximum number of answered model calls; 0 for unlimited
+   * @param tokens maximum number of input and output tokens combined; 0 for unlimited
+   * @param cost maximum cost
+   * @param period period after which the budget is reset, in UTC
+   * @param header name of the run header that identifies the tenant
    */
   record TenantSettings(
       @DefaultValue("0") long calls,
@@ -101,7 +101,7 @@ record RaftoralAiProperties(
           String what = name.substring(dot + 1).replace("-", "").toLowerCase(Locale.ROOT);
           if (dot < 1 || !PRICED.contains(what)) {
             throw new ConfigurationException(
-                "raftoral.ai.prices." + name + " is no price: it ends with .input, .output, .cache-read or .cache-write");
+                "raftoral.ai.prices." + name + " is not a price property: the name must end with .input, .output, .cache-read or .cache-write");
           }
           try {
             models.computeIfAbsent(name.substring(0, dot), any -> new HashMap<>()).put(what, new BigDecimal(price.strip()));
@@ -116,7 +116,7 @@ record RaftoralAiProperties(
     BigDecimal input = of.get("input");
     BigDecimal output = of.get("output");
     if (input == null || output == null) {
-      throw new ConfigurationException("raftoral.ai.prices." + model + " needs input and output, the prices of a million tokens each");
+      throw new ConfigurationException("raftoral.ai.prices." + model + " needs both input and output, as prices per million tokens");
     }
     return new Prices.Price(input, output, of.get("cacheread"), of.get("cachewrite"));
   }

@@ -46,8 +46,8 @@ final class RunChatMemory implements ChatMemory {
   static Supplier<ChatMemory> like(ChatMemory memory) {
     if (!(memory instanceof MessageWindowChatMemory)) {
       throw new ConfigurationException(
-          "the application's ChatMemory is a " + memory.getClass().getName() + ", which all runs would share: leave it out of the workflow's"
-              + " constructor, take the DurableChat, and make one for each run with its memory(() -> …)");
+          "the application's ChatMemory is a " + memory.getClass().getName() + ", which all runs would share: remove it from the workflow's"
+ + " constructor, inject DurableChat, and create a memory per run with memory(() -> …)");
     }
     try {
       Field field = MessageWindowChatMemory.class.getDeclaredField("maxMessages");
@@ -56,7 +56,7 @@ final class RunChatMemory implements ChatMemory {
       return () -> MessageWindowChatMemory.builder().maxMessages(messages).build();
     } catch (ReflectiveOperationException | RuntimeException changed) {
       throw new ConfigurationException(
-          "this release of Spring AI does not tell how many messages a ChatMemory keeps: use one that docs/agents.md names", changed);
+          "this release of Spring AI does not expose the window size of a ChatMemory: use a version listed in docs/agents.md", changed);
     }
   }
 

@@ -61,7 +61,7 @@ final class WorkflowBoundary implements CallAdvisor, StreamAdvisor {
     }
     return chain instanceof CallAdvisorChain calling
         ? Flux.just(adviseCall(request.mutate().context(ModelStep.ALOUD, chain).build(), calling.copy(this)))
-        : Flux.error(new IllegalStateException("this chain of advisors can only stream, which a workflow cannot: use call()"));
+        : Flux.error(new IllegalStateException("this advisor chain supports only streaming, which workflow code cannot use: use call()"));
   }
 
   private ChatClientRequest withTools(ChatClientRequest request) {
@@ -91,9 +91,9 @@ final class WorkflowBoundary implements CallAdvisor, StreamAdvisor {
 
   static IllegalStateException elsewhere(String what) {
     return new IllegalStateException(
-        what + " was called on thread " + Thread.currentThread().getName() + ", where no workflow runs: it would be called on every node,"
+        what + " was called on thread " + Thread.currentThread().getName() + ", which is not a workflow thread: it would be called on every node,"
             + " and nothing would be recorded. Use call() in place of subscribers and schedulers, give advisors an executor that runs on"
-            + " the caller's thread, such as Runnable::run, or put the whole into a @SideEffect method");
+            + " the caller's thread, such as Runnable::run, or move the whole call into a @SideEffect method");
   }
 
   /**
@@ -110,13 +110,13 @@ final class WorkflowBoundary implements CallAdvisor, StreamAdvisor {
             && ChatMemory.class.isAssignableFrom(field.getType())
             && !(value(field, advisor) instanceof RunChatMemory)) {
           throw new IllegalStateException(
-              advisor.getName() + " keeps messages in a ChatMemory that all runs and nodes share: take the ChatMemory as a parameter of the"
-                  + " workflow's constructor, or memory() of a DurableChat, and make the advisor there; then it belongs to the run");
+              advisor.getName() + " keeps messages in a ChatMemory that all runs and nodes share: inject the ChatMemory into the"
+ + " workflow's constructor, or use DurableChat.memory(), and create the advisor there, so that each run has its own");
         }
         if (RETRIEVAL.matcher(field.getType().getName()).matches()) {
           throw new IllegalStateException(
-              advisor.getName() + " asks a " + field.getType().getSimpleName() + ", and would do so on every node: give it"
-                  + " order(DurableChat.RECORDED), so that it does so once, with the model");
+              advisor.getName() + " calls a " + field.getType().getSimpleName() + ", and would do so on every node: give it"
+ + " order(DurableChat.RECORDED), so that it runs once, inside the recorded model call");
         }
       }
     }

@@ -59,7 +59,7 @@ final class WorkflowTool implements ToolCallback {
       String name = each.getToolDefinition().name();
       if (!(each instanceof WorkflowTool)) {
         throw new IllegalStateException(
-            "an advisor has added tool " + name + ", which would run on every node: give it to the prompt or to the ChatClient.Builder");
+            "an advisor has added tool " + name + ", which would run on every node: register it on the prompt or the ChatClient.Builder");
       }
       names.add(name);
     }
@@ -69,7 +69,7 @@ final class WorkflowTool implements ToolCallback {
   /** Spring AI would look for other tools among the application's beans, and call them on every node. */
   static void check(String wanted, Set<String> offered) {
     if (!offered.contains(wanted)) {
-      throw new IllegalStateException("the model wants tool " + wanted + " to be called, which it was not offered; it was offered " + offered);
+      throw new IllegalStateException("the model requested tool " + wanted + ", which was not offered; the offered tools are " + offered);
     }
   }
 
@@ -86,8 +86,8 @@ final class WorkflowTool implements ToolCallback {
       return field.get(method);
     } catch (ReflectiveOperationException | RuntimeException changed) {
       throw new IllegalStateException(
-          "this release of Spring AI does not tell whose method tool " + method.getToolDefinition().name()
-              + " is: use one that docs/agents.md names",
+          "this release of Spring AI does not expose the target object of tool " + method.getToolDefinition().name()
+              + ": use a version listed in docs/agents.md",
           changed);
     }
   }

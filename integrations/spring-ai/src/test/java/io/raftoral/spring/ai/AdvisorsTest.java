@@ -65,7 +65,7 @@ class AdvisorsTest {
         advisor("forbidden words", memory -> SafeGuardAdvisor.builder().sensitiveWords(List.of("hi")).failureResponse("no").build(), 0, "no"),
         advisor("validation", memory -> StructuredOutputValidationAdvisor.builder().outputType(Integer.class).maxRepeatAttempts(2).build(), 3, "hello"),
         advisor("memory", memory -> MessageChatMemoryAdvisor.builder(memory).build(), 1, "hello"),
-        advisor("shared memory", memory -> MessageChatMemoryAdvisor.builder(MessageWindowChatMemory.builder().build()).build(), 0, "failed: take the ChatMemory"),
+        advisor("shared memory", memory -> MessageChatMemoryAdvisor.builder(MessageWindowChatMemory.builder().build()).build(), 0, "failed: inject the ChatMemory"),
         advisor("documents", memory -> QuestionAnswerAdvisor.builder(LIBRARY).order(DurableChat.RECORDED).build(), 1, "hello"),
         advisor("documents on every node", memory -> QuestionAnswerAdvisor.builder(LIBRARY).build(), 0, "failed: order(DurableChat.RECORDED)"),
         advisor("augmentation", memory -> augmentation().order(DurableChat.RECORDED).build(), 1, "hello"),

@@ -246,7 +246,7 @@ class AgentRulesTest {
     assertThatThrownBy(added::result).hasMessageContaining("an advisor has added tool write");
     script = new ScriptedReply[] {tool("write", "{\"to\": \"ada\"}")};
     SimulatedRun<String> invented = cluster.start(Agent::run, "b", ASK);
-    assertThatThrownBy(invented::result).hasMessageContaining("the model wants tool write to be called, which it was not offered");
+    assertThatThrownBy(invented::result).hasMessageContaining("the model requested tool write, which was not offered");
     assertThat(clerk.calls).hasValue(0);
   }
 
@@ -326,13 +326,13 @@ class AgentRulesTest {
         };
     assertThatThrownBy(() -> DurableChat.DEFAULT.memory(custom))
         .isInstanceOf(ConfigurationException.class)
-        .hasMessageContaining("make one for each run with its memory(() -> …)");
+        .hasMessageContaining("create a memory per run with memory(() -> …)");
   }
 
   @Test
   void aMemoryThatAllRunsShareIsRefused() {
     SimulatedRun<String> run = start("shared memory", text("hello"));
-    assertThatThrownBy(run::result).hasMessageContaining("take the ChatMemory as a parameter");
+    assertThatThrownBy(run::result).hasMessageContaining("inject the ChatMemory into the workflow's constructor");
     assertThat(provider.requests()).isEmpty();
   }
 
@@ -359,7 +359,7 @@ class AgentRulesTest {
   @Test
   void aWrongRequestIsNotRepeated() {
     SimulatedRun<String> run = start(ASK, error(401));
-    assertThatThrownBy(run::result).hasMessageContaining("refuses the request with status 401");
+    assertThatThrownBy(run::result).hasMessageContaining("rejected the request with status 401");
     assertThat(provider.requests()).hasSize(1);
   }
 }

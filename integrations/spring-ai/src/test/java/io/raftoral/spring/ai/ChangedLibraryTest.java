@@ -70,7 +70,7 @@ class ChangedLibraryTest {
               }
             })
         .isInstanceOf(AssertionError.class)
-        .hasMessageContaining("workflow s began with other code than was deployed")
+        .hasMessageContaining("workflow s was started with different code than is deployed")
         .hasMessageContaining("effect model");
     assertThat(provider.requests()).as("asked by the code before").hasSize(2);
   }

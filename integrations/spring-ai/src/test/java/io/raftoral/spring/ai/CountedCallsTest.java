@@ -91,7 +91,7 @@ class CountedCallsTest {
   @ValueSource(strings = {"client", "stream", "model", "effects"})
   void callsWithinSideEffectsUseUpTheBudget(String way) {
     var run = cluster.start(Asker::run, "a", way);
-    assertThatThrownBy(run::result).hasMessageContaining("workflow a has used up its budget for language models, with 3 of 3 calls");
+    assertThatThrownBy(run::result).hasMessageContaining("workflow a has exhausted its model budget (3 of 3 calls)");
     assertThat(provider.requests()).hasSize(MAX_CALLS);
     assertThat(told).hasSize(MAX_CALLS).allSatisfy(answer -> assertThat(Objects.requireNonNull(answer.cost()).amount()).isPositive());
   }

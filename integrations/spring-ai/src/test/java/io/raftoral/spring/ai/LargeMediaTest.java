@@ -267,7 +267,7 @@ class LargeMediaTest {
   @ValueSource(strings = {"at length", "report", "own"})
   void withoutAStoreTheRunSaysSoAndNobodyIsAskedAgain(String question) {
     assertThatThrownBy(() -> talk(DurableChat.DEFAULT, SupportAgentTest.model(provider), Talk.Question.of(question)))
-        .hasMessageContainingAll("more than the 1048576", "Give all nodes a MediaStore");
+        .hasMessageContainingAll("more than the 1048576", "Configure a MediaStore on all nodes");
     assertThat(provider.requests()).hasSize(1);
     assertThat(archive.calls.get()).isEqualTo(question.equals("at length") ? 0 : 1);
   }

@@ -74,12 +74,12 @@ class SettingsTest {
 
   @ParameterizedTest
   @CsvSource({
-    "raftoral.ai.prices.gpt-5.inputs=2, it ends with .input",
-    "raftoral.ai.prices.input=2, it ends with .input",
+    "raftoral.ai.prices.gpt-5.inputs=2, the name must end with .input",
+    "raftoral.ai.prices.input=2, the name must end with .input",
     "raftoral.ai.prices.gpt-5.input=free, must be a number",
-    "raftoral.ai.prices.gpt-5.input=2, raftoral.ai.prices.gpt-5 needs input and output",
-    "raftoral.ai.budget.run.cost=0, a budget must not be negative",
-    "raftoral.ai.budget.run.calls=-1, a budget must not be negative",
+    "raftoral.ai.prices.gpt-5.input=2, raftoral.ai.prices.gpt-5 needs both input and output",
+    "raftoral.ai.budget.run.cost=0, budget limits must not be negative",
+    "raftoral.ai.budget.run.calls=-1, budget limits must not be negative",
     "raftoral.ai.budget.tenant.period=week, period"
   })
   void whatMakesNoSenseStopsTheApplication(String property, String why) {

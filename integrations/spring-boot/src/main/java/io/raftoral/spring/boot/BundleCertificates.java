@@ -29,7 +29,7 @@ record BundleCertificates(SslBundles bundles, @Nullable String name) {
     if (store == null) {
       throw new ConfigurationException(
           "raftoral.ssl.bundle: bundle " + name + " needs a key store, with this node's certificate and key, and a trust"
-              + " store, with the authorities that vouch for the others");
+              + " store, with the CA certificates that sign the other nodes' certificates");
     }
     return store;
   }

@@ -56,8 +56,8 @@ final class ConstructorArguments {
       if (found == null) {
         throw new ConfigurationException(
             "workflow class " + workflow.getName() + ": there is no bean for parameter " + (i + 1)
-                + " of its constructor; ask for ObjectProvider<" + constructor.getParameterTypes()[i].getSimpleName()
-                + "> if there need not be one");
+                + " of its constructor; use ObjectProvider<" + constructor.getParameterTypes()[i].getSimpleName()
+                + "> if the bean is optional");
       }
       boolean isPrototype = names.size() == 1 && names.stream().allMatch(each -> beans.containsBean(each) && beans.isPrototype(each));
       Class<?> type = constructor.getParameterTypes()[i];
@@ -92,19 +92,19 @@ final class ConstructorArguments {
     for (Class<?> each = workflow; each != null && each != Object.class; each = each.getSuperclass()) {
       for (Field field : each.getDeclaredFields()) {
         if (isInjected(field)) {
-          wrong.add("field " + field.getName() + ": take a " + field.getType().getSimpleName() + " in the constructor");
+          wrong.add("field " + field.getName() + ": inject a " + field.getType().getSimpleName() + " through the constructor");
         }
       }
       for (Method method : each.getDeclaredMethods()) {
         if (isInjected(method)) {
-          wrong.add("method " + method.getName() + ": take what it is given in the constructor");
+          wrong.add("method " + method.getName() + ": inject its arguments through the constructor");
         }
       }
     }
     if (!wrong.isEmpty()) {
       throw new ConfigurationException(
-          "workflow class " + workflow.getName() + " is no bean, and Spring fills nothing in it but the parameters of its"
-              + " constructor:\n  - " + String.join("\n  - ", wrong));
+          "workflow class " + workflow.getName() + " is not a bean, and supports only"
+ + " constructor injection:\n  - " + String.join("\n  - ", wrong));
     }
   }
 

@@ -44,7 +44,7 @@ final class NodeLifecycle implements SmartLifecycle {
     RaftoralNode running = node;
     if (running == null) {
       throw new NodeStoppedException(
-          "the Raftoral node of this application does not run: it starts when all beans have been made, and closes before"
+          "the Raftoral node of this application is not running: it starts after all beans have been created, and closes before"
               + " they are destroyed; use it from ApplicationRunner, @EventListener(ApplicationReadyEvent.class) or later");
     }
     return running;

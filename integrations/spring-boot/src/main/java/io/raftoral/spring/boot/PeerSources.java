@@ -46,8 +46,8 @@ final class PeerSources {
     for (ConfigurationPropertySource source : ConfigurationPropertySources.get(environment)) {
       if (named && source.getConfigurationProperty(PEERS) != null) {
         throw new ConfigurationException(
-            "raftoral.peers is one text in " + nameOf(source) + ", which Spring passes over because other places have names below it: "
-                + all + " would found a cluster. Write raftoral.peers.NAME=HOST:PORT for each node there too, or remove it");
+            "raftoral.peers is a single string in " + nameOf(source) + ", which Spring ignores because other property sources have keys below it: "
+                + all + " would bootstrap a cluster. Write raftoral.peers.NAME=HOST:PORT for each node there too, or remove it");
       }
     }
     for (ConfigurationPropertySource source : ConfigurationPropertySources.get(environment)) {
@@ -61,8 +61,8 @@ final class PeerSources {
     }
     if (!found.isEmpty()) {
       throw new ConfigurationException(
-          "raftoral.peers would found a cluster of " + all.size() + " nodes, whose names come from several places, which Spring merges: "
-              + found + ". Name all nodes in one of these places, and remove from the others the names that are no nodes of this cluster");
+          "raftoral.peers would bootstrap a cluster of " + all.size() + " nodes, merged by Spring from several property sources: "
+              + found + ". List all nodes in one of these sources, and remove from the others any names that are not members of this cluster");
     }
   }
 

@@ -48,7 +48,7 @@ final class PropertyMapping {
       throw new ConfigurationException(
           "raftoral.data-dir is "
               + data
-              + ", and nobody replaces ~ in properties: write ${user.home}"
+              + ", but ~ is not expanded in properties: write ${user.home}"
               + data.toString().substring(1));
     }
     NodeBuilder builder =
@@ -147,7 +147,7 @@ final class PropertyMapping {
             : properties.client().addresses();
     if (addresses.isEmpty()) {
       throw new ConfigurationException(
-          "raftoral.client.addresses is not set: it is where nodes of the cluster are, such as 127.0.0.1:7101");
+          "raftoral.client.addresses is not set: it lists addresses of cluster nodes, such as 127.0.0.1:7101");
     }
     return ClientOptions.of(addresses)
         .withTimeout(properties.client().timeout())
@@ -163,7 +163,7 @@ final class PropertyMapping {
         : required(
             "raftoral.cluster",
             environment.getProperty("spring.application.name"),
-            "the cluster's name, the same on every node; spring.application.name, which is not set either, would do");
+            "the cluster's name, the same on every node; it defaults to spring.application.name, which is not set either");
   }
 
   private static <T> T required(String property, @Nullable T value, String meaning) {

@@ -101,7 +101,7 @@ final class QueueDeclarations implements SmartLifecycle {
 
   private static boolean tell(String name, RaftoralException why, boolean told) {
     if (!told) {
-      LOG.warn("queue {} is not declared yet, and tried again: {}", name, why.getMessage());
+      LOG.warn("queue {} could not be declared yet; retrying: {}", name, why.getMessage());
     }
     return true;
   }

@@ -39,7 +39,7 @@ final class RaftoralFailureAnalyzer extends AbstractFailureAnalyzer<Configuratio
     }
     Matcher foreign = FOREIGN.matcher(problem);
     if (!foreign.find()) {
-      return "Change what the description names, and start the application again.";
+      return "Correct the setting named in the description, and start the application again.";
     }
     boolean renamed = !foreign.group("cluster").equals(foreign.group("wanted"));
     String setting = renamed ? "raftoral.cluster=" + foreign.group("cluster") : "raftoral.node=" + foreign.group("node");

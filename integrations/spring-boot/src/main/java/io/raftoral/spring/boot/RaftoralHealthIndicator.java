@@ -16,7 +16,7 @@ final class RaftoralHealthIndicator extends AbstractHealthIndicator {
   private final RaftoralNode node;
 
   RaftoralHealthIndicator(RaftoralNode node) {
-    super("Raftoral's node does not say how it is");
+    super("Raftoral health check failed");
     this.node = node;
   }
 

@@ -18,12 +18,12 @@ import org.springframework.util.unit.DataSize;
 /**
  * Settings below {@code raftoral}.
  *
- * @param enabled whether this application has anything to do with Raftoral
- * @param mode whether a node runs in this process, or a client that talks to a cluster elsewhere
+ * @param enabled whether Raftoral is enabled in this application
+ * @param mode whether this process runs an embedded node or a client of a remote cluster
  * @param cluster the cluster's name, the same on every node; spring.application.name unless set
  * @param node this node's name, one of the peers
- * @param peers all nodes that found the cluster by their names, with host:port of each
- * @param join in place of peers: nodes of a cluster that exists, and to which this node was added
+ * @param peers the initial members that bootstrap the cluster, as host:port by node name
+ * @param join alternative to peers: addresses of an existing cluster to which this node was added
  * @param listen host:port at which the node accepts connections; its own entry among the peers
  *     unless set
  * @param advertise host:port at which others reach the node; its own entry among the peers unless
@@ -31,26 +31,25 @@ import org.springframework.util.unit.DataSize;
  * @param console host:port at which the node opens a console, such as 127.0.0.1:7180; needs the
  *     artifact raftoral-console
  * @param dataDir directory of the node's log and state, on a disk that outlives the process
- * @param ssl certificates
- * @param insecure whether connections to other machines may do without certificates
- * @param electionTimeout how long followers hear nothing of a leader before they elect another one;
- *     the same on every node
- * @param client requests of this application
- * @param shutdown what is done before the node closes
- * @param workflows which workflow classes are found, and what is asked of them
- * @param limits bounds, beyond which requests are refused
- * @param logSize how far the log grows before it is compacted
- * @param retention how long runs that have ended are kept; for ever unless set; the same on every
- *     node
- * @param health when the node counts as healthy
- * @param owners which nodes act for workflows: leader, or every-node, which counts as soon as all
- *     nodes have it
- * @param labels what this node has and some workflows need, such as gpu
- * @param encryptionKeys file with the keys that encrypt values, which are stored as they are unless
+ * @param ssl mutual TLS settings
+ * @param insecure whether plaintext connections to other machines are allowed
+ * @param electionTimeout how long followers wait without contact from the leader before they start
+ *     an election; the same on every node
+ * @param client client settings
+ * @param shutdown graceful shutdown settings
+ * @param workflows workflow class scanning and determinism checks
+ * @param limits limits above which requests are rejected
+ * @param logSize size at which the Raft log is compacted
+ * @param retention how long finished runs are retained; forever unless set; the same on every node
+ * @param health health check settings
+ * @param owners which nodes own workflows: leader, or every-node, which takes effect once all nodes
+ *     have it
+ * @param labels this node's labels, such as gpu, which workflow types can require
+ * @param encryptionKeys file with the keys that encrypt values, which are stored unencrypted unless
  *     set; the same on every node
- * @param queues in which workflows wait, by name, each with running, running-per-key, rate, period,
- *     burst, waiting, kept-for and long-sleep; what an operator has changed since stays until these
- *     say something new
+ * @param queues queue limits by queue name, each with running, running-per-key, rate, period,
+ *     burst, waiting, kept-for and long-sleep; an operator's later changes are kept until these
+ *     properties change
  * @param safeMode whether the node starts without executing workflow code, so that runs which kill
  *     it can be terminated
  * @param retentionRules retention periods of some finished runs, each with a period and a workflow
@@ -222,16 +221,16 @@ public record RaftoralProperties(
   /**
    * Certificates.
    *
-   * @param bundle name of the SSL bundle with this node's certificate, its key, and the authorities
-   *     that are trusted
+   * @param bundle name of the SSL bundle with this node's certificate, its key and the trusted CA
+   *     certificates
    */
   public record Ssl(@Nullable String bundle) {}
 
   /**
    * Requests of this application.
    *
-   * @param addresses host:port of nodes to ask in mode client; the peers unless set
-   * @param timeout how long a request may take unless the call says otherwise
+   * @param addresses host:port of the nodes to connect to in client mode; the peers unless set
+   * @param timeout default request timeout, unless the call sets its own
    */
   public record Client(
       @DefaultValue List<String> addresses, @DefaultValue("30s") Duration timeout) {}
@@ -239,29 +238,28 @@ public record RaftoralProperties(
   /**
    * What is done before the node closes.
    *
-   * @param drainTimeout how long effects may take to end before they are interrupted: those that
-   *     run at most once, and with every-node all
+   * @param drainTimeout how long running side effects may take to finish before they are
+   *     interrupted; applies to at-most-once side effects, and with every-node to all
    */
   public record Shutdown(@DefaultValue("20s") Duration drainTimeout) {}
 
   /**
    * Workflow classes.
    *
-   * @param packages where classes with @DistributedWorkflow are looked for; those of the
-   *     application unless set
-   * @param lint severities of rules for code that is not deterministic, such as
-   *     lock=error,locale=off
+   * @param packages packages scanned for @DistributedWorkflow classes; the application's packages
+   *     unless set
+   * @param lint severities of the determinism rules, such as lock=error,locale=off
    */
   public record Workflows(@DefaultValue List<String> packages, @Nullable String lint) {}
 
   /**
    * Bounds, beyond which requests are refused.
    *
-   * @param payload the largest input, value or result, as JSON
+   * @param payload maximum size of an input, value or result, as JSON
    * @param openRuns how many runs may be open, sleeping ones included; the same on every node
-   * @param outstandingStarts how many starts may be under way at once on a node
+   * @param outstandingStarts how many starts may be in flight on a node
    * @param journal how many durable operations one run may have; the same on every node
-   * @param concurrentRequests how many requests the node serves at once
+   * @param concurrentRequests how many requests the node serves concurrently
    * @param clients how many clients may be connected to the node
    * @param runMemory heap budget for runs, above which they are evicted and finally starts are
    *     rejected; a quarter of the maximum heap unless set
@@ -296,24 +294,24 @@ public record RaftoralProperties(
   /**
    * When the node counts as healthy.
    *
-   * @param maxApplyLag how many committed entries the node may have to apply yet and still be ready
-   *     for requests
+   * @param maxApplyLag maximum number of committed but unapplied entries at which the node is still
+   *     ready
    */
   public record Health(@DefaultValue("10000") long maxApplyLag) {}
 
   /**
    * How many workflows of a queue there may be in the cluster.
    *
-   * @param running how many may run at a time; 0 for any number
-   * @param runningPerKey how many of one key; 0 for any number
-   * @param rate how many may begin in a period; 0 for any number
-   * @param period of the rate
+   * @param running concurrency limit across the cluster; 0 for unlimited
+   * @param runningPerKey concurrency limit per key; 0 for unlimited
+   * @param rate maximum starts per period; 0 for unlimited
+   * @param period period of the rate limit
    * @param burst how many may start at once after an idle period; by default 1 plus the whole
    *     number of starts that the rate allows in 50 ms
-   * @param waiting how many may wait
-   * @param keptFor how long the place of a side effect is kept at least if it is interrupted or its
-   *     node dies: longer than any of its calls takes
-   * @param longSleep a run that sleeps for so long gives its place back; 0 if none does
+   * @param waiting maximum number of queued runs and side effects
+   * @param keptFor minimum time for which a side effect keeps its permit after it is interrupted or
+   *     its node fails; set it above the duration of its longest call
+   * @param longSleep a run that sleeps at least this long releases its permit; 0 disables this
    */
   public record Queue(
       @DefaultValue("0") int running,

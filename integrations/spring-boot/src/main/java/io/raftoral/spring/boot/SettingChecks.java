@@ -99,7 +99,7 @@ final class SettingChecks {
       wrong.add(
           name
               + place
-              + " is no setting of Raftoral, and does nothing"
+              + " is not a Raftoral property, and is ignored"
               + (distance(text(near), text(name))
                       <= Math.max(1, (text(name).length() - ALL.toString().length()) / 4)
                   ? ": write " + near

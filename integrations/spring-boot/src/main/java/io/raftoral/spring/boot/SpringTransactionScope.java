@@ -67,8 +67,8 @@ public final class SpringTransactionScope implements TransactionScope {
   public <T extends @Nullable Object, E extends Exception> T inTransaction(TransactionBody<T, E> body) throws SQLException, E {
     if (TransactionSynchronizationManager.isActualTransactionActive()) {
       throw new IllegalStateException(
-          "this thread is in a transaction of Spring's already, which may still roll back: call this outside of @Transactional methods;"
-              + " those that it calls take part");
+          "this thread is already in a Spring transaction, which may still roll back: call this outside of @Transactional methods;"
+ + " @Transactional methods that the body calls join its transaction");
     }
     // Spring would set the level on the session, which PgBouncer shares with other clients.
     boolean local = isolation != TransactionDefinition.ISOLATION_DEFAULT && isPostgres();
@@ -171,7 +171,7 @@ public final class SpringTransactionScope implements TransactionScope {
   private static <T extends @Nullable Object> T committable(TransactionStatus status, T result) {
     if (status.isRollbackOnly()) {
       throw new UnexpectedRollbackException(
-          "the transaction was marked to be rolled back, by a service whose exception was caught or by setRollbackOnly()");
+          "the transaction was marked rollback-only, by a service whose exception was caught or by setRollbackOnly()");
     }
     return result;
   }
@@ -205,11 +205,11 @@ public final class SpringTransactionScope implements TransactionScope {
         return holder.getConnection();
       }
       throw new IllegalStateException(
-          "Spring's transaction is not one of this database, so its rows would not commit together: the transaction manager has to be that"
-              + " of the same DataSource, such as a JdbcTransactionManager or a JpaTransactionManager");
+          "the Spring transaction does not belong to this database, so the rows would not commit atomically: the transaction manager must use"
+ + " the same DataSource, such as a JdbcTransactionManager or a JpaTransactionManager");
     }
     throw new IllegalStateException(
-        "thread " + Thread.currentThread().getName() + " is in no transaction of Spring's: call this in a @Transactional method");
+        "thread " + Thread.currentThread().getName() + " is not in a Spring transaction: call this in a @Transactional method");
   }
 
   @Override

@@ -188,7 +188,7 @@ class RaftoralAutoConfigurationTest {
                         "a cluster of 4 nodes",
                         "n1 from test",
                         "shop0, shop1, shop2 from systemEnvironment",
-                        "in one of these places"));
+                        "in one of these sources"));
     assertThat(directory).isEmptyDirectory();
   }
 
@@ -207,7 +207,7 @@ class RaftoralAutoConfigurationTest {
         .run(
             context ->
                 assertThat(advice(context.getStartupFailure()))
-                    .contains("one text in systemEnvironment", "[n1]"));
+                    .contains("a single string in systemEnvironment", "[n1]"));
   }
 
   @Test
@@ -272,9 +272,9 @@ class RaftoralAutoConfigurationTest {
                                 .noneMatch(each::startsWith))
                     .extracting(each -> each.replaceAll(" \\(.*?\\)", ""))
                     .containsExactlyInAnyOrder(
-                        "raftoral.retension is no setting of Raftoral, and does nothing: write raftoral.retention",
-                        "raftoral.encryption-key is no setting of Raftoral, and does nothing: write raftoral.encryption-keys",
-                        "raftoral.own.thing is no setting of Raftoral, and does nothing",
+                        "raftoral.retension is not a Raftoral property, and is ignored: write raftoral.retention",
+                        "raftoral.encryption-key is not a Raftoral property, and is ignored: write raftoral.encryption-keys",
+                        "raftoral.own.thing is not a Raftoral property, and is ignored",
                         "raftoral.client.timeout=30000 has no unit, and means milliseconds: write one, as in 30s or 30d"));
   }
 
@@ -325,7 +325,7 @@ class RaftoralAutoConfigurationTest {
         .run(
             context ->
                 assertThat(advice(context.getStartupFailure()))
-                    .contains("field bank: take a Runnable in the constructor"));
+                    .contains("field bank: inject a Runnable through the constructor"));
   }
 
   @Configuration(proxyBeanMethods = false)

@@ -77,7 +77,7 @@ class TransactionsTest {
     await().until(() -> number("SELECT count(*) FROM raftoral_starts") == 0);
     assertThatThrownBy(() -> client.handle("unlucky", String.class).result())
         .isInstanceOf(WorkflowFailedException.class)
-        .hasMessageContaining("marked to be rolled back");
+        .hasMessageContaining("marked rollback-only");
     assertThat(payments.existsById("unlucky")).isFalse();
     assertThat(number("SELECT count(*) FROM raftoral_steps WHERE operation_key LIKE '%/unlucky/%'")).isZero();
   }

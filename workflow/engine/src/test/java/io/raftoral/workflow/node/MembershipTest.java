@@ -233,7 +233,7 @@ class MembershipTest {
                       .isInstanceOf(RefusedException.class)
                       .hasMessageContaining("there would be no majority")
                       .hasMessageContaining(dead.name()));
-      assertThatThrownBy(() -> client.removeNode("n9")).hasMessageContaining("no node is called n9");
+      assertThatThrownBy(() -> client.removeNode("n9")).hasMessageContaining("no node is named n9");
       assertThatThrownBy(() -> client.addNode("n1", fourth)).hasMessageContaining("n1 is a member at");
       assertThatThrownBy(() -> client.addNode("n4", cluster.address("n1"))).hasMessageContaining("address of n1");
       assertThatThrownBy(() -> client.addNode("n 4", fourth)).isInstanceOf(ConfigurationException.class);

@@ -123,7 +123,7 @@ class SpringServiceTest {
     var second = acme.start(SupportAgent::run, "t-2", "my money, please");
     second.signal(SupportAgent::approve, "ada-1");
     assertThatThrownBy(second::result)
-        .hasMessageContaining("tenant acme has used up its budget for language models, with 4 of 4 calls")
+        .hasMessageContaining("tenant acme has exhausted its model budget (4 of 4 calls)")
         .hasMessageContaining("Raise raftoral.ai.budget.tenant");
     String account = "spending of acme since " + LocalDate.now(ZoneOffset.UTC).withDayOfMonth(1);
     assertThat(client.query(account, "spent", "null")).contains("\"calls\":4", "\"unpriced\":\"\"").doesNotContain("\"cost\":0,");
@@ -132,7 +132,7 @@ class SpringServiceTest {
   @Test
   void theSettingsOfAgentsAreKnown(CapturedOutput output) {
     assertThat(output).contains("Node n1 of cluster");
-    assertThat(output.getAll().lines().filter(line -> line.contains("is no setting of Raftoral"))).noneMatch(line -> line.contains("raftoral.ai."));
+    assertThat(output.getAll().lines().filter(line -> line.contains("is not a Raftoral property"))).noneMatch(line -> line.contains("raftoral.ai."));
   }
 
   @Test

@@ -52,7 +52,7 @@ record TestNodeCustomizer() implements ContextCustomizer {
         registry.registerDisposableBean(BEAN, node);
       }
     } catch (IOException e) {
-      throw new UncheckedIOException("no directory for the node of a test", e);
+      throw new UncheckedIOException("cannot create a data directory for the test node", e);
     }
   }
 
