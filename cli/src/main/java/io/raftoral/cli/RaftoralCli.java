@@ -99,15 +99,15 @@ public final class RaftoralCli {
 
   @Command(
       name = "raftoral",
-      description = "Workflows that survive the machines they run on.",
+      description = "Durable workflows for Java, replicated with Raft.",
       mixinStandardHelpOptions = true,
       versionProvider = Version.class,
       synopsisSubcommandLabel = "COMMAND",
       footer = {
         "",
-        "Exit codes: 0 done, 1 failed, 2 wrong usage or input, 3 refused, 4 outcome unknown;",
-        "simulate has its own: see simulate --help.",
-        "Begin with: raftoral demo"
+        "Exit codes: 0 success, 1 failure, 2 invalid usage or input, 3 rejected, 4 outcome unknown.",
+        "The simulate command has its own exit codes: see simulate --help.",
+        "To get started, run: raftoral demo"
       })
   private static final class Root extends ClientCommands.Group {}
 

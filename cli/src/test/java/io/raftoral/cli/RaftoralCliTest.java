@@ -41,16 +41,16 @@ class RaftoralCliTest {
   @Test
   void anUnknownCommandIsAnsweredWithUsage() {
     assertThat(run("frobnicate")).isEqualTo(2);
-    assertThat(err.toString()).startsWith("raftoral: there is no command frobnicate").contains("Usage: raftoral");
+    assertThat(err.toString()).startsWith("raftoral: unknown command frobnicate").contains("Usage: raftoral");
     assertThat(out.toString()).isEmpty();
   }
 
   @Test
   void aMissingCommandIsAnsweredWithUsage() {
     assertThat(run()).isEqualTo(2);
-    assertThat(err.toString()).contains("a command is missing: ", "Usage: raftoral");
+    assertThat(err.toString()).contains("missing command: ", "Usage: raftoral");
     assertThat(run("workflow")).isEqualTo(2);
-    assertThat(err.toString()).contains("a command is missing: start, result, signal");
+    assertThat(err.toString()).contains("missing command: start, result, signal");
   }
 
   @Test
@@ -97,19 +97,19 @@ class RaftoralCliTest {
             run("node", "--id", "n1", "--listen", "127.0.0.1:0", "--peers", "n1=127.0.0.1:1", "--data",
                 data.toString(), "--effects-url", "gopher://x"))
         .isEqualTo(2);
-    assertThat(err.toString()).isEqualTo("raftoral: --effects-url: not an http address: gopher://x\n");
+    assertThat(err.toString()).isEqualTo("raftoral: --effects-url: not an HTTP URL: gopher://x\n");
   }
 
   @Test
   void aDirectoryWithoutANameIsNotThePresentOne() {
     assertThat(run("node", "--id", "n1", "--listen", "127.0.0.1:0", "--peers", "n1=127.0.0.1:1", "--data", "")).isEqualTo(2);
-    assertThat(err.toString()).contains("--data", "it is empty. Is a variable of the shell not set?");
+    assertThat(err.toString()).contains("--data", "the path is empty. Is a shell variable unset?");
   }
 
   @Test
   void emptyPeersAreNotTheUsualOnes() {
     assertThat(run("cluster", "status", "--peers", "")).isEqualTo(2);
-    assertThat(err.toString()).contains("--peers", "lacks a node");
+    assertThat(err.toString()).contains("--peers", "has an empty entry");
   }
 
   @Test
@@ -120,7 +120,7 @@ class RaftoralCliTest {
             directory.resolve("one.json"), "[{\"id\":\"A\",\"customer\":\"B\",\"item\":\"C\",\"amountCents\":1}]");
 
     assertThat(run("demo", "--orders", empty.toString())).isEqualTo(2);
-    assertThat(err.toString()).isEqualTo("raftoral: " + empty + ": holds no orders, so there is nothing to show\n");
+    assertThat(err.toString()).isEqualTo("raftoral: " + empty + ": contains no orders\n");
     assertThat(run("demo", "--orders", directory.resolve("absent").toString())).isEqualTo(2);
     assertThat(run("demo", "--orders", one.toString(), "--kill-after", "0")).isEqualTo(2);
     assertThat(run("demo", "--orders", one.toString(), "--kill-after", "1000")).isEqualTo(2);

@@ -60,14 +60,14 @@ public final class AssigningWorkflows implements AutoCloseable {
       Path directory, LogStoreType log, int workflows, int callers, int valueBytes, int batch)
       throws InterruptedException {
     if (workflows < 1 || workflows > 10_000) {
-      throw new IllegalArgumentException("concurrency is from 1 to 10000, but is " + workflows);
+      throw new IllegalArgumentException("concurrency must be 1 to 10000, but is " + workflows);
     }
     if (callers > workflows) {
       throw new IllegalArgumentException(
           callers + " threads need a workflow each, but concurrency is " + workflows + ": raise it, or lower -t");
     }
     if (valueBytes < 2 || valueBytes > 1 << 20) {
-      throw new IllegalArgumentException("valueBytes is from 2 (the quotes of a JSON string) to 1048576, but is " + valueBytes);
+      throw new IllegalArgumentException("valueBytes must be 2 (the quotes of a JSON string) to 1048576, but is " + valueBytes);
     }
     AssigningWorkflows started = new AssigningWorkflows(directory, log, callers, valueBytes, batch);
     boolean complete = false;

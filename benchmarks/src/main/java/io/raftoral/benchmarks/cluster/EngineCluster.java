@@ -125,7 +125,7 @@ public final class EngineCluster implements AutoCloseable {
     String address = addresses.get(name);
     if (address == null) {
       throw new IllegalArgumentException(
-          "no node is called " + name + "; there are " + addresses.keySet());
+          "unknown node " + name + "; the nodes are " + addresses.keySet());
     }
     NodeBuilder builder =
         Raftoral.node(name)
@@ -166,7 +166,7 @@ public final class EngineCluster implements AutoCloseable {
    */
   public void putQueue(String name, QueueLimits limits) {
     Await.until(
-        "members that all know queues",
+        "all members to support queues",
         () -> {
           try {
             client().queues().put(name, limits);
@@ -268,7 +268,7 @@ public final class EngineCluster implements AutoCloseable {
   private RaftoralNode node(String name) {
     RaftoralNode node = running.get(name);
     if (node == null) {
-      throw new IllegalStateException("node " + name + " does not run");
+      throw new IllegalStateException("node " + name + " is not running");
     }
     return node;
   }

@@ -146,14 +146,14 @@ public final class MapCluster implements AutoCloseable {
     report((numbers, some) -> ended.release(some));
     Group leading = leading()[0];
     ProposalListener refusals = new Refusals(() -> {
-      throw new IllegalStateException("a lone assignment was refused");
+      throw new IllegalStateException("a single assignment was rejected");
     });
     try {
       for (int i = 0; i < count; i++) {
         Thread.sleep(pause);
         leading.propose(Assignments.command(i, valueBytes), refusals);
         if (!ended.tryAcquire(STUCK_SECONDS, TimeUnit.SECONDS)) {
-          throw new IllegalStateException("an assignment has not ended within " + STUCK_SECONDS + " s");
+          throw new IllegalStateException("an assignment did not complete within " + STUCK_SECONDS + " s");
         }
       }
     } finally {
@@ -232,7 +232,7 @@ public final class MapCluster implements AutoCloseable {
     @Override
     public void refused(ProposalResult.Reason reason, long leader) {
       if (reason != ProposalResult.Reason.OVERLOADED) {
-        throw new IllegalStateException("the leader refuses with " + reason + "; a benchmark needs one that stays");
+        throw new IllegalStateException("the leader rejected a proposal with " + reason + "; the benchmark needs a stable leader");
       }
       overloaded.run();
     }

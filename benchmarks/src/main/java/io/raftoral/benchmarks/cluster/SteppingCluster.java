@@ -153,7 +153,7 @@ public final class SteppingCluster implements AutoCloseable {
   public void cut(int node, boolean sends, boolean hears, boolean lost) throws IOException {
     PrivateNetwork there = network;
     if (there == null) {
-      throw new IllegalStateException("nodes on loopback cannot be cut off");
+      throw new IllegalStateException("nodes on loopback cannot be partitioned");
     }
     for (int other = 1; other <= NODES; other++) {
       if (other != node && sends) {

@@ -11,10 +11,10 @@ import picocli.CommandLine.Spec;
     name = "bench",
     mixinStandardHelpOptions = true,
     synopsisSubcommandLabel = "BENCHMARK",
-    description = "Measure whole clusters in this JVM: production parts, loopback TCP, RocksDB, synced.",
+    description = "Benchmark complete clusters in this JVM, with production components, loopback TCP, RocksDB and fsync.",
     footer = {
       "",
-      "Figures depend on the machine, its disk and whatever else runs there; compare only figures of one run.",
+      "Results depend on the machine, its disk and other load; compare only results from the same run.",
     },
     subcommands = {
       CheckpointsCommand.class,
@@ -41,6 +41,6 @@ public final class BenchCommand implements Runnable {
 
   @Override
   public void run() {
-    throw new ParameterException(spec.commandLine(), "Say which benchmark.");
+    throw new ParameterException(spec.commandLine(), "Specify a benchmark.");
   }
 }

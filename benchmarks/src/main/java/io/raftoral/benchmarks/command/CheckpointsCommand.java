@@ -28,7 +28,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "checkpoints",
     mixinStandardHelpOptions = true,
-    description = "Measure replicated assignments of values to 100 000 keys: proposed at the leader, from proposal until applied.")
+    description = "Measure throughput and latency of replicated assignments to 100 000 keys, from proposal on the" + " leader until applied.")
 final class CheckpointsCommand implements Callable<Integer> {
   @Mixin private ClusterOptions common = new ClusterOptions();
 
@@ -36,36 +36,35 @@ final class CheckpointsCommand implements Callable<Integer> {
       names = "--outstanding",
       split = ",",
       defaultValue = "1,16,256,1024",
-      description = "Assignments under way at a time, one run for each (default: ${DEFAULT-VALUE}).")
+      description = "Assignments in flight; one run per value (default: ${DEFAULT-VALUE}).")
   private List<Integer> outstanding = List.of();
 
-  @Option(names = "--value-bytes", defaultValue = "256", description = "Size of a value (default: ${DEFAULT-VALUE}).")
+  @Option(names = "--value-bytes", defaultValue = "256", description = "Value size in bytes (default: ${DEFAULT-VALUE}).")
   private int valueBytes;
 
-  @Option(names = "--seconds", defaultValue = "10", description = "Measured, for each run (default: ${DEFAULT-VALUE}).")
+  @Option(names = "--seconds", defaultValue = "10", description = "Measurement time per run, in seconds (default: ${DEFAULT-VALUE}).")
   private int seconds;
 
-  @Option(names = "--warm", defaultValue = "5", description = "Seconds of load before each (default: ${DEFAULT-VALUE}).")
+  @Option(names = "--warm", defaultValue = "5", description = "Warm-up before each run, in seconds (default: ${DEFAULT-VALUE}).")
   private int warmSeconds;
 
   @Option(
       names = "--prewarm",
       defaultValue = "10",
-      description = "Seconds of load before all, so that the JVM has compiled (default: ${DEFAULT-VALUE}).")
+      description = "Initial JIT warm-up, in seconds (default: ${DEFAULT-VALUE}).")
   private int prewarmSeconds;
 
   @Option(
       names = "--durable",
       arity = "1",
       defaultValue = "true",
-      description = "false: the log is not synced, and what it acknowledges can be lost (default: ${DEFAULT-VALUE}).")
+      description = "false disables fsync of the log, so acknowledged writes can be lost (default: ${DEFAULT-VALUE}).")
   private boolean durable;
 
   @Option(
       names = "--state",
       defaultValue = "heap",
-      description = "heap: each node keeps the map on its heap and writes it out now and then; rocksdb: in its state"
-          + " store (default: ${DEFAULT-VALUE}).")
+      description = "Where each node keeps the map: heap (written to disk periodically) or rocksdb (the state store)" + " (default: ${DEFAULT-VALUE}).")
   private String state = "heap";
 
   @Option(
@@ -73,17 +72,17 @@ final class CheckpointsCommand implements Callable<Integer> {
       split = ",",
       paramLabel = "TYPE",
       defaultValue = "segments",
-      description = "segments, rocksdb, or both to compare them: how the nodes keep their logs (default: ${DEFAULT-VALUE}).")
+      description = "Raft log storage: segments, rocksdb, or both to compare them (default: ${DEFAULT-VALUE}).")
   private List<String> logs = List.of();
 
   @Option(
       names = "--groups",
       split = ",",
       defaultValue = "1",
-      description = "Raft groups that share the load; several numbers to compare them (default: ${DEFAULT-VALUE}).")
+      description = "Number of Raft groups that share the load; give several values to compare them (default: ${DEFAULT-VALUE}).")
   private List<Integer> groups = List.of();
 
-  @Option(names = "--one-leader", description = "One node leads all groups; otherwise whichever is elected.")
+  @Option(names = "--one-leader", description = "Make one node the leader of all groups, instead of using the elected leaders.")
   private boolean oneLeader;
 
   /** A cluster that is measured. */
@@ -96,7 +95,7 @@ final class CheckpointsCommand implements Callable<Integer> {
     groups.forEach(each -> common.checked("--groups", each, 1, 256));
     common.checked("--seconds", seconds, 1, 86_400);
     if (!state.equals("heap") && !state.equals("rocksdb")) {
-      throw common.usage("--state is heap or rocksdb, but is " + state);
+      throw common.usage("--state must be heap or rocksdb, but is " + state);
     }
     outstanding.forEach(each -> common.checked("--outstanding", each, 1, 32_768));
     List<Setup> setups = logTypes().stream().flatMap(log -> groups.stream().distinct().map(count -> new Setup(log, count))).toList();
@@ -138,8 +137,8 @@ final class CheckpointsCommand implements Callable<Integer> {
     }
     compare(rates);
     common.print("");
-    common.print("pause: the longest time in which no assignment at all was applied.");
-    common.print("ops/entry: assignments that share a log entry; ops/fsync: for each sync of one node's log.");
+    common.print("pause: the longest interval in which no assignment was applied.");
+    common.print("ops/entry: assignments per log entry; ops/fsync: assignments per fsync of one node's log.");
     return 0;
   }
 

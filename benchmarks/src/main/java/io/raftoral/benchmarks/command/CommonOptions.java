@@ -26,17 +26,16 @@ class CommonOptions {
   @Option(
       names = "--dir",
       paramLabel = "DIR",
-      description = "Where the nodes keep their data, in a directory of their own that is removed afterwards; decides"
-          + " which disk is measured (default: the system's temporary directory).")
+      description = "Parent of the nodes' temporary data directory; determines which disk is measured (default: the" + " system's temporary directory).")
   private Path directory = Path.of(System.getProperty("java.io.tmpdir"));
 
-  @Option(names = "--json", paramLabel = "FILE", description = "Append every figure to FILE, one JSON object a line.")
+  @Option(names = "--json", paramLabel = "FILE", description = "Append the results to FILE, one JSON object per line.")
   private @Nullable Path json;
 
   /** {@code value}, if it is within bounds. */
   int checked(String option, int value, int least, int most) {
     if (value < least || value > most) {
-      throw usage(option + " is from " + least + " to " + most + ", but is " + value);
+      throw usage(option + " must be " + least + " to " + most + ", but is " + value);
     }
     return value;
   }

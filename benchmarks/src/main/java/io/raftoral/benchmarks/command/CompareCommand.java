@@ -42,7 +42,7 @@ import picocli.CommandLine.Option;
     },
     footer = {
       "",
-      "Example: all assignments in three rounds, then the table and chart again from the figures that were kept:",
+      "Example: compare assignments in three rounds, then regenerate the table and chart from the saved results:",
       "  ./raftoral bench compare --rounds 3 --json figures.jsonl",
       "  ./raftoral bench compare --from figures.jsonl --chart chart.svg",
     })
@@ -53,18 +53,18 @@ final class CompareCommand implements Callable<Integer> {
       names = "--only",
       split = ",",
       paramLabel = "NAME",
-      description = "Who takes part (default: all of the assignments).")
+      description = "Systems to run (default: all that are listed under Assignments).")
   private List<String> only = List.of();
 
   @Option(
       names = "--workflows",
-      description = "Compare steps of workflows, and their queues, instead of assignments.")
+      description = "Compare workflow steps and queues instead of assignments.")
   private boolean workflows;
 
   @Option(
       names = "--transactions",
       description =
-          "Compare steps of workflows that each commit with a row of the application in PostgreSQL, and count the rows.")
+          "Compare workflow steps that each commit an application row in PostgreSQL, and verify the row count.")
   private boolean transactions;
 
   @Option(
@@ -82,7 +82,7 @@ final class CompareCommand implements Callable<Integer> {
   @Option(
       names = "--rounds",
       defaultValue = "3",
-      description = "Trials of each (default: ${DEFAULT-VALUE}).")
+      description = "Trials per system (default: ${DEFAULT-VALUE}).")
   private int rounds;
 
   @Option(
@@ -96,31 +96,31 @@ final class CompareCommand implements Callable<Integer> {
   @Option(
       names = "--value-bytes",
       defaultValue = "256",
-      description = "Size of a value (default: ${DEFAULT-VALUE}).")
+      description = "Value size in bytes (default: ${DEFAULT-VALUE}).")
   private int valueBytes;
 
   @Option(
       names = "--seconds",
       defaultValue = "5",
-      description = "Of each measurement (default: ${DEFAULT-VALUE}).")
+      description = "Duration of each measurement, in seconds (default: ${DEFAULT-VALUE}).")
   private int seconds;
 
   @Option(
       names = "--warm",
       defaultValue = "2",
-      description = "Seconds before each (default: ${DEFAULT-VALUE}).")
+      description = "Warm-up before each measurement, in seconds (default: ${DEFAULT-VALUE}).")
   private int warmSeconds;
 
   @Option(
       names = "--prewarm",
       defaultValue = "30",
-      description = "Seconds of load in every new JVM before all (default: ${DEFAULT-VALUE}).")
+      description = "Initial warm-up of each new JVM, in seconds (default: ${DEFAULT-VALUE}).")
   private int prewarmSeconds;
 
   @Option(
       names = "--heap",
       defaultValue = "4g",
-      description = "Of every JVM (default: ${DEFAULT-VALUE}).")
+      description = "Heap size of each JVM (default: ${DEFAULT-VALUE}).")
   private String heap = "4g";
 
   @Option(
@@ -128,7 +128,7 @@ final class CompareCommand implements Callable<Integer> {
       arity = "1",
       defaultValue = "true",
       description =
-          "false: nobody syncs, and what is acknowledged can be lost (default: ${DEFAULT-VALUE}).")
+          "false disables fsync in all systems, so acknowledged writes can be lost (default: ${DEFAULT-VALUE}).")
   private boolean durable;
 
   @Option(names = "--chart", paramLabel = "FILE", description = "Write a chart to FILE, as SVG.")
@@ -137,7 +137,7 @@ final class CompareCommand implements Callable<Integer> {
   @Option(
       names = "--from",
       paramLabel = "FILE",
-      description = "Run nothing; report what --json has written to FILE.")
+      description = "Report the results that --json saved to FILE, without running a benchmark.")
   private @Nullable Path from;
 
   @Override
@@ -274,7 +274,7 @@ final class CompareCommand implements Callable<Integer> {
     @Override
     public void leftOut(Entrant entrant, String reason) {
       progress.clear();
-      common.print(entrant.title() + " is left out: " + reason);
+      common.print(entrant.title() + " is skipped: " + reason);
     }
   }
 }

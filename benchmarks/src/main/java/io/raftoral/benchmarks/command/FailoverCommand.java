@@ -22,9 +22,8 @@ import picocli.CommandLine.Option;
     name = "failover",
     mixinStandardHelpOptions = true,
     description = {
-      "Kill the leader again and again under load, and take the time until another node applies a checkpoint.",
-      "Its nodes share one JVM, and the leader acts for all workflows. For processes with owners, see bench outages: the leader or a"
-          + " follower is killed, frozen or cut off, and its workflows are timed apart from the others'."
+      "Measure failover time: repeatedly kill the leader under load, and time until another node applies a checkpoint.",
+      "The nodes share one JVM, and the leader owns all workflows. For separate processes with distributed" + " owners, see bench outages."
     })
 final class FailoverCommand implements Callable<Integer> {
   private static final int VALUE_BYTES = 256;
@@ -37,31 +36,29 @@ final class FailoverCommand implements Callable<Integer> {
       names = "--history",
       split = ",",
       defaultValue = "10,1000,100000",
-      description = "Checkpoints of the workflow that carries on, one series for each (default: ${DEFAULT-VALUE}).")
+      description = "Journal length of the measured workflow, in checkpoints; one series per value (default: ${DEFAULT-VALUE}).")
   private List<Integer> histories = List.of();
 
   @Option(
       names = "--open",
       split = ",",
       defaultValue = "1,1000,100000",
-      description = "Open workflows besides, which sleep, one series for each (default: ${DEFAULT-VALUE}).")
+      description = "Number of additional sleeping workflows; one series per value (default: ${DEFAULT-VALUE}).")
   private List<Integer> open = List.of();
 
-  @Option(names = "--kills", defaultValue = "20", description = "In each series (default: ${DEFAULT-VALUE}).")
+  @Option(names = "--kills", defaultValue = "20", description = "Kills per series (default: ${DEFAULT-VALUE}).")
   private int kills;
 
   @Option(
       names = "--election-timeout-ms",
       defaultValue = "500",
-      description = "Followers campaign by rank: the first after 1.04 times this, each next one 0.08 times this later"
-          + " (default: ${DEFAULT-VALUE}).")
+      description = "Election timeout. Followers campaign by rank: the first after 1.04 timeouts, each further one 0.08" + " timeouts later (default: ${DEFAULT-VALUE}).")
   private int electionTimeoutMs;
 
   @Option(
       names = "--settle-ms",
       defaultValue = "1000",
-      description = "Between the return of a killed node and the next kill: its threads go through their journals again"
-          + " (default: ${DEFAULT-VALUE}).")
+      description = "Delay between a node's restart and the next kill, during which it replays its journals (default:" + " ${DEFAULT-VALUE}).")
   private int settleMs;
 
   @Override
@@ -74,7 +71,7 @@ final class FailoverCommand implements Callable<Integer> {
     open.forEach(each -> common.checked("--open", each, 0, 900_000));
     common.introduce(
         "Time from killing the leader to the next checkpoint, " + common.nodes() + " nodes in one JVM, election timeout "
-            + electionTimeoutMs + " ms, kills a series: " + kills);
+            + electionTimeoutMs + " ms, kills per series: " + kills);
     TextTable table = new TextTable(8, "history", "open", "min ms", "p50 ms", "p99 ms", "max ms", "resume p50 ms", "resume max ms");
     common.print(table.header());
     for (int each : histories) {

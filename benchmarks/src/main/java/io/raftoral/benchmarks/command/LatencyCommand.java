@@ -19,32 +19,30 @@ import picocli.CommandLine.Option;
 @Command(
     name = "latency",
     mixinStandardHelpOptions = true,
-    description = "Measure how long a workflow of some side effects takes, from start to result at the client: alone, and while"
-        + " others arrive at a fixed rate.")
+    description = "Measure workflow latency from start to result at the client, both sequentially and at a fixed arrival rate.")
 final class LatencyCommand implements Callable<Integer> {
   /** Far more than are open unless the nodes cannot keep up. */
   private static final int MAX_OPEN = 10_000;
 
   @Mixin private ClusterOptions common = new ClusterOptions();
 
-  @Option(names = "--effects", defaultValue = "10", description = "Of each workflow (default: ${DEFAULT-VALUE}).")
+  @Option(names = "--effects", defaultValue = "10", description = "Side effects per workflow (default: ${DEFAULT-VALUE}).")
   private int effects;
 
   @Option(
       names = "--rate",
       split = ",",
       defaultValue = "100,500",
-      description = "Workflows that begin each second, evenly, whether others have ended or not; one run for each (default:"
-          + " ${DEFAULT-VALUE}).")
+      description = "Open-loop arrival rate in workflows per second; one run per value (default: ${DEFAULT-VALUE}).")
   private List<Integer> rates = List.of();
 
-  @Option(names = "--value-bytes", defaultValue = "256", description = "Size of an outcome (default: ${DEFAULT-VALUE}).")
+  @Option(names = "--value-bytes", defaultValue = "256", description = "Size of a side effect's result in bytes (default: ${DEFAULT-VALUE}).")
   private int valueBytes;
 
-  @Option(names = "--seconds", defaultValue = "10", description = "Measured, for each run (default: ${DEFAULT-VALUE}).")
+  @Option(names = "--seconds", defaultValue = "10", description = "Measurement time per run, in seconds (default: ${DEFAULT-VALUE}).")
   private int seconds;
 
-  @Option(names = "--warm", defaultValue = "30", description = "Seconds of load before all (default: ${DEFAULT-VALUE}).")
+  @Option(names = "--warm", defaultValue = "30", description = "Initial warm-up, in seconds (default: ${DEFAULT-VALUE}).")
   private int warmSeconds;
 
   @Override
@@ -56,7 +54,7 @@ final class LatencyCommand implements Callable<Integer> {
     common.introduce(
         "Workflows of " + effects + " side effects, each with an outcome of " + valueBytes + " bytes; " + common.nodes()
             + " nodes and their client in one JVM, synced");
-    TextTable table = new TextTable(8, "workflows", "a second", "p50 ms", "p99 ms", "p99.9 ms", "max ms", "p50 in units", "unit us");
+    TextTable table = new TextTable(8, "workflows", "per second", "p50 ms", "p99 ms", "p99.9 ms", "max ms", "p50 in units", "unit us");
     common.print(table.header());
     StatusLine progress = common.progress();
     Path directory = common.newDirectory();
@@ -71,7 +69,7 @@ final class LatencyCommand implements Callable<Integer> {
       report(table, "alone", alone, before.with(Yardstick.measure(directory)));
       for (int rate : rates) {
         before = Yardstick.measure(directory);
-        progress.now(rate + " a second: " + seconds + " s");
+        progress.now(rate + " per second: " + seconds + " s");
         ClosedLoop.Outcome outcome = load.runPaced(MAX_OPEN, rate, seconds);
         progress.clear();
         report(table, "paced", outcome, before.with(Yardstick.measure(directory)));
@@ -80,8 +78,8 @@ final class LatencyCommand implements Callable<Integer> {
       ScratchDirectories.delete(directory);
     }
     common.print("");
-    common.print("paced: the time counts from when a workflow was to begin, so a stall shows in all that it held up.");
-    common.print("unit: one sync of a page and one round trip over loopback, without Raftoral, in this run.");
+    common.print("paced: latency is measured from the scheduled start, which avoids coordinated omission.");
+    common.print("unit: one page fsync plus one loopback round trip, measured in this run without Raftoral.");
     return 0;
   }
 

@@ -28,10 +28,10 @@ import picocli.CommandLine.Option;
 @Command(
     name = "limits",
     mixinStandardHelpOptions = true,
-    description = "Measure the processor time of side effects with each kind of limit, against those without one.",
+    description = "Measure the CPU time of side effects with each kind of limit, compared with no limit.",
     footer = {
       "",
-      "Limits: running (100 at a time), rate (one that is not reached), key (one at a time for each), both (running and key).",
+      "Limits: running (concurrency 100), rate (a rate limit that is never reached), key (concurrency 1" + " per key), both (running and key).",
     })
 final class LimitsCommand implements Callable<Integer> {
   /** Until those that have asked under the limit before are through, and places are passed on. */
@@ -41,22 +41,22 @@ final class LimitsCommand implements Callable<Integer> {
 
   @Mixin private ClusterOptions common = new ClusterOptions();
 
-  @Option(names = "--concurrent", defaultValue = "256", description = "Workflows at a time (default: ${DEFAULT-VALUE}).")
+  @Option(names = "--concurrent", defaultValue = "256", description = "Number of concurrent workflows (default: ${DEFAULT-VALUE}).")
   private int concurrent;
 
-  @Option(names = "--http", description = "Side effects call an HTTP service in another process, whose processor time is not counted.")
+  @Option(names = "--http", description = "Side effects call an HTTP service in another process, whose CPU time is not counted.")
   private boolean http;
 
-  @Option(names = "--value-bytes", defaultValue = "256", description = "Size of an effect's result (default: ${DEFAULT-VALUE}).")
+  @Option(names = "--value-bytes", defaultValue = "256", description = "Size of a side effect's result in bytes (default: ${DEFAULT-VALUE}).")
   private int valueBytes;
 
-  @Option(names = "--rounds", defaultValue = "40", description = "How often the limits take turns, in 3 s (default: ${DEFAULT-VALUE}).")
+  @Option(names = "--rounds", defaultValue = "40", description = "Number of 3 s rounds, each of which measures every limit (default: ${DEFAULT-VALUE}).")
   private int rounds;
 
   @Option(
       names = "--warm-rounds",
       defaultValue = "30",
-      description = "Rounds before those, so that the JVM has compiled (default: ${DEFAULT-VALUE}).")
+      description = "Number of JIT warm-up rounds (default: ${DEFAULT-VALUE}).")
   private int warmRounds;
 
   @Override
@@ -96,7 +96,7 @@ final class LimitsCommand implements Callable<Integer> {
   }
 
   private void report(Map<Limit, List<Turn>> turns) throws IOException {
-    TextTable table = new TextTable(8, "limit", "effects/s", "CPU us each", "alloc B each", "times", "middle half of the rounds");
+    TextTable table = new TextTable(8, "limit", "effects/s", "CPU us/op", "alloc B/op", "ratio", "interquartile range");
     common.print(table.header());
     List<Turn> free = Objects.requireNonNull(turns.get(Limit.NONE));
     for (Map.Entry<Limit, List<Turn>> each : turns.entrySet()) {

@@ -23,11 +23,9 @@ import picocli.CommandLine.Option;
     name = "memory",
     mixinStandardHelpOptions = true,
     description = {
-      "Measure heap and disk for each open workflow that sleeps, the time of a cold start with all of them, and the disk that"
-          + " a checkpoint takes.",
+      "Measure heap and disk usage per sleeping workflow, cold start time, and disk usage per checkpoint.",
       "",
-      "A workflow is hot as long as every node keeps its thread ready, and at rest once it has waited for ten seconds and has"
-          + " long to go.",
+      "A workflow is hot while every node keeps its thread. It is at rest (suspended) after ten seconds of a long wait.",
     })
 final class MemoryCommand implements Callable<Integer> {
   private static final int VALUE_BYTES = 256;
@@ -45,19 +43,19 @@ final class MemoryCommand implements Callable<Integer> {
       names = "--open",
       split = ",",
       defaultValue = "1000,10000",
-      description = "Open workflows, one run for each (default: ${DEFAULT-VALUE}).")
+      description = "Number of open workflows; one run per value (default: ${DEFAULT-VALUE}).")
   private List<Integer> open = List.of();
 
   @Option(
       names = "--ended",
       defaultValue = "2000",
-      description = "Workflows of " + STEPS + " checkpoints that are run for the disk (default: ${DEFAULT-VALUE}).")
+      description = "Number of workflows of " + STEPS + " checkpoints to run for the disk measurement (default: ${DEFAULT-VALUE}).")
   private int ended;
 
   @Option(
       names = "--rehearse",
       defaultValue = "100000",
-      description = "Workflows that are started before anything is measured (default: ${DEFAULT-VALUE}).")
+      description = "Number of warm-up workflows (default: ${DEFAULT-VALUE}).")
   private int rehearsed;
 
   @Override
@@ -66,16 +64,15 @@ final class MemoryCommand implements Callable<Integer> {
     common.checked("--ended", ended, 1, 1_000_000);
     common.checked("--rehearse", rehearsed, 1, 900_000);
     common.introduce("Open workflows that sleep for a month, " + common.nodes() + " nodes in one JVM");
-    TextTable table = new TextTable(9, "open", "hot B each", "at rest MiB a node", "disk B each", "starts/s", "cold start ms", "node start ms");
+    TextTable table = new TextTable(9, "open", "hot B each", "at rest MiB/node", "disk B each", "starts/s", "cold start ms", "node start ms");
     common.print(table.header());
     rehearse();
     for (int each : open) {
       sleeping(table, each);
     }
     common.print("");
-    common.print("hot and disk: for one workflow on one node. at rest: what all of them leave on the heap, which is caches of some"
-        + " 70 MiB at most. A cold start of all ends when one is active again, after an election timeout of "
-        + ELECTION_TIMEOUT.toSeconds() + " s; the start of one that was killed when it has caught up.");
+    common.print("hot and disk: per workflow per node. at rest: total heap retained, which is caches of at most about" + " 70 MiB. cold start: until a node is active after all were restarted, including an election timeout of "
+        + ELECTION_TIMEOUT.toSeconds() + " s. node start: until a killed node has caught up.");
     common.print("");
     checkpoints();
     return 0;
@@ -84,7 +81,7 @@ final class MemoryCommand implements Callable<Integer> {
   /** A thread that stopped in code which was not compiled yet has a larger stack for as long as it waits. */
   private void rehearse() throws IOException, InterruptedException {
     StatusLine progress = common.progress();
-    progress.now("rehearsing with " + rehearsed + " workflows");
+    progress.now("warming up with " + rehearsed + " workflows");
     StepWorkflows workflows = new StepWorkflows(VALUE_BYTES);
     Path directory = common.newDirectory();
     try (EngineCluster cluster = EngineCluster.start(common.nodes(), ELECTION_TIMEOUT, directory, workflows.all())) {

@@ -26,8 +26,8 @@ import picocli.CommandLine.TypeConversionException;
     name = "outages",
     mixinStandardHelpOptions = true,
     description = {
-      "Kill one of three processes, freeze it or cut it off, and take the time until workflows go on: its own and the others'.",
-      "Cutting off needs Linux and the right to make network namespaces."
+      "Kill, freeze or partition one of three processes, and measure the time until its workflows and the" + " other nodes' workflows resume.",
+      "Partitions require Linux and permission to create network namespaces."
     })
 final class OutagesCommand implements Callable<Integer> {
   private static final long NANOS_PER_MS = TimeUnit.MILLISECONDS.toNanos(1);
@@ -63,13 +63,13 @@ final class OutagesCommand implements Callable<Integer> {
           return outage;
         }
       }
-      throw new TypeConversionException("'" + name + "' is none of " + List.of(Outage.values()));
+      throw new TypeConversionException("'" + name + "' is not one of " + List.of(Outage.values()));
     }
   }
 
   @Mixin private CommonOptions common = new CommonOptions();
 
-  @Option(names = "--times", defaultValue = "5", description = "How often each happens to each node (default: ${DEFAULT-VALUE}).")
+  @Option(names = "--times", defaultValue = "5", description = "Repetitions of each outage per node (default: ${DEFAULT-VALUE}).")
   private int times;
 
   @Option(
@@ -77,13 +77,13 @@ final class OutagesCommand implements Callable<Integer> {
       split = ",",
       defaultValue = "killed,frozen,cut-off,deaf,mute",
       converter = OutageConverter.class,
-      description = "What happens (default: ${DEFAULT-VALUE}). Who is deaf hears nothing, who is mute is not heard.")
+      description = "Outage types (default: ${DEFAULT-VALUE}). A deaf node cannot receive; a mute node cannot send.")
   private List<Outage> outages = List.of();
 
   @Option(
       names = "--owners",
       defaultValue = "every-node",
-      description = "Who acts for workflows: every-node or leader (default: ${DEFAULT-VALUE}).")
+      description = "Which nodes own and execute workflows: every-node or leader (default: ${DEFAULT-VALUE}).")
   private String owners = "";
 
   @Override
@@ -93,7 +93,7 @@ final class OutagesCommand implements Callable<Integer> {
     Path directory = common.newDirectory();
     try (PrivateNetwork network = network()) {
       try (SteppingCluster cluster = new SteppingCluster(directory, Owners.of(owners), network)) {
-        TextTable table = new TextTable(8, "outage  ", "of      ", "its p50", "its most", "others' p50", "others' most");
+        TextTable table = new TextTable(8, "outage  ", "of      ", "its p50", "its max", "others' p50", "others' max");
         common.print(table.header());
         for (Outage outage : outages) {
           if (network != null || outage.compareTo(Outage.CUT_OFF) < 0) {
@@ -112,7 +112,7 @@ final class OutagesCommand implements Callable<Integer> {
     try {
       return PrivateNetwork.of(SteppingCluster.NODES);
     } catch (IOException missing) {
-      common.print("No node is cut off: there can be no private network here (" + missing.getMessage() + ").");
+      common.print("Partitions are skipped: cannot create a network namespace (" + missing.getMessage() + ").");
       return null;
     }
   }

@@ -26,9 +26,9 @@ import picocli.CommandLine.Option;
     name = "owners",
     mixinStandardHelpOptions = true,
     description = {
-      "Run side effects on three processes with an equal, capped share of processor: on the leader alone, and on every node.",
-      "Then take the time of a lone effect, without the cap: on the leader alone, and where a follower or the leader owns it.",
-      "Needs Linux and the right to make control groups."
+      "Compare side effect throughput with the leader as the only owner and with every node as an owner," + " on three processes with equal CPU quotas.",
+      "Then measure the latency of sequential side effects without a quota: leader only, owned by a" + " follower, and owned by the leader.",
+      "Requires Linux and permission to create cgroups."
     })
 final class OwnersCommand implements Callable<Integer> {
   /** How many a workflow has; another one begins when it has ended. */
@@ -51,26 +51,25 @@ final class OwnersCommand implements Callable<Integer> {
   @Option(
       names = "--cores",
       defaultValue = "0.5",
-      description = "How much of a core each process gets (default: ${DEFAULT-VALUE}).")
+      description = "CPU quota per process, in cores (default: ${DEFAULT-VALUE}).")
   private double cores;
 
   @Option(
       names = "--workflows",
       defaultValue = "1200",
-      description = "How many run at once (default: ${DEFAULT-VALUE}). At most " + COMPUTING_WORKFLOWS + " where effects compute for"
-          + " 10 ms, and " + WAITING_WORKFLOWS + " where they wait.")
+      description = "Number of concurrent workflows (default: ${DEFAULT-VALUE}). At most " + COMPUTING_WORKFLOWS + " for side effects that compute for 10 ms, and " + WAITING_WORKFLOWS + " for side effects that wait.")
   private int workflows;
 
-  @Option(names = "--seconds", defaultValue = "5", description = "How long each series is counted (default: ${DEFAULT-VALUE}).")
+  @Option(names = "--seconds", defaultValue = "5", description = "Measurement time per series, in seconds (default: ${DEFAULT-VALUE}).")
   private int seconds;
 
-  @Option(names = "--rounds", defaultValue = "2", description = "How often both clusters take turns (default: ${DEFAULT-VALUE}).")
+  @Option(names = "--rounds", defaultValue = "2", description = "Number of rounds, each of which measures both clusters (default: ${DEFAULT-VALUE}).")
   private int rounds;
 
   @Option(
       names = "--prewarm",
       defaultValue = "100",
-      description = "Seconds for each cluster's compilers, before anything is measured (default: ${DEFAULT-VALUE}).")
+      description = "JIT warm-up per cluster, in seconds (default: ${DEFAULT-VALUE}).")
   private int prewarm;
 
   /** One kind of effect, which computes for so many microseconds, and waits for so many milliseconds. */
@@ -109,17 +108,17 @@ final class OwnersCommand implements Callable<Integer> {
     try (ProcessorShare trial = ProcessorShare.of("trial")) {
       trial.cap(cores);
     } catch (IOException missing) {
-      common.print("Nothing is measured: the processor's time cannot be shared out here (" + missing + ").");
+      common.print("Benchmark skipped: cannot set CPU quotas (" + missing + ").");
       return 1;
     }
-    common.introduce("Side effects a second on three processes with " + cores + " of a core each");
+    common.introduce("Side effects per second on three processes with " + cores + " of a core each");
     double ceiling = (double) bare(BurningCluster.NAMES.size()) / bare(1);
     try (BurningCluster leader = BurningCluster.start(Owners.LEADER, common.newDirectory());
         BurningCluster everyNode = BurningCluster.start(Owners.EVERY_NODE, common.newDirectory())) {
       common.progress().now("warming up");
       warm(leader);
       warm(everyNode);
-      TextTable table = new TextTable(10, "         effect", "workflows", "leader only", "every node", "times", "a second by node");
+      TextTable table = new TextTable(10, "         effect", "workflows", "leader only", "every node", "speedup", "per second by node");
       common.progress().clear();
       common.print(table.header());
       for (Body body : BODIES) {
@@ -134,8 +133,8 @@ final class OwnersCommand implements Callable<Integer> {
         report(table, body, before, after, ceiling);
       }
       common.print(
-          String.format("Without Raftoral, three such processes compute %.2f times as much as one: no effect can bring more here.", ceiling));
-      common.progress().now("lone effects");
+          String.format("Without Raftoral, three such processes compute %.2f times as much as one, which is the maximum speedup here.", ceiling));
+      common.progress().now("sequential side effects");
       lone(leader, everyNode, BurningCluster.SETTLING_SECONDS, 1); // Warms up their workflow's code.
       report(lone(leader, everyNode, rounds * seconds, MIN_TURNS));
     }
@@ -163,7 +162,7 @@ final class OwnersCommand implements Callable<Integer> {
     TextTable table = new TextTable(8, "                  run by", "effects", "p50 ms", "p99 ms", "p50 later ms");
     common.progress().clear();
     common.print("");
-    common.print("A lone effect that does nothing, from its beginning to that of the next one: one workflow at a time, no cap");
+    common.print("Latency of an empty side effect, from its start to the start of the next: one workflow, no CPU quota");
     common.print(table.header());
     report(table, "leader only", times.leaderOnly(), times.leaderOnly());
     report(table, "a follower as its owner", times.followerOwns(), times.leaderOnly());

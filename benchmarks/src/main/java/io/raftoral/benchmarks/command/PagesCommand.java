@@ -42,10 +42,9 @@ import picocli.CommandLine.Option;
     name = "pages",
     mixinStandardHelpOptions = true,
     description = {
-      "Fill a cluster with runs, some of them in trouble, and measure its console: how long lists take, and how fast workflows are"
-          + " with and without open pages, in turn.",
+      "Fill a cluster with healthy and failing runs, then measure console list latency, and workflow" + " throughput with and without open console pages.",
       "",
-      "With --stay the consoles can be looked at afterwards, until Ctrl-C."
+      "With --stay, the consoles remain available afterwards, until Ctrl-C."
     })
 final class PagesCommand implements Callable<Integer> {
   private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(2);
@@ -59,31 +58,31 @@ final class PagesCommand implements Callable<Integer> {
 
   @Mixin private ClusterOptions common = new ClusterOptions();
 
-  @Option(names = "--runs", defaultValue = "100000", description = "Runs that have ended well (default: ${DEFAULT-VALUE}).")
+  @Option(names = "--runs", defaultValue = "100000", description = "Number of completed runs (default: ${DEFAULT-VALUE}).")
   private int runs;
 
-  @Option(names = "--troubled", defaultValue = "50", description = "Runs in trouble (default: ${DEFAULT-VALUE}).")
+  @Option(names = "--troubled", defaultValue = "50", description = "Number of runs with problems (default: ${DEFAULT-VALUE}).")
   private int troubled;
 
-  @Option(names = "--pages", defaultValue = "5", description = "Open pages (default: ${DEFAULT-VALUE}).")
+  @Option(names = "--pages", defaultValue = "5", description = "Number of open console pages (default: ${DEFAULT-VALUE}).")
   private int pages;
 
-  @Option(names = "--rounds", defaultValue = "12", description = "With and without pages, in turn; 0 for none (default: ${DEFAULT-VALUE}).")
+  @Option(names = "--rounds", defaultValue = "12", description = "Number of rounds, each with and without open pages; 0 for none (default: ${DEFAULT-VALUE}).")
   private int rounds;
 
-  @Option(names = "--seconds", defaultValue = "3", description = "Measured, each time (default: ${DEFAULT-VALUE}).")
+  @Option(names = "--seconds", defaultValue = "3", description = "Duration of each measurement, in seconds (default: ${DEFAULT-VALUE}).")
   private int seconds;
 
-  @Option(names = "--warm", defaultValue = "15", description = "Seconds of load before all rounds (default: ${DEFAULT-VALUE}).")
+  @Option(names = "--warm", defaultValue = "15", description = "Initial warm-up, in seconds (default: ${DEFAULT-VALUE}).")
   private int warmSeconds;
 
   @Option(
       names = "--pace",
       defaultValue = "0",
-      description = "Workflows of " + STEPS + " steps a second; 0 for as many as the cluster takes (default: ${DEFAULT-VALUE}).")
+      description = "Target rate, in workflows of " + STEPS + " steps per second; 0 for unlimited (default: ${DEFAULT-VALUE}).")
   private int pace;
 
-  @Option(names = "--stay", description = "Keep the cluster when all is measured.")
+  @Option(names = "--stay", description = "Keep the cluster running after the measurements.")
   private boolean stay;
 
   private final Orders orders = new Orders();
@@ -148,7 +147,7 @@ final class PagesCommand implements Callable<Integer> {
     client.schedules().create("nightly", ScheduleTiming.every(Duration.ofHours(24)), type.name(), "{\"cents\": 5, \"fate\": \"FINE\"}", ScheduleOptions.DEFAULT);
     progress.clear();
     if (runs > 0) {
-      common.print("Filled with " + CommonOptions.count(perSecond) + " runs a second.");
+      common.print("Filled with " + CommonOptions.count(perSecond) + " runs per second.");
       common.print("");
     }
   }
@@ -250,7 +249,7 @@ final class PagesCommand implements Callable<Integer> {
     common.print("");
     common.print(
         String.format(
-            "With pages %.3f times as many steps a second; half of the %d rounds between %.3f and %.3f.",
+            "Throughput with open pages is %.3f times that without; the interquartile range of %d rounds is %.3f to %.3f.",
             with.perSecond() / without.perSecond(), rounds, ratios[rounds / 4], ratios[rounds - 1 - rounds / 4]));
     common.record(
         CommonOptions.figures("pages")

@@ -27,24 +27,23 @@ import picocli.CommandLine.Unmatched;
     name = "parts",
     aliases = "jmh",
     mixinStandardHelpOptions = true,
-    description = "Run JMH benchmarks of checkpoints and of parts; takes JMH's arguments.",
+    description = "Run the JMH benchmarks of checkpoints and individual components. Accepts JMH arguments.",
     customSynopsis = {"raftoral bench parts [PATTERN...] [JMH OPTIONS]", "raftoral bench parts --check [--accept]"},
     footer = {
       "",
       "  raftoral bench jmh -l                            lists the benchmarks",
-      "  raftoral bench jmh CoreBenchmark -prof gc        entries/s and bytes allocated for each",
-      "  raftoral bench parts --check                     bytes, syncs and wake-ups of a step: has any grown?",
+      "  raftoral bench jmh CoreBenchmark -prof gc        entries/s and bytes allocated per entry",
+      "  raftoral bench parts --check                     checks bytes, syncs and wake-ups per step for regressions",
     })
 final class PartsCommand implements Callable<Integer> {
   @Spec private CommandSpec spec = CommandSpec.create();
 
   @Option(
       names = "--check",
-      description = "Count what steps allocate, sync, wake, write and send, and compare that with the committed figures: ends"
-          + " with 1 if any has grown by more than a tenth, wake-ups by three. Takes half a minute, and other work of the machine hardly matters.")
+      description = "Count allocations, syncs, wake-ups, writes and sends per step, and compare them with the committed" + " baseline. Exit code 1 if any has grown by more than 10 percent (wake-ups: 30 percent). Takes about" + " 30 s, and is insensitive to other load.")
   private boolean check;
 
-  @Option(names = "--accept", description = "With --check: commit these figures from now on.")
+  @Option(names = "--accept", description = "With --check: save the results as the new baseline.")
   private boolean accept;
 
   @Unmatched private List<String> arguments = new ArrayList<>();
@@ -53,7 +52,7 @@ final class PartsCommand implements Callable<Integer> {
   public Integer call() throws IOException, InterruptedException {
     if (check || accept) {
       if (!check || !arguments.isEmpty()) {
-        throw new ParameterException(spec.commandLine(), "--check goes alone, or with --accept");
+        throw new ParameterException(spec.commandLine(), "--check can be combined only with --accept");
       }
       return check();
     }
@@ -87,7 +86,7 @@ final class PartsCommand implements Callable<Integer> {
   }
 
   private static void print(Counts counts, PrintWriter out) {
-    List<String> headings = new ArrayList<>(List.of("for each step"));
+    List<String> headings = new ArrayList<>(List.of("per step"));
     Stream.of(Cost.values()).map(Cost::toString).forEach(headings::add);
     TextTable table = new TextTable(9, headings.toArray(String[]::new));
     out.println(table.header());

@@ -21,11 +21,9 @@ import picocli.CommandLine.Option;
     name = "recovery",
     mixinStandardHelpOptions = true,
     description = {
-      "Take the time until a killed node has caught up again, until a node has that has missed everything, and until a cluster"
-          + " of which all nodes were killed is active.",
+      "Measure recovery time: of a killed node, of a node that missed the whole log, and of a cluster" + " whose nodes were all killed.",
       "",
-      "What was applied since the state was last made durable is applied again from the log: 32 MiB at most. Beyond 64 MiB"
-          + " the log is compacted, and a node that has missed more is sent the state instead.",
+      "Entries applied since the last state flush (at most 32 MiB) are replayed from the log. The log is" + " compacted beyond 64 MiB, and a node that is further behind receives a snapshot.",
     })
 final class RecoveryCommand implements Callable<Integer> {
   private static final int VALUE_BYTES = 1_024;
@@ -40,13 +38,13 @@ final class RecoveryCommand implements Callable<Integer> {
       names = "--mib",
       split = ",",
       defaultValue = "1,16,64,256,1024",
-      description = "MiB of checkpoints that were replicated before, one run for each (default: ${DEFAULT-VALUE}).")
+      description = "MiB of checkpoints to replicate first; one run per value (default: ${DEFAULT-VALUE}).")
   private List<Integer> sizes = List.of();
 
   @Option(
       names = "--election-timeout-ms",
       defaultValue = "500",
-      description = "A cluster that starts elects after once to twice this (default: ${DEFAULT-VALUE}).")
+      description = "Election timeout. A starting cluster elects a leader after one to two timeouts (default: ${DEFAULT-VALUE}).")
   private int electionTimeoutMs;
 
   @Override
@@ -54,7 +52,7 @@ final class RecoveryCommand implements Callable<Integer> {
     common.checked("--nodes", common.nodes(), 3, 9);
     common.checked("--election-timeout-ms", electionTimeoutMs, 100, 60_000);
     sizes.forEach(each -> common.checked("--mib", each, 1, 1 << 16));
-    common.introduce("Time until nodes are back, " + common.nodes() + " nodes in one JVM");
+    common.introduce("Recovery time, " + common.nodes() + " nodes in one JVM");
     TextTable table =
         new TextTable(9, "replicated MiB", "log MiB", "state MiB", "killed node ms", "missed all ms", "all killed ms");
     common.print(table.header());
@@ -87,11 +85,11 @@ final class RecoveryCommand implements Callable<Integer> {
             .run("filling", runs, STEPS);
         cluster.awaitAllCaughtUp();
         full = cluster.measurements(cluster.awaitActive());
-        progress.now(mib + " MiB: a node comes back that has missed all of it");
+        progress.now(mib + " MiB: restarting a node that missed the whole log");
         missedMs = comeBack(cluster, absent);
-        progress.now(mib + " MiB: a killed node comes back");
+        progress.now(mib + " MiB: restarting a killed node");
         killedMs = comeBack(cluster, cluster.killFollower());
-        progress.now(mib + " MiB: all nodes come back");
+        progress.now(mib + " MiB: restarting all nodes");
         cluster.kill();
       }
       long begun = System.nanoTime();

@@ -22,10 +22,9 @@ import picocli.CommandLine.Option;
     name = "soak",
     mixinStandardHelpOptions = true,
     description = {
-      "Find out how much the cluster takes, then give it a part of that for long, and report stalls and whatever grows:"
-          + " heap, native memory, threads, open files, disk.",
+      "Run a soak test: measure peak throughput, sustain a fraction of it, and report stalls and growth in" + " heap, native memory, threads, open files and disk.",
       "",
-      "Latencies count from when an operation should have begun, so that a stall shows in everything that it held up.",
+      "Latency is measured from each operation's scheduled start, which avoids coordinated omission.",
     })
 final class SoakCommand implements Callable<Integer> {
   private static final int VALUE_BYTES = 256;
@@ -34,34 +33,33 @@ final class SoakCommand implements Callable<Integer> {
 
   @Mixin private ClusterOptions common = new ClusterOptions();
 
-  @Option(names = "--minutes", defaultValue = "10", description = "How long (default: ${DEFAULT-VALUE}).")
+  @Option(names = "--minutes", defaultValue = "10", description = "Duration in minutes (default: ${DEFAULT-VALUE}).")
   private double minutes;
 
-  @Option(names = "--percent", defaultValue = "70", description = "Of the peak (default: ${DEFAULT-VALUE}).")
+  @Option(names = "--percent", defaultValue = "70", description = "Load as a percentage of peak throughput (default: ${DEFAULT-VALUE}).")
   private int percent;
 
   @Option(
       names = "--workflows",
-      description = "Workflows of " + STEPS + " steps, of which a quarter are side effects, instead of plain assignments;"
-          + " runs that are over are removed.")
+      description = "Run workflows of " + STEPS + " steps, a quarter of them side effects, instead of plain assignments. Finished runs are deleted.")
   private boolean workflows;
 
   @Option(
       names = "--outstanding",
       defaultValue = "1024",
-      description = "Assignments or workflows under way at most (default: ${DEFAULT-VALUE}).")
+      description = "Maximum number of assignments or workflows in flight (default: ${DEFAULT-VALUE}).")
   private int outstanding;
 
   @Option(
       names = "--slice",
       defaultValue = "30",
-      description = "Seconds after which the load pauses for a moment, and a line is printed (default: ${DEFAULT-VALUE}).")
+      description = "Reporting interval in seconds; the load pauses briefly for each report (default: ${DEFAULT-VALUE}).")
   private int sliceSeconds;
 
   @Option(
       names = "--warm",
       defaultValue = "20",
-      description = "Seconds at full speed before the peak is taken (default: ${DEFAULT-VALUE}).")
+      description = "Warm-up at full load before the peak is measured, in seconds (default: ${DEFAULT-VALUE}).")
   private int warmSeconds;
 
   /** The cluster under load. */
@@ -136,12 +134,12 @@ final class SoakCommand implements Callable<Integer> {
 
   private void soak(Soaked cluster, Path directory) throws IOException, InterruptedException {
     StatusLine progress = common.progress();
-    progress.now("looking for the peak: " + (warmSeconds + sliceSeconds) + " s");
+    progress.now("measuring peak throughput: " + (warmSeconds + sliceSeconds) + " s");
     ClosedLoop.Outcome fastest = cluster.run(warmSeconds, sliceSeconds);
     // Workflows are long, so their steps tell more exactly how many there are in a second.
     double peak = workflows ? fastest.stepsPerSecond() / STEPS : fastest.perSecond();
     if (peak == 0) {
-      throw new IllegalStateException("nothing has ended within " + sliceSeconds + " s; try a longer --slice");
+      throw new IllegalStateException("no operation completed within " + sliceSeconds + " s; try a longer --slice");
     }
     double pace = peak * percent / 100;
     progress.clear();

@@ -21,7 +21,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "workflows",
     mixinStandardHelpOptions = true,
-    description = "Measure workflows of 100 checkpoints each, started, run to their end and awaited by the embedded client.")
+    description = "Measure throughput and latency of workflows (100 checkpoints each by default), started and awaited" + " by the embedded client.")
 final class WorkflowsCommand implements Callable<Integer> {
   @Mixin private ClusterOptions common = new ClusterOptions();
 
@@ -29,33 +29,32 @@ final class WorkflowsCommand implements Callable<Integer> {
       names = "--concurrent",
       split = ",",
       defaultValue = "1,16,256,1024,10000",
-      description = "Workflows at a time, one run for each (default: ${DEFAULT-VALUE}).")
+      description = "Number of concurrent workflows; one run per value (default: ${DEFAULT-VALUE}).")
   private List<Integer> concurrent = List.of();
 
   @Option(
       names = "--kind",
       split = ",",
       defaultValue = "assign,effect,mixed",
-      description = "What a step is: assign (a replicated variable), effect (a side effect's outcome), mixed"
-          + " (3 assignments, 1 effect) (default: ${DEFAULT-VALUE}).")
+      description = "Step type: assign (a replicated variable), effect (a side effect), mixed (3 assignments, 1 side" + " effect) (default: ${DEFAULT-VALUE}).")
   private List<String> kinds = List.of();
 
-  @Option(names = "--steps", defaultValue = "100", description = "Of each workflow (default: ${DEFAULT-VALUE}).")
+  @Option(names = "--steps", defaultValue = "100", description = "Steps per workflow (default: ${DEFAULT-VALUE}).")
   private int steps;
 
-  @Option(names = "--value-bytes", defaultValue = "256", description = "Size of a value (default: ${DEFAULT-VALUE}).")
+  @Option(names = "--value-bytes", defaultValue = "256", description = "Value size in bytes (default: ${DEFAULT-VALUE}).")
   private int valueBytes;
 
-  @Option(names = "--seconds", defaultValue = "10", description = "Measured, for each run (default: ${DEFAULT-VALUE}).")
+  @Option(names = "--seconds", defaultValue = "10", description = "Measurement time per run, in seconds (default: ${DEFAULT-VALUE}).")
   private int seconds;
 
-  @Option(names = "--warm", defaultValue = "8", description = "Seconds of load before each (default: ${DEFAULT-VALUE}).")
+  @Option(names = "--warm", defaultValue = "8", description = "Warm-up before each run, in seconds (default: ${DEFAULT-VALUE}).")
   private int warmSeconds;
 
   @Option(
       names = "--prewarm",
       defaultValue = "30",
-      description = "Seconds of load before all, so that the JVM has compiled (default: ${DEFAULT-VALUE}).")
+      description = "Initial JIT warm-up, in seconds (default: ${DEFAULT-VALUE}).")
   private int prewarmSeconds;
 
   @Override
@@ -78,7 +77,7 @@ final class WorkflowsCommand implements Callable<Integer> {
     }
     for (StepWorkflows.Kind kind : chosen) {
       for (int each : concurrent) {
-        progress.now(kind + ", " + each + " at a time: " + (warmSeconds + seconds) + " s");
+        progress.now(kind + ", " + each + " concurrent: " + (warmSeconds + seconds) + " s");
         ClosedLoop.Outcome outcome = measure(kind, each, warmSeconds, seconds);
         progress.clear();
         report(table, kind, each, outcome);
@@ -99,7 +98,7 @@ final class WorkflowsCommand implements Callable<Integer> {
         return kind;
       }
     }
-    throw common.usage("--kind is assign, effect or mixed, but is " + name);
+    throw common.usage("--kind must be assign, effect or mixed, but is " + name);
   }
 
   /** In a cluster of its own: the workflows that are open at the end may be ten thousand. */

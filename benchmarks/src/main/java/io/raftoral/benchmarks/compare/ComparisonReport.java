@@ -26,9 +26,9 @@ public final class ComparisonReport {
       if (!summaries.isEmpty()) {
         lines.add(
             discipline.title()
-                + " at so many "
+                + " by number of "
                 + discipline.load()
-                + ": medians, and lowest to highest round");
+                + ": median and range of the rounds");
         table(summaries, lines);
         lines.add("");
       }
@@ -40,7 +40,7 @@ public final class ComparisonReport {
     TextTable table =
         new TextTable(
             7,
-            "at a time",
+            "concurrency",
             "                                system",
             "per s",
             "         spread",
@@ -91,7 +91,7 @@ public final class ComparisonReport {
             .flatMap(discipline -> Summary.of(discipline, results).stream())
             .filter(ComparisonReport::isDrawn)
             .toList();
-    BarChart chart = new BarChart("Raftoral beside other systems", captions(machine, drawn));
+    BarChart chart = new BarChart("Raftoral compared with other systems", captions(machine, drawn));
     for (Discipline discipline : Discipline.values()) {
       List<Summary> summaries =
           drawn.stream().filter(each -> each.entrant().discipline() == discipline).toList();

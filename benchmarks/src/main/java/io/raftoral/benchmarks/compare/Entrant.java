@@ -235,9 +235,9 @@ public record Entrant(
         .orElseThrow(
             () ->
                 new IllegalArgumentException(
-                    "there is no \""
+                    "unknown system \""
                         + name
-                        + "\"; there are "
+                        + "\"; valid systems are "
                         + String.join(", ", ALL.stream().map(Entrant::name).toList())));
   }
 

@@ -97,14 +97,14 @@ public final class Postgres implements AutoCloseable {
         .orElseThrow(
             () ->
                 new UnavailableException(
-                    "PostgreSQL's " + name + " is neither on the path nor below " + DEBIAN
+                    "PostgreSQL's " + name + " was not found on the PATH or under " + DEBIAN
                         + "; install it, on Debian with: apt install postgresql"))
         .toString();
   }
 
   private boolean answers() {
     if (!server.isAlive()) {
-      throw new IllegalStateException("PostgreSQL has ended with code " + server.exitValue());
+      throw new IllegalStateException("PostgreSQL exited with code " + server.exitValue());
     }
     try (Connection connection = DriverManager.getConnection(url, USER, "")) {
       return connection.isValid(1);

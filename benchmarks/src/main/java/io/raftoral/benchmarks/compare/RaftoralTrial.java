@@ -56,7 +56,7 @@ final class RaftoralTrial {
                   Contender.QUEUE_LETS_RUN,
                   plan.valueBytes(),
                   plan.variant().equals(Contender.THROUGH_QUEUE)));
-      default -> throw new IllegalArgumentException("no variant is called " + plan.variant());
+      default -> throw new IllegalArgumentException("unknown variant " + plan.variant());
     };
   }
 

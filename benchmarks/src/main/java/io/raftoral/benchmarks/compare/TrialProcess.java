@@ -74,7 +74,7 @@ public final class TrialProcess {
           plan.prewarmSeconds() + plan.outstanding().size() * (plan.warmSeconds() + plan.seconds());
       if (!process.waitFor(PATIENCE_SECONDS + (long) load, TimeUnit.SECONDS)) {
         throw new IllegalStateException(
-            entrant.title() + " has not ended in time; its log: " + tail(errors));
+            entrant.title() + " timed out; its log: " + tail(errors));
       }
       List<String> lines = output.join();
       return switch (process.exitValue()) {

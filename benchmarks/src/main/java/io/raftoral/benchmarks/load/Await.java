@@ -30,7 +30,7 @@ public final class Await {
     long deadline = System.nanoTime() + patience.toNanos();
     while (!condition.getAsBoolean()) {
       if (System.nanoTime() - deadline > 0) {
-        throw new IllegalStateException("waited " + patience.toSeconds() + " s in vain for " + what);
+        throw new IllegalStateException("timed out after " + patience.toSeconds() + " s waiting for " + what);
       }
       LockSupport.parkNanos(POLL_NANOS);
     }

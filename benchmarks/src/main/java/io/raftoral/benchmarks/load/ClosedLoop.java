@@ -178,7 +178,7 @@ public final class ClosedLoop {
           lastProgress = now;
         } else if (now - lastProgress > TimeUnit.SECONDS.toNanos(STUCK_SECONDS)) {
           throw new IllegalStateException(
-              "no operation has ended for "
+              "no operation has completed for "
                   + STUCK_SECONDS
                   + " s; "
                   + completed.get()
@@ -255,7 +255,7 @@ public final class ClosedLoop {
       if (completed.get() == before) {
         throw new IllegalStateException(
             (outstanding - slots.availablePermits())
-                + " operations do not end after the load has stopped");
+                + " operations did not complete after the load stopped");
       }
       before = completed.get();
     }

@@ -45,7 +45,7 @@ public final class Computing {
       throw new IllegalStateException("clock_gettime cannot be called", failed);
     }
     if (result != 0) {
-      throw new IllegalStateException("this system does not tell a thread's processor time as Linux does");
+      throw new IllegalStateException("per-thread CPU time is not available on this system; Linux is required");
     }
     return time.getAtIndex(ValueLayout.JAVA_LONG, 0) * 1_000_000_000 + time.getAtIndex(ValueLayout.JAVA_LONG, 1);
   }

@@ -38,7 +38,7 @@ public final class EchoService implements AutoCloseable {
     Process process = new ProcessBuilder(OtherJvm.command(HEAP_MIB, EchoService.class, List.of())).redirectError(Redirect.INHERIT).start();
     String port = process.inputReader().readLine();
     if (port == null) {
-      throw new IOException("the service that side effects are to call did not start; it has said why above");
+      throw new IOException("the HTTP service for side effects did not start; see its output above");
     }
     return new EchoService(process, URI.create("http://127.0.0.1:" + port + "/"));
   }

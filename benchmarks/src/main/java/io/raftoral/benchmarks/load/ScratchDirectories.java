@@ -29,7 +29,7 @@ public final class ScratchDirectories {
   /** A new one in memory, to see what a disk costs. Linux has a file system for that. */
   public static Path createInMemory() throws IOException {
     if (!isMemoryThere()) {
-      throw new IOException("there is no file system in memory at " + MEMORY + ", as Linux has it");
+      throw new IOException("no in-memory file system at " + MEMORY + "; Linux is required");
     }
     return create(MEMORY);
   }

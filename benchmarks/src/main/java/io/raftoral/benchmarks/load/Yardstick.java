@@ -87,7 +87,7 @@ public record Yardstick(long syncNanos, long tripNanos) {
         channel.write(one.flip());
       }
     } catch (IOException e) {
-      throw new IllegalStateException("the connection to this very process broke", e);
+      throw new IllegalStateException("the loopback connection failed", e);
     }
   }
 

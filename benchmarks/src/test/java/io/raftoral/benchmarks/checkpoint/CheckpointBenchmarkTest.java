@@ -75,9 +75,9 @@ class CheckpointBenchmarkTest {
   @Test
   void wrongParametersAreRefusedWithTheirBounds() {
     assertThatThrownBy(() -> run(shortly("assign").param("concurrency", "0")))
-        .hasStackTraceContaining("concurrency is from 1 to 10000, but is 0");
+        .hasStackTraceContaining("concurrency must be 1 to 10000, but is 0");
     assertThatThrownBy(() -> run(shortly("assign").param("valueBytes", "1")))
-        .hasStackTraceContaining("valueBytes is from 2");
+        .hasStackTraceContaining("valueBytes must be 2");
     assertThatThrownBy(() -> run(shortly("assign").param("store", "paper")))
         .hasStackTraceContaining("there is no log store \"paper\"");
     assertThatThrownBy(() -> run(shortly("assignAndCommit").param("concurrency", "1").threads(2)))

@@ -347,14 +347,14 @@ class BenchCommandTest {
     assertThat(bench("failover", "--nodes", "2")).isEqualTo(CommandLine.ExitCode.USAGE);
     assertThat(err.toString())
         .contains(
-            "Say which benchmark",
-            "--outstanding is from 1",
-            "--state is heap or rocksdb",
+            "Specify a benchmark",
+            "--outstanding must be 1",
+            "--state must be heap or rocksdb",
             "--log: there is no log store \"paper\"; there are segments and rocksdb",
-            "--nodes is from 3",
+            "--nodes must be 3",
             "--five-steps cannot be combined",
             "is not an executable file",
-            "there is no \"abacus\"",
+            "unknown system \"abacus\"",
             "--workflows and --transactions compare different things",
             "--only names systems that do different things");
   }

@@ -46,6 +46,6 @@ class StepCountsTest {
   void countingGoesAlone() {
     assertThat(bench("parts", "--accept")).isEqualTo(CommandLine.ExitCode.USAGE);
     assertThat(bench("parts", "--check", "CoreBenchmark")).isEqualTo(CommandLine.ExitCode.USAGE);
-    assertThat(out.toString()).contains("--check goes alone, or with --accept");
+    assertThat(out.toString()).contains("--check can be combined only with --accept");
   }
 }

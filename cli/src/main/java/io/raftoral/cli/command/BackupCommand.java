@@ -16,24 +16,24 @@ import tools.jackson.databind.node.ObjectNode;
 @Command(
     name = "backup",
     description = {
-      "Take a backup of a running cluster into a file.",
-      "It holds everything that was acknowledged before; the cluster goes on meanwhile."
+      "Back up a running cluster to a file.",
+      "The backup contains every write acknowledged before it started. The cluster stays available."
     },
     mixinStandardHelpOptions = true,
-    footer = {"", "Make a new cluster of it with 'raftoral restore'; check it with 'raftoral inspect --backup'."})
+    footer = {"", "Restore it with 'raftoral restore'; verify it with 'raftoral inspect --backup'."})
 public final class BackupCommand implements Callable<Integer> {
   private final Screen screen;
 
   @Mixin private final ConnectionOptions options;
 
-  @Option(names = "--out", required = true, paramLabel = "FILE", description = "Where to put it; must not exist.")
+  @Option(names = "--out", required = true, paramLabel = "FILE", description = "The backup file to write; must not exist.")
   private Path file = Path.of("");
 
   @Option(
       names = "--stale",
       description = {
-        "Take what one node has, without asking a majority what is newest.",
-        "For a cluster that has lost its majority for good: name a surviving node in --peers."
+        "Back up one node's local state, which may be stale, without contacting a quorum.",
+        "Use this if the cluster has permanently lost its quorum, with a surviving node in --peers."
       })
   private boolean stale;
 

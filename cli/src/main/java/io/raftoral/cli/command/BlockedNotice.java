@@ -72,7 +72,7 @@ record BlockedNotice(String id, @Nullable RunProblem problem) {
       return;
     }
     screen.line("");
-    screen.line(consequence + " These will help:");
+    screen.line(consequence + " To resolve this:");
     screen.line("  - Fix the cause, usually by deploying code that can execute the run.");
     if (problem.kind() == RunProblem.Kind.DIVERGED && problem.position() > 0) {
       screen.line(

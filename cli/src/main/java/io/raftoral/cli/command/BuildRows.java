@@ -53,7 +53,7 @@ final class BuildRows {
 
   private static String describe(BuildStatus build) {
     return build.replayCheck()
-        + (build.gated() ? ", takes no work" : "")
+        + (build.gated() ? ", accepts no work" : "")
         + "; %s of %s runs checked, %s blocked, %s regressions, %s inconclusive"
             .formatted(
                 build.checkedRuns(),

@@ -18,35 +18,34 @@ import picocli.CommandLine.Option;
 @Command(
     name = "certs",
     description = {
-      "Make certificates for development: an authority, and what nodes and clients need.",
-      "An authority that DIR has already is used again; certificates that are named are made anew, and running nodes"
-          + " take them up within a second or two."
+      "Generate development certificates: a certificate authority (CA), and node and client certificates.",
+      "An existing CA in DIR is reused. The named certificates are regenerated, and running nodes reload" + " them within about two seconds."
     },
     mixinStandardHelpOptions = true)
 public final class CertsCommand implements Callable<Integer> {
   private final Screen screen;
 
-  @Option(names = "--out", required = true, paramLabel = "DIR", description = "Where to write them; created if missing.")
+  @Option(names = "--out", required = true, paramLabel = "DIR", description = "Output directory; created if missing.")
   private Path out = Path.of("");
 
   @Option(
       names = "--nodes",
       paramLabel = "NAMES",
       split = "[,;\\s]+",
-      description = "The nodes to make certificates for: n1,n2,n3.")
+      description = "Nodes to generate certificates for, for example n1,n2,n3.")
   private List<String> nodes = new ArrayList<>();
 
   @Option(
       names = "--client",
       paramLabel = "NAME",
-      description = "A client to make a certificate for; may be given several times (default: client).")
+      description = "A client to generate a certificate for. May be repeated (default: client).")
   private List<String> clients = new ArrayList<>();
 
   @Option(
       names = "--console",
       paramLabel = "HOSTS",
       split = ",",
-      description = "Names and addresses by which browsers call a console: makes console.pem and its key for it.")
+      description = "Host names and addresses that browsers use for the console. Generates console.pem and its key.")
   private List<String> consoleHosts = new ArrayList<>();
 
   @Option(names = "--cluster", paramLabel = "NAME", description = "The cluster's name (default: ${DEFAULT-VALUE}).")
@@ -55,7 +54,7 @@ public final class CertsCommand implements Callable<Integer> {
   @Option(
       names = "--days",
       paramLabel = "N",
-      description = "How long the certificates are valid (default: ${DEFAULT-VALUE}); the authority ten times as long.")
+      description = "Certificate validity in days (default: ${DEFAULT-VALUE}). The CA is valid ten times as long.")
   private int days = 365;
 
   /** The command, writing to {@code screen}. */
@@ -66,7 +65,7 @@ public final class CertsCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     if (days < 1 || days > 36_500) {
-      throw new UsageException("--days: want 1 to 36500, but it is " + days);
+      throw new UsageException("--days must be 1 to 36500, but is " + days);
     }
     List<CertificateIdentity> holders =
         Stream.concat(
@@ -75,7 +74,7 @@ public final class CertsCommand implements Callable<Integer> {
             .toList();
     long names = holders.stream().map(CertificateIdentity::name).distinct().count();
     if (names < holders.size()) {
-      throw new UsageException("--nodes, --client: a name is given twice: " + nodes + " " + clients);
+      throw new UsageException("--nodes, --client: duplicate name: " + nodes + " " + clients);
     }
     try {
       Duration lifetime = Duration.ofDays(days);
@@ -86,17 +85,17 @@ public final class CertsCommand implements Callable<Integer> {
               : DevelopmentAuthority.create(
                   out, "Raftoral development authority of " + cluster, lifetime.multipliedBy(10));
       checkEnd(authority.end());
-      screen.line((known ? "uses the authority " : "made the authority ") + out.resolve("ca.pem"));
+      screen.line((known ? "using the existing CA " : "created the CA ") + out.resolve("ca.pem"));
       for (CertificateIdentity holder : holders) {
         TlsFiles files = authority.issue(holder, lifetime);
-        screen.line("made " + files.certificate() + " and its key for " + role(holder) + " '" + holder.name() + "'");
+        screen.line("created " + files.certificate() + " and its key for " + role(holder) + " '" + holder.name() + "'");
       }
       if (!consoleHosts.isEmpty()) {
         TlsFiles files = authority.issueServer(ConsoleFlags.CERTIFICATE, consoleHosts, lifetime);
-        screen.line("made " + files.certificate() + " and its key for a console at " + String.join(", ", consoleHosts));
+        screen.line("created " + files.certificate() + " and its key for a console at " + String.join(", ", consoleHosts));
       }
       screen.line(
-          "Give each node ca.pem and its own two files, and keep ca.key elsewhere: whoever has it can be anybody.");
+          "Give each node ca.pem and its own certificate and key. Store ca.key separately: it can issue a" + " certificate for any identity.");
       return ExitCode.OK;
     } catch (CertificateProblemException e) {
       throw new UsageException(String.valueOf(e.getMessage()));
@@ -108,11 +107,11 @@ public final class CertsCommand implements Callable<Integer> {
     Instant now = Instant.now();
     if (now.plus(Duration.ofDays(days)).isAfter(end)) {
       long left = Duration.between(now, end).toDays();
-      String authority = "the authority " + out.resolve("ca.pem") + (left < 1 ? " ended at " : " ends at ") + Times.seconds(end);
+      String authority = "the CA " + out.resolve("ca.pem") + (left < 1 ? " expired at " : " expires at ") + Times.seconds(end);
       throw new UsageException(
-          authority + ", and its certificates with it: "
-              + (left < 1 ? "" : "ask for --days " + left + " at most, or ")
-              + "make another one in another directory. Nothing was written");
+          authority + ", which limits the validity of its certificates: "
+              + (left < 1 ? "" : "use --days " + left + " or less, or ")
+              + "create a new CA in another directory. Nothing was written");
     }
   }
 

@@ -24,7 +24,7 @@ abstract class ChangeQueueCommand implements Callable<Integer> {
 
   @Command(
       name = "pause",
-      description = "Let no more runs begin until the queue is resumed. Those that have begun go on, and more are taken.",
+      description = "Pause a queue: stop dispatching runs until it is resumed. Started runs continue, and new runs are" + " still accepted.",
       mixinStandardHelpOptions = true)
   static final class Pause extends ChangeQueueCommand {
     Pause(Screen screen, ConnectionOptions client) {
@@ -38,7 +38,7 @@ abstract class ChangeQueueCommand implements Callable<Integer> {
     }
   }
 
-  @Command(name = "resume", description = "Let a queue go on that is paused or drains.", mixinStandardHelpOptions = true)
+  @Command(name = "resume", description = "Resume a paused or draining queue.", mixinStandardHelpOptions = true)
   static final class Resume extends ChangeQueueCommand {
     Resume(Screen screen, ConnectionOptions client) {
       super(screen, client);
@@ -47,13 +47,13 @@ abstract class ChangeQueueCommand implements Callable<Integer> {
     @Override
     String change(Queues queues, String name) {
       queues.resume(name);
-      return "goes on";
+      return "is resumed";
     }
   }
 
   @Command(
       name = "drain",
-      description = "Take no more runs until the queue is resumed. Those that wait begin as there is room.",
+      description = "Drain a queue: reject new runs until it is resumed. Queued runs still start as permits become available.",
       mixinStandardHelpOptions = true)
   static final class Drain extends ChangeQueueCommand {
     Drain(Screen screen, ConnectionOptions client) {
@@ -63,13 +63,13 @@ abstract class ChangeQueueCommand implements Callable<Integer> {
     @Override
     String change(Queues queues, String name) {
       queues.drain(name);
-      return "drains";
+      return "is draining";
     }
   }
 
   @Command(
       name = "purge",
-      description = "End all runs that wait at this moment, as terminated. Those that have begun go on.",
+      description = "Terminate all runs that are currently queued. Started runs continue.",
       mixinStandardHelpOptions = true)
   static final class Purge extends ChangeQueueCommand {
     Purge(Screen screen, ConnectionOptions client) {
@@ -85,7 +85,7 @@ abstract class ChangeQueueCommand implements Callable<Integer> {
 
   @Command(
       name = "delete",
-      description = "Remove a queue in which no runs wait. Those that have begun go on.",
+      description = "Delete a queue that has no queued runs. Started runs continue.",
       mixinStandardHelpOptions = true)
   static final class Delete extends ChangeQueueCommand {
     Delete(Screen screen, ConnectionOptions client) {

@@ -16,7 +16,7 @@ abstract class ChangeScheduleCommand implements Callable<Integer> {
   private final Screen screen;
   @Mixin private final ConnectionOptions client;
 
-  @Parameters(index = "0", paramLabel = "ID", description = "The schedule's id.")
+  @Parameters(index = "0", paramLabel = "ID", description = "The schedule ID.")
   private String id = "";
 
   @Mixin private final SeenRevision seen = new SeenRevision();
@@ -28,7 +28,7 @@ abstract class ChangeScheduleCommand implements Callable<Integer> {
 
   @Command(
       name = "pause",
-      description = "Pause a schedule: it starts nothing until it is resumed.",
+      description = "Pause a schedule: it starts no runs until it is resumed.",
       mixinStandardHelpOptions = true)
   static final class Pause extends ChangeScheduleCommand {
     Pause(Screen screen, ConnectionOptions client) {
@@ -44,7 +44,7 @@ abstract class ChangeScheduleCommand implements Callable<Integer> {
 
   @Command(
       name = "resume",
-      description = "Resume a schedule that was paused. Times that have passed meanwhile are left out: see backfill.",
+      description = "Resume a paused schedule. Occurrences missed while it was paused are skipped; see backfill.",
       mixinStandardHelpOptions = true)
   static final class Resume extends ChangeScheduleCommand {
     Resume(Screen screen, ConnectionOptions client) {
@@ -54,15 +54,15 @@ abstract class ChangeScheduleCommand implements Callable<Integer> {
     @Override
     String change(Schedules schedules, String id) {
       schedules.resume(id);
-      return "goes on";
+      return "is resumed";
     }
   }
 
   @Command(
       name = "trigger",
       description = {
-        "Start a run now, beside the schedule's times, also while it is paused.",
-        "If the run before is open, the new one waits for its end, unless the schedule allows overlap."
+        "Start an extra run now, even if the schedule is paused.",
+        "If the previous run is still open, the new run waits for it, unless the schedule allows overlap."
       },
       mixinStandardHelpOptions = true)
   static final class Trigger extends ChangeScheduleCommand {
@@ -80,8 +80,8 @@ abstract class ChangeScheduleCommand implements Callable<Integer> {
   @Command(
       name = "backfill",
       description = {
-        "Start the runs of times that have none, at most 1000 at once.",
-        "They run one after the other, unless the schedule allows overlap."
+        "Start runs for past occurrences that have no run, at most 1000 per call.",
+        "The runs execute sequentially, unless the schedule allows overlap."
       },
       mixinStandardHelpOptions = true)
   static final class Backfill extends ChangeScheduleCommand {
@@ -89,10 +89,10 @@ abstract class ChangeScheduleCommand implements Callable<Integer> {
         names = "--from",
         required = true,
         paramLabel = "TIME",
-        description = "The first time that counts: " + Times.SYNTAX + ".")
+        description = "Start of the time range, inclusive: " + Times.SYNTAX + ".")
     private String from = "";
 
-    @Option(names = "--to", paramLabel = "TIME", description = "The first time that does not count, written in the same way (default: now).")
+    @Option(names = "--to", paramLabel = "TIME", description = "End of the time range, exclusive, in the same format (default: now).")
     private @Nullable String to;
 
     Backfill(Screen screen, ConnectionOptions client) {
@@ -104,16 +104,16 @@ abstract class ChangeScheduleCommand implements Callable<Integer> {
       Instant first = Times.argument("--from", from);
       Instant end = to == null ? Instant.now() : Times.argument("--to", to);
       if (!first.isBefore(end)) {
-        throw new UsageException("--from has to be before --to, but " + first + " is not before " + end);
+        throw new UsageException("--from must be before --to, but " + first + " is not before " + end);
       }
       schedules.backfill(id, first, end);
-      return "makes up for its times from " + Times.seconds(first) + " until " + Times.seconds(end);
+      return "is backfilling from " + Times.seconds(first) + " until " + Times.seconds(end);
     }
   }
 
   @Command(
       name = "delete",
-      description = "Remove a schedule. Runs that it has started go on; those that wait are not started.",
+      description = "Delete a schedule. Started runs continue; buffered runs are not started.",
       mixinStandardHelpOptions = true)
   static final class Delete extends ChangeScheduleCommand {
     Delete(Screen screen, ConnectionOptions client) {

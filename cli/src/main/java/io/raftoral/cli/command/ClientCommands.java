@@ -90,27 +90,27 @@ public final class ClientCommands {
       CommandSpec known = Objects.requireNonNull(spec, "picocli sets this");
       throw new ParameterException(
           known.commandLine(),
-          "a command is missing: " + String.join(", ", known.subcommands().keySet()));
+          "missing command: " + String.join(", ", known.subcommands().keySet()));
     }
   }
 
   @Command(
       name = "workflow",
-      description = "Start workflows, talk to them, and ask about them.",
+      description = "Start, signal, query and manage workflows.",
       synopsisSubcommandLabel = "COMMAND",
       mixinStandardHelpOptions = true)
   private static final class WorkflowGroup extends Group {}
 
   @Command(
       name = "schedule",
-      description = "Start workflows again and again, by cron expression or interval.",
+      description = "Manage schedules, which start workflows by cron expression or interval.",
       synopsisSubcommandLabel = "COMMAND",
       mixinStandardHelpOptions = true)
   private static final class ScheduleGroup extends Group {}
 
   @Command(
       name = "queue",
-      description = "Let workflows wait for their turn, with limits for the whole cluster.",
+      description = "Manage queues, which enforce cluster-wide concurrency and rate limits.",
       synopsisSubcommandLabel = "COMMAND",
       mixinStandardHelpOptions = true)
   private static final class QueueGroup extends Group {}
@@ -124,7 +124,7 @@ public final class ClientCommands {
 
   @Command(
       name = "cluster",
-      description = "Show the nodes of a cluster, add and remove some.",
+      description = "Show cluster status and manage membership.",
       synopsisSubcommandLabel = "COMMAND",
       mixinStandardHelpOptions = true)
   private static final class ClusterGroup extends Group {}

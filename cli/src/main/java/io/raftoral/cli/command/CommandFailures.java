@@ -52,7 +52,7 @@ public final class CommandFailures {
             && !unmatched.isUnknownOption()
             && !e.getCommandLine().getSubcommands().isEmpty();
     return unknownCommand
-        ? "there is no command " + oneLine(String.join(" ", ((UnmatchedArgumentException) e).getUnmatched()))
+        ? "unknown command " + oneLine(String.join(" ", ((UnmatchedArgumentException) e).getUnmatched()))
         : oneLine(e.getMessage());
   }
 
@@ -61,7 +61,7 @@ public final class CommandFailures {
     int exitCode = exitCode(e);
     String message = e instanceof RaftoralException || e instanceof UsageException ? e.getMessage() + root(e) : e.toString();
     if (e instanceof RefusedException refused && refused.code() == RefusedException.Code.NO_LEADER) {
-      message += "; raftoral cluster status shows which nodes are missing";
+      message += "; raftoral cluster status shows which nodes are unreachable";
     }
     if (exitCode == ExitCode.FAILED && !(e instanceof RaftoralException)) {
       // A defect, not an answer: its origin belongs in the log.

@@ -35,22 +35,22 @@ final class ConnectionOptions {
       names = "--peers",
       paramLabel = "LIST",
       description = {
-        "Nodes to ask: n1=host:port,n2=host:port or just host:port. One that answers is enough.",
-        "Default: $" + PEERS_VARIABLE + ", or else " + DEFAULT_PEERS + "."
+        "Nodes to connect to: n1=host:port,n2=host:port or just host:port. One reachable node is enough.",
+        "Default: $" + PEERS_VARIABLE + ", otherwise " + DEFAULT_PEERS + "."
       })
   private @Nullable String peers;
 
   @Option(
       names = "--timeout",
       paramLabel = "TIME",
-      description = "How long to try, for example 500ms, 10s or 2m (default: 10s).")
+      description = "Request timeout, including retries, for example 500ms, 10s or 2m (default: 10s).")
   private Duration timeout = Duration.ofSeconds(10);
 
   @Option(
       names = "--tls",
       paramLabel = "DIR",
       description = {
-        "Encrypt and authenticate, with ca.pem and the client's certificate in this directory.",
+        "Use mutual TLS, with ca.pem and the client certificate from this directory.",
         "Default: $" + TLS_VARIABLE + "."
       })
   private @Nullable Path tls;
@@ -58,22 +58,22 @@ final class ConnectionOptions {
   @Option(
       names = "--tls-name",
       paramLabel = "NAME",
-      description = "Whose certificate to use: NAME.pem and NAME.key (default: ${DEFAULT-VALUE}).")
+      description = "Name of the client certificate: NAME.pem and NAME.key (default: ${DEFAULT-VALUE}).")
   private String certificate = DEFAULT_CERTIFICATE;
 
-  @Option(names = "--insecure", description = "Allow unencrypted connections to other machines than this one.")
+  @Option(names = "--insecure", description = "Allow unencrypted connections to other hosts.")
   private boolean insecure;
 
   @Option(
       names = "--keys",
       paramLabel = "FILE",
       description = {
-        "Encrypt and show values with the keys in this file, where the cluster encrypts them.",
-        "Default: $" + KEYS_VARIABLE + ". Without keys, values are said to be encrypted."
+        "Key file for encrypting and decrypting values, if the cluster uses payload encryption.",
+        "Default: $" + KEYS_VARIABLE + ". Without keys, encrypted values are only marked as encrypted."
       })
   private @Nullable Path keys;
 
-  @Option(names = "--json", description = "Print the answer as one line of JSON.")
+  @Option(names = "--json", description = "Print the response as one line of JSON.")
   private boolean json;
 
   ConnectionOptions(Map<String, String> environment) {
@@ -121,11 +121,11 @@ final class ConnectionOptions {
     List<String> addresses = new ArrayList<>();
     for (String peer : Texts.items(peers)) {
       if (peer.isEmpty()) {
-        throw new UsageException("--peers: \"" + peers + "\" lacks a node: write host:port of each. Is a variable not set?");
+        throw new UsageException("--peers: \"" + peers + "\" has an empty entry: give host:port for each node. Is a shell variable unset?");
       }
       String address = peer.substring(peer.indexOf('=') + 1);
       if (!address.matches(".+:[0-9]{1,5}")) {
-        throw new UsageException("--peers: \"" + peer + "\" is no host:port, nor name=host:port");
+        throw new UsageException("--peers: \"" + peer + "\" is not host:port or name=host:port");
       }
       addresses.add(address);
     }

@@ -17,8 +17,8 @@ import picocli.CommandLine.Option;
 @Command(
     name = "console",
     description = {
-      "See workflows and put them right in a browser, for a cluster whose nodes have no console, until Ctrl-C.",
-      "Programs find an HTTP interface at the same address, below /api/v1."
+      "Run a standalone web console for inspecting and managing workflows, until Ctrl-C.",
+      "The HTTP API is served at the same address, under /api/v1."
     },
     mixinStandardHelpOptions = true)
 public final class ConsoleCommand implements Callable<Integer> {
@@ -26,13 +26,13 @@ public final class ConsoleCommand implements Callable<Integer> {
   @Mixin private final ConnectionOptions client;
   @Mixin private final ConsoleFlags flags = new ConsoleFlags();
 
-  @Option(names = "--listen", paramLabel = "HOST:PORT", description = "Where to open it (default: ${DEFAULT-VALUE}).")
+  @Option(names = "--listen", paramLabel = "HOST:PORT", description = "Address to listen on (default: ${DEFAULT-VALUE}).")
   private String listen = ConsoleFlags.DEFAULT_ADDRESS;
 
   @Option(
       names = "--data",
       paramLabel = "DIR",
-      description = "Where to keep what became of batches, so that one can be continued after this has ended (default: nowhere).")
+      description = "Directory for the progress of batch operations, so that they can be resumed after a restart" + " (default: not stored).")
   private @Nullable Path data;
 
   /** The command, writing to {@code screen}. */

@@ -20,8 +20,8 @@ final class ConsoleFlags {
       names = "--console-tls",
       paramLabel = "DIR",
       description = {
-        "Encrypt connections to the console, with console.pem, console.key, and ca.pem for certificates of its clients.",
-        "Needed beyond this machine; see certs --console."
+        "Serve the console over TLS, with console.pem and console.key from this directory; ca.pem verifies" + " client certificates.",
+        "Required for access from other hosts; see certs --console."
       })
   private @Nullable Path tls;
 
@@ -36,20 +36,20 @@ final class ConsoleFlags {
       names = "--console-readers",
       paramLabel = "NAMES",
       split = ",",
-      description = "Clients whose certificates let them look at the console and change nothing.")
+      description = "Names of client certificates that have read-only access to the console.")
   private List<String> readers = List.of();
 
   @Option(
       names = "--console-hosts",
       paramLabel = "NAMES",
       split = ",",
-      description = "Further names by which browsers call the console, such as that of a proxy.")
+      description = "Additional host names that browsers use for the console, such as a proxy's.")
   private List<String> hosts = List.of();
 
   @Option(
       names = "--console-values",
       description =
-          "Show values that are encrypted to everybody who may use the console of a node with --keys.")
+          "Show decrypted values to all console users. Applies to a node with --keys.")
   private boolean values;
 
   ConsoleOptions options(String listen) {

@@ -24,8 +24,8 @@ import picocli.CommandLine.TypeConversionException;
 @Command(
     name = "create",
     description = {
-      "Create a schedule by --cron or --every. The same one again changes nothing.",
-      "Each of its times starts one run, such as report@2027-01-31T05:00:00Z of a schedule report."
+      "Create a schedule with --cron or --every. Creating an identical schedule again has no effect.",
+      "Each occurrence starts one run, for example report@2027-01-31T05:00:00Z for the schedule report."
     },
     mixinStandardHelpOptions = true)
 final class CreateScheduleCommand implements Callable<Integer> {
@@ -34,28 +34,28 @@ final class CreateScheduleCommand implements Callable<Integer> {
   private final Screen screen;
   @Mixin private final ConnectionOptions client;
 
-  @Parameters(index = "0", paramLabel = "ID", description = "The schedule's id: any text of your own.")
+  @Parameters(index = "0", paramLabel = "ID", description = "The schedule ID: any string.")
   private String id = "";
 
   @Option(
       names = "--type",
       required = true,
       paramLabel = "TYPE",
-      description = "Type of the workflows that it starts, for example order-fulfilment.")
+      description = "The workflow type to start, for example order-fulfilment.")
   private String type = "";
 
   @Option(
       names = "--input",
       paramLabel = "JSON",
-      description = "Input of each of them (default: ${DEFAULT-VALUE}); " + Json.SOURCES)
+      description = "The input of each run (default: ${DEFAULT-VALUE}); " + Json.SOURCES)
   private String input = "null";
 
   @Option(
       names = "--cron",
       paramLabel = "EXPR",
       description = {
-        "When: minute, hour, day of month, month and day of week, as in crontab, or @daily and its like.",
-        "\"30 6 * * MON-FRI\" is half past six on working days."
+        "Cron expression: minute, hour, day of month, month and day of week, or a macro such as @daily.",
+        "\"30 6 * * MON-FRI\" is 06:30 on weekdays."
       })
   private @Nullable String cron;
 
@@ -68,7 +68,7 @@ final class CreateScheduleCommand implements Callable<Integer> {
   @Option(
       names = "--every",
       paramLabel = "TIME",
-      description = "When: once in this time, at least 1s. 1h is every hour on the hour, 24h at midnight UTC.")
+      description = "Fixed interval, at least 1s. 1h is every hour on the hour, 24h is midnight UTC.")
   private @Nullable Duration every;
 
   @Option(
@@ -76,31 +76,31 @@ final class CreateScheduleCommand implements Callable<Integer> {
       paramLabel = "POLICY",
       converter = Policies.class,
       description = {
-        "What to do when the run before is still open (default: skip):",
-        "skip             start none for that time",
-        "allow            start one beside it",
-        "buffer-one       start one when it has ended, whatever else was due meanwhile",
-        "buffer-all       start one for each time, one after the other",
-        "cancel-other     ask it to end, then start one",
-        "terminate-other  end it at once, and start one"
+        "Overlap policy, applied when the previous run is still open (default: skip):",
+        "skip             skip this occurrence",
+        "allow            start a concurrent run",
+        "buffer-one       buffer at most one occurrence, and start it when the previous run finishes",
+        "buffer-all       buffer every occurrence, and run them sequentially",
+        "cancel-other     cancel the previous run, then start the new one",
+        "terminate-other  terminate the previous run, then start the new one"
       })
   private OverlapPolicy overlap = ScheduleOptions.DEFAULT.overlap();
 
   @Option(
       names = "--catch-up",
       paramLabel = "TIME",
-      description = "Make up for times that were missed by no more than this, while the cluster was down (default: 1h).")
+      description = "Catch-up window: occurrences missed during an outage still run if they are at most this late (default: 1h).")
   private Duration catchUp = ScheduleOptions.DEFAULT.catchUp();
 
   @Option(
       names = "--header",
       paramLabel = "NAME=TEXT",
-      description = "A text that goes with each of them, as in workflow start. May be repeated.")
+      description = "A header for each run, as in workflow start. May be repeated.")
   private Map<String, String> headers = Map.of();
 
   @Option(
       names = "--replace",
-      description = "Change another schedule of this id to this one, which stays paused if it is, and goes on counting.")
+      description = "Replace an existing schedule with this ID. Its paused state and counters are kept.")
   private boolean replace;
 
   @Mixin private final QueueOptions queue = new QueueOptions();
@@ -117,7 +117,7 @@ final class CreateScheduleCommand implements Callable<Integer> {
           .orElseThrow(
               () ->
                   new TypeConversionException(
-                      "\"" + text + "\" is none of "
+                      "\"" + text + "\" is not one of "
                           + Stream.of(OverlapPolicy.values()).map(ScheduleRows::overlap).collect(Collectors.joining(", "))));
     }
   }
@@ -144,7 +144,7 @@ final class CreateScheduleCommand implements Callable<Integer> {
     screen.line(
         client.json()
             ? Json.text(Json.object().put("schedule", id).put("type", type).put(replace ? "accepted" : "created", true))
-            : id + (replace ? " is in place: " : " is created: ") + type + (json.equals("null") ? " without input, " : ", ") + ScheduleRows.timing(timing) + before);
+            : id + (replace ? " is saved: " : " is created: ") + type + (json.equals("null") ? " without input, " : ", ") + ScheduleRows.timing(timing) + before);
     return ExitCode.OK;
   }
 
@@ -154,7 +154,7 @@ final class CreateScheduleCommand implements Callable<Integer> {
       return "";
     }
     ScheduleDescription known = schedules.describe(id);
-    return "; before: " + known.type() + ", " + ScheduleRows.timing(known.timing()) + ", with input " + known.input();
+    return "; previously: " + known.type() + ", " + ScheduleRows.timing(known.timing()) + ", with input " + known.input();
   }
 
   private ScheduleTiming timing() {
@@ -162,10 +162,10 @@ final class CreateScheduleCommand implements Callable<Integer> {
       return new ScheduleTiming.Cron(cron, zone == null ? DEFAULT_ZONE : zone);
     }
     if (every == null || cron != null) {
-      throw new UsageException("say when: either --cron \"0 6 * * *\" or --every 1h");
+      throw new UsageException("specify either --cron \"0 6 * * *\" or --every 1h");
     }
     if (zone != null) {
-      throw new UsageException("--zone belongs to --cron: --every counts from midnight UTC");
+      throw new UsageException("--zone requires --cron: --every intervals are aligned to midnight UTC");
     }
     return ScheduleTiming.every(every);
   }

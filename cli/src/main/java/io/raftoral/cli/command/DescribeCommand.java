@@ -23,7 +23,7 @@ import tools.jackson.databind.node.ObjectNode;
 /** {@code workflow describe}. */
 @Command(
     name = "describe",
-    description = "Show a run: what it does now, input, variables, how far it is, result. Its checkpoints: see history.",
+    description = "Show a run: current activity, input, variables, progress and result. For its checkpoints, see history.",
     mixinStandardHelpOptions = true)
 final class DescribeCommand implements Callable<Integer> {
   /** How many branches are shown. */
@@ -32,13 +32,13 @@ final class DescribeCommand implements Callable<Integer> {
   private final Screen screen;
   @Mixin private final ConnectionOptions client;
 
-  @Parameters(index = "0", paramLabel = "ID", description = "The run's id.")
+  @Parameters(index = "0", paramLabel = "ID", description = "The workflow ID.")
   private String id = "";
 
-  @Option(names = "--run", paramLabel = "N", description = "Not the newest run of the id, but this one: see list --id.")
+  @Option(names = "--run", paramLabel = "N", description = "Show this run instead of the latest one; see list --id.")
   private long run;
 
-  @Option(names = "--stack", description = "Show also where each thread is that works for the run, such as an effect that hangs.")
+  @Option(names = "--stack", description = "Also show the stack trace of each of the run's threads, for example to diagnose a hung side effect.")
   private boolean stack;
 
   DescribeCommand(Screen screen, ConnectionOptions client) {
@@ -87,7 +87,7 @@ final class DescribeCommand implements Callable<Integer> {
       facts.add("", "and other branches: --json shows " + activities.size());
     }
     if (!found.signals().isEmpty()) {
-      facts.add("not received", String.join(", ", found.signals()));
+      facts.add("pending signals", String.join(", ", found.signals()));
     }
     if (!found.headers().isEmpty()) {
       facts.add("headers", RunRows.headers(found.headers()));
@@ -121,16 +121,16 @@ final class DescribeCommand implements Callable<Integer> {
     facts.print(screen);
     String shownId = found.summary().workflowId();
     if (!found.journal().isEmpty()) {
-      screen.line("All of them: raftoral workflow history " + shownId + (run == 0 ? "" : " --run " + run), Tone.FAINT);
+      screen.line("Full history: raftoral workflow history " + shownId + (run == 0 ? "" : " --run " + run), Tone.FAINT);
     }
     if (found.previous() != 0 || found.summary().successor() != 0) {
-      screen.line("The other runs of this id: raftoral workflow list --id " + shownId, Tone.FAINT);
+      screen.line("Other runs with this ID: raftoral workflow list --id " + shownId, Tone.FAINT);
     }
   }
 
   private void print(List<RunThread> threads) {
     if (stack && threads.isEmpty()) {
-      screen.line("No thread works for it: it waits, or has ended.");
+      screen.line("The run has no active threads: it is waiting or has finished.");
     }
     for (RunThread thread : threads) {
       screen.line("");
@@ -145,7 +145,7 @@ final class DescribeCommand implements Callable<Integer> {
       return count;
     }
     Checkpoint last = run.journal().getLast();
-    return count + ", the last one: " + (last.kind() + " " + last.name()).stripTrailing() + " = "
+    return count + ", latest: " + (last.kind() + " " + last.name()).stripTrailing() + " = "
         + last.value().lines().findFirst().orElse("");
   }
 

@@ -20,7 +20,7 @@ import tools.jackson.databind.node.ObjectNode;
 /** {@code queue describe}. */
 @Command(
     name = "describe",
-    description = "Show a queue: its limits, how many runs wait, and which ones run.",
+    description = "Show a queue: its limits, queued runs and permit holders.",
     mixinStandardHelpOptions = true)
 final class DescribeQueueCommand implements Callable<Integer> {
   private final Screen screen;
@@ -103,25 +103,25 @@ final class DescribeQueueCommand implements Callable<Integer> {
   private void print(QueueDescription queue, Map<String, String> blocked) {
     Facts facts = new Facts();
     facts.add("queue", queue.name());
-    facts.add("lets run", QueueRows.limits(queue.limits()));
+    facts.add("limits", QueueRows.limits(queue.limits()));
     if (queue.limits().rate() > 0) {
-      facts.add("at once", "at most " + queue.limits().burst());
+      facts.add("burst", "at most " + queue.limits().burst());
     }
     if (!queue.limits().keptFor().equals(QueueLimits.DEFAULT_KEPT)) {
       facts.add(
-          "kept for",
+          "retained",
           Durations.text(queue.limits().keptFor())
-              + " at least, places of side effects that were cut short");
+              + " minimum, for permits of interrupted side effects");
     }
     if (!queue.limits().longSleep().isZero()) {
       facts.add(
           "long sleep",
           Durations.text(queue.limits().longSleep())
-              + ": who sleeps for so long gives its place back");
+              + ": a run that sleeps at least this long releases its permit");
     }
     facts.add("state", QueueRows.state(queue));
     facts.add("created", Times.seconds(queue.createdAt()));
-    String waits = queue.oldest() == null ? "" : ", the first for " + QueueRows.age(queue.oldest());
+    String waits = queue.oldest() == null ? "" : ", oldest for " + QueueRows.age(queue.oldest());
     facts.add("revision", queue.revision());
     facts.add("waiting", queue.waiting() + " of at most " + queue.limits().waiting() + waits);
     for (QueueWait wait : queue.waits()) {
@@ -135,11 +135,11 @@ final class DescribeQueueCommand implements Callable<Integer> {
       facts.add("", "… and " + (queue.waiting() - queue.waits().size()) + " more");
     }
     facts.add(
-        "begun",
+        "started",
         queue.begun()
             + ", "
             + QueueRows.rate(queue)
-            + " a second in the last "
+            + " per second in the last "
             + Durations.text(QueueDescription.RATE_WINDOW));
     facts.add("running", String.valueOf(queue.running()));
     for (QueuePlace place : queue.places()) {
@@ -166,6 +166,6 @@ final class DescribeQueueCommand implements Callable<Integer> {
   private static String who(String effect, String workflowId, String key) {
     return (effect.isEmpty() ? "" : "effect " + effect + " of ")
         + workflowId
-        + (key.isEmpty() ? "" : " of " + key);
+        + (key.isEmpty() ? "" : " with key " + key);
   }
 }

@@ -22,7 +22,7 @@ import tools.jackson.databind.node.ObjectNode;
 /** {@code schedule describe}. */
 @Command(
     name = "describe",
-    description = "Show a schedule: what it starts, its next times, and what it has done.",
+    description = "Show a schedule: its workflow type, upcoming occurrences and recent runs.",
     mixinStandardHelpOptions = true)
 final class DescribeScheduleCommand implements Callable<Integer> {
   private static final int MAX_TIMES = 1_000;
@@ -30,10 +30,10 @@ final class DescribeScheduleCommand implements Callable<Integer> {
   private final Screen screen;
   @Mixin private final ConnectionOptions client;
 
-  @Parameters(index = "0", paramLabel = "ID", description = "The schedule's id.")
+  @Parameters(index = "0", paramLabel = "ID", description = "The schedule ID.")
   private String id = "";
 
-  @Option(names = "--times", paramLabel = "N", description = "How many of its next times (default: ${DEFAULT-VALUE}).")
+  @Option(names = "--times", paramLabel = "N", description = "Number of upcoming occurrences to show (default: ${DEFAULT-VALUE}).")
   private int times = 5;
 
   DescribeScheduleCommand(Screen screen, ConnectionOptions client) {

@@ -82,7 +82,7 @@ final class DevelopmentAuthority {
    */
   static DevelopmentAuthority create(Path directory, String commonName, Duration lifetime) throws CertificateProblemException {
     if (exists(directory)) {
-      throw new CertificateProblemException(directory + " has an authority already");
+      throw new CertificateProblemException(directory + " already contains a CA");
     }
     try {
       Files.createDirectories(directory);
@@ -98,7 +98,7 @@ final class DevelopmentAuthority {
       authority.write(NAME, keys.getPrivate(), authority.certificate);
       return authority;
     } catch (IOException | GeneralSecurityException | OperatorCreationException e) {
-      throw new CertificateProblemException("no authority can be made in " + directory + ": " + e, e);
+      throw new CertificateProblemException("cannot create a CA in " + directory + ": " + e, e);
     }
   }
 
@@ -115,7 +115,7 @@ final class DevelopmentAuthority {
           read(directory.resolve(NAME + ".pem"), CERTIFICATE, X509CertificateHolder.class),
           new JcaPEMKeyConverter().getPrivateKey(key));
     } catch (IOException e) {
-      throw new CertificateProblemException("the authority in " + directory + " cannot be read: " + e, e);
+      throw new CertificateProblemException("the CA in " + directory + " cannot be read: " + e, e);
     }
   }
 
@@ -127,7 +127,7 @@ final class DevelopmentAuthority {
         }
       }
     }
-    throw new CertificateProblemException(file + " has nothing that begins with -----BEGIN " + label + "-----");
+    throw new CertificateProblemException(file + " has no PEM block that starts with -----BEGIN " + label + "-----");
   }
 
   /** When its own certificate ends, and with it all that it has issued. */
@@ -138,7 +138,7 @@ final class DevelopmentAuthority {
   /** Issues a certificate to a node or a client, in files of its name. */
   TlsFiles issue(CertificateIdentity identity, Duration lifetime) throws CertificateProblemException {
     if (identity.name().equals(NAME)) {
-      throw new CertificateProblemException("neither a node nor a client can be called " + NAME);
+      throw new CertificateProblemException("invalid node or client name: " + NAME);
     }
     GeneralName uri = new GeneralName(GeneralName.uniformResourceIdentifier, identity.uri());
     KeyPurposeId[] purposes =
@@ -180,7 +180,7 @@ final class DevelopmentAuthority {
       write(file, keys.getPrivate(), signed(issued, key));
       return TlsFiles.in(directory, file);
     } catch (IOException | GeneralSecurityException | OperatorCreationException e) {
-      throw new CertificateProblemException("no certificate can be made in " + directory + ": " + e, e);
+      throw new CertificateProblemException("cannot create a certificate in " + directory + ": " + e, e);
     }
   }
 

@@ -13,13 +13,13 @@ abstract class EndCommand implements Callable<Integer> {
   private final Screen screen;
   @Mixin private final ConnectionOptions client;
 
-  @Parameters(index = "0", paramLabel = "ID", description = "The run's id.")
+  @Parameters(index = "0", paramLabel = "ID", description = "The workflow ID.")
   private String id = "";
 
   @Option(
       names = "--reason",
       paramLabel = "TEXT",
-      description = "Kept with the run (default: \"${DEFAULT-VALUE}\").")
+      description = "The reason to record with the run (default: \"${DEFAULT-VALUE}\").")
   private String reason = "an operator asked for it";
 
   @Mixin private final MeantRun run = new MeantRun();
@@ -32,8 +32,8 @@ abstract class EndCommand implements Callable<Integer> {
   @Command(
       name = "cancel",
       description = {
-        "Ask a run to end. Its code learns of it where it waits, and may undo what it did.",
-        "Does not wait for the end: see result."
+        "Request cancellation of a run. The workflow code is notified where it waits, and can run compensation.",
+        "Does not wait for the run to finish; see result."
       },
       mixinStandardHelpOptions = true)
   static final class Cancel extends EndCommand {
@@ -44,13 +44,13 @@ abstract class EndCommand implements Callable<Integer> {
     @Override
     String end(RaftoralClient cluster, String id, String reason, String requestId) {
       cluster.cancel(id, reason, requestId);
-      return "is asked to end";
+      return "has a cancellation request";
     }
   }
 
   @Command(
       name = "terminate",
-      description = "End a run at once, without its code. Nothing is undone: prefer cancel.",
+      description = "Terminate a run immediately. No workflow code or compensation runs, so prefer cancel.",
       mixinStandardHelpOptions = true)
   static final class Terminate extends EndCommand {
     Terminate(Screen screen, ConnectionOptions client) {

@@ -14,21 +14,21 @@ import tools.jackson.databind.node.ObjectNode;
 @Command(
     name = "history",
     description = {
-      "Show the whole journal of a run, one line a checkpoint: position, time, term, kind, name, value.",
-      "With --json, one JSON object a line."
+      "Show a run's journal, one checkpoint per line: position, time, term, kind, name, value.",
+      "With --json, prints one JSON object per line."
     },
     mixinStandardHelpOptions = true)
 final class HistoryCommand implements Callable<Integer> {
   private final Screen screen;
   @Mixin private final ConnectionOptions client;
 
-  @Parameters(index = "0", paramLabel = "ID", description = "The run's id.")
+  @Parameters(index = "0", paramLabel = "ID", description = "The workflow ID.")
   private String id = "";
 
-  @Option(names = "--run", paramLabel = "N", description = "Not the newest run of the id, but this one: see list --id.")
+  @Option(names = "--run", paramLabel = "N", description = "Show this run instead of the latest one; see list --id.")
   private long run;
 
-  @Option(names = "--limit", paramLabel = "N", description = "At most so many lines (default: all).")
+  @Option(names = "--limit", paramLabel = "N", description = "Maximum number of checkpoints (default: all).")
   private long limit = Long.MAX_VALUE;
 
   HistoryCommand(Screen screen, ConnectionOptions client) {

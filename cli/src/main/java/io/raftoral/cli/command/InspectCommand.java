@@ -26,11 +26,11 @@ import tools.jackson.databind.node.ObjectNode;
 @Command(
     name = "inspect",
     description = {
-      "Show what a node's data directory or a backup holds, and verify every checksum in it.",
-      "Changes nothing. The node may be running: its state is then shown as it last made it durable."
+      "Show the contents of a node's data directory or a backup, and verify all checksums.",
+      "Read-only. For a running node, shows the state that was last flushed to disk."
     },
     mixinStandardHelpOptions = true,
-    footer = {"", "Exit codes: 0 whole, 1 damaged or unreadable, 2 not a node's directory or of a newer format."})
+    footer = {"", "Exit codes: 0 intact, 1 corrupt or unreadable, 2 not a data directory or written in a newer format."})
 public final class InspectCommand implements Callable<Integer> {
   private final Screen screen;
 
@@ -50,7 +50,7 @@ public final class InspectCommand implements Callable<Integer> {
     private @Nullable Path backup;
   }
 
-  @Option(names = "--no-verify", description = "Do not read all of it; only what is shown is checked.")
+  @Option(names = "--no-verify", description = "Skip full verification; check only the data that is shown.")
   private boolean noVerify;
 
   @Option(names = "--json", description = "Print one JSON object.")
@@ -91,7 +91,7 @@ public final class InspectCommand implements Callable<Integer> {
       screen.line(Json.text(BackupCommand.json(file, backup).put("whole", true)));
     } else {
       BackupCommand.print(screen, backup);
-      screen.line("Everything is what was written.", Tone.GOOD);
+      screen.line("All checksums are valid.", Tone.GOOD);
     }
     return ExitCode.OK;
   }
@@ -134,7 +134,7 @@ public final class InspectCommand implements Callable<Integer> {
     screen.line("directory  " + directory.toAbsolutePath());
     screen.line("cluster    " + found.identity().cluster());
     screen.line("node       " + found.identity().node() + ", number " + found.identity().nodeId());
-    screen.line("founded    " + found.identity().initialMembers());
+    screen.line("bootstrap  " + found.identity().initialMembers());
     for (DataInspection.GroupData group : found.groups()) {
       LogReport log = group.log();
       HardState hard = log.hardState();
@@ -143,11 +143,11 @@ public final class InspectCommand implements Callable<Integer> {
       screen.line("group " + log.group());
       screen.line(
           "  term       " + hard.term() + ", " + (hard.votedFor() == 0 ? "no vote" : "voted for number " + hard.votedFor())
-              + (hard.amnesic() ? " (does not vote before it has caught up)" : "")
+              + (hard.amnesic() ? " (does not vote until it has caught up)" : "")
               + ", committed at least " + hard.commit());
       screen.line(
           log.lastIndex() < log.firstIndex()
-              ? "  log        empty, goes on at " + log.firstIndex()
+              ? "  log        empty, next index " + log.firstIndex()
               : "  log        " + log.firstIndex() + " to " + log.lastIndex() + ", last of term " + log.lastTerm()
                   + ", " + log.bytes() + " bytes");
       screen.line(
@@ -162,7 +162,7 @@ public final class InspectCommand implements Callable<Integer> {
     }
     if (!noVerify) {
       screen.line("");
-      screen.line("Everything is what was written.", Tone.GOOD);
+      screen.line("All checksums are valid.", Tone.GOOD);
     }
   }
 

@@ -15,7 +15,7 @@ import tools.jackson.databind.node.ObjectNode;
 /** JSON as the commands take and print it. */
 final class Json {
   /** Where {@link #argument} finds its text, for the help of options. */
-  static final String SOURCES = "@FILE reads a file, - standard input.";
+  static final String SOURCES = "@FILE reads a file, and - reads standard input.";
 
   private Json() {}
 
@@ -77,7 +77,7 @@ final class Json {
   private static void check(String what, String json) {
     try {
       if (JsonMapper.shared().readTree(json).isMissingNode()) {
-        throw new UsageException(what + " is empty; it has to be JSON");
+        throw new UsageException(what + " is empty; expected JSON");
       }
     } catch (JacksonException e) {
       throw new UsageException(what + " is not valid JSON: " + JsonProblem.of(e));

@@ -51,87 +51,84 @@ final class ListCommand implements Callable<Integer> {
   @Option(
       names = "--status",
       paramLabel = "STATUS",
-      description = "Only runs that stand so: ${COMPLETION-CANDIDATES}. May be given several times.")
+      description = "Only runs with this status: ${COMPLETION-CANDIDATES}. May be repeated.")
   private List<RunStatus> statuses = List.of();
 
-  @Option(names = "--id-prefix", paramLabel = "TEXT", description = "Only runs whose id begins so.")
+  @Option(names = "--id-prefix", paramLabel = "TEXT", description = "Only runs whose workflow ID starts with this prefix.")
   private @Nullable String idPrefix;
 
-  @Option(names = "--text", paramLabel = "TEXT", description = "Only runs whose id, or one of whose searchable values, has this in it, whatever its case.")
+  @Option(names = "--text", paramLabel = "TEXT", description = "Only runs whose workflow ID or searchable values contain this string, ignoring case.")
   private @Nullable String text;
 
   @Option(
       names = "--failure",
       paramLabel = "TEXT",
-      description = "Only runs that ended without a result, and whose error or reason has this in it, whatever its case and its numbers.")
+      description = "Only runs that ended without a result, and whose error or reason contains this string, ignoring" + " case and numbers.")
   private @Nullable String failure;
 
-  @Option(names = "--parent", paramLabel = "ID", description = "Only children of this run.")
+  @Option(names = "--parent", paramLabel = "ID", description = "Only child workflows of this workflow.")
   private @Nullable String parent;
 
-  @Option(names = "--ended-since", paramLabel = "TIME", description = "Only runs that ended then or later, written as for --since.")
+  @Option(names = "--ended-since", paramLabel = "TIME", description = "Only runs that ended at or after this time, in the format of --since.")
   private @Nullable String endedSince;
 
-  @Option(names = "--ended-until", paramLabel = "TIME", description = "Only runs that ended before that.")
+  @Option(names = "--ended-until", paramLabel = "TIME", description = "Only runs that ended before this time.")
   private @Nullable String endedUntil;
 
   @Option(
       names = "--since",
       paramLabel = "TIME",
-      description = "Only runs that were started then or later: " + Times.SYNTAX + ".")
+      description = "Only runs started at or after this time: " + Times.SYNTAX + ".")
   private @Nullable String since;
 
-  @Option(names = "--until", paramLabel = "TIME", description = "Only runs that were started before that, written in the same way.")
+  @Option(names = "--until", paramLabel = "TIME", description = "Only runs started before this time, in the format of --since.")
   private @Nullable String until;
 
   @Option(
       names = "--where",
       paramLabel = "VARIABLE=JSON",
       description =
-          "Only runs whose replicated variable or searchable value is this one; what is no JSON is a text. Also with !=, <, <=, > and >=, in "
-              + "quotes for the shell: 'cents>=1000'. May be given several times.")
+          "Only runs whose replicated variable or searchable value matches. A value that is not valid JSON is" + " treated as a string. Also supports !=, <, <=, > and >=; quote them for the shell: 'cents>=1000'." + " May be repeated.")
   private List<String> where = List.of();
 
   @Option(
       names = "--stuck",
       paramLabel = "TIME",
       description =
-          "Only runs that have made no progress for so long and should have, for example 10m: an effect of theirs hangs or fails "
-              + "again and again, or their code does not go on. Waiting for a time, a signal or a child is none of that.")
+          "Only runs that have been stuck for this long, for example 10m: a side effect hangs or keeps" + " failing, or the workflow code makes no progress. Runs that wait for a timer, signal or child" + " workflow are not stuck.")
   private @Nullable Duration stuck;
 
   @Option(
       names = "--id",
       paramLabel = "ID",
-      description = "All runs of this id, the oldest first: those that continue one another, were restarted or started again.")
+      description = "All runs with this workflow ID, oldest first, including continued, restarted and reused ones.")
   private @Nullable String id;
 
-  @Option(names = "--diverged", description = "Only runs whose code did something else on a node than was recorded; describe says what.")
+  @Option(names = "--diverged", description = "Only runs whose code diverged from the journal on some node; describe shows the details.")
   private boolean diverged;
 
   @Option(
       names = "--changed",
       paramLabel = "CHANGE",
-      description = "Only open runs that have taken the new way at changed(\"CHANGE\"): while there are any, the call has to stay in the code.")
+      description = "Only open runs that took the new branch at changed(\"CHANGE\"). Keep the call in the code while any exist.")
   private @Nullable String changed;
 
   @Option(
       names = "--unchanged",
       paramLabel = "CHANGE",
       description =
-          "Only open runs that had passed changed(\"CHANGE\") before it was there, or of which nobody can tell: while there are any, the old "
-              + "code has to stay.")
+          "Only open runs that passed changed(\"CHANGE\") before it was added, or whose branch is unknown." + " Keep the old branch in the code while any exist.")
   private @Nullable String unchanged;
 
   @Option(
       names = "--newest",
-      description = "Only the newest run of each id: each workflow once, as it stands now, without what was restarted or has continued.")
+      description = "Only the latest run of each workflow ID, omitting runs that were restarted or continued.")
   private boolean newest;
 
-  @Option(names = "--limit", paramLabel = "N", description = "At most so many (default: ${DEFAULT-VALUE}).")
+  @Option(names = "--limit", paramLabel = "N", description = "Maximum number of runs (default: ${DEFAULT-VALUE}).")
   private int limit = 100;
 
-  @Option(names = "--page-token", paramLabel = "TOKEN", description = "Where to go on, as the last answer said.")
+  @Option(names = "--page-token", paramLabel = "TOKEN", description = "The token printed with the previous page.")
   private String pageToken = "";
 
   ListCommand(Screen screen, ConnectionOptions client) {
@@ -228,7 +225,7 @@ final class ListCommand implements Callable<Integer> {
     }
     screen.table(stuck == null ? table(runs) : stuck(runs));
     if (!token.isEmpty()) {
-      screen.line("There are more: --limit, or --page-token " + token, Tone.FAINT);
+      screen.line("More runs match: raise --limit, or use --page-token " + token, Tone.FAINT);
     }
   }
 

@@ -49,13 +49,13 @@ final class ListQueuesCommand implements Callable<Integer> {
         new ScreenTable(
             List.of(
                 new Column("queue", Fit.ELASTIC, false),
-                Column.text("lets run"),
+                Column.text("limits"),
                 Column.text("state"),
                 Column.number("running"),
                 Column.number("waiting"),
-                Column.text("for"),
-                new Column("begun", Fit.WHOLE, true),
-                Column.number("a second")));
+                Column.text("oldest"),
+                new Column("started", Fit.WHOLE, true),
+                Column.number("starts/s")));
     for (QueueDescription queue : queues) {
       table.row(
           List.of(

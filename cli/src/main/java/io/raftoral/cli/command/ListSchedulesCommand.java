@@ -15,7 +15,7 @@ import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /** {@code schedule list}. */
-@Command(name = "list", description = "List all schedules, by id.", mixinStandardHelpOptions = true)
+@Command(name = "list", description = "List all schedules, by ID.", mixinStandardHelpOptions = true)
 final class ListSchedulesCommand implements Callable<Integer> {
   private final Screen screen;
   @Mixin private final ConnectionOptions client;

@@ -11,20 +11,19 @@ final class MeantRun {
       names = "--run",
       paramLabel = "N",
       description =
-          "Only if no restart or new start has taken the place of this run, by the number that describe and list show (default: "
-              + "whichever run the id stands for).")
+          "Apply only if this run has not been superseded by a restart or a new start. describe and list show" + " run numbers (default: the current run).")
   private @Nullable Long number;
 
   @Option(
       names = "--by",
       paramLabel = "NAME",
-      description = "Kept with the run: who wants it (default: the user of this machine).")
+      description = "The requester to record with the run (default: the operating system user).")
   private @Nullable String by;
 
   @Option(
       names = "--request-id",
       paramLabel = "TEXT",
-      description = "Sent again with the same one, it counts once (default: a new one).")
+      description = "Idempotency key: requests with the same ID are applied once (default: a new ID).")
   private @Nullable String requestId;
 
   /** Actions of {@code client} that are meant for this run. */

@@ -21,18 +21,18 @@ abstract class MemberCommand implements Callable<Integer> {
   @Command(
       name = "add",
       description = {
-        "Add a node. Start it afterwards, with node --join instead of --peers: it catches up, and then votes.",
-        "To replace a dead node, add the new one first, and remove the dead one when the new one votes."
+        "Add a node. Then start it with node --join instead of --peers; it catches up and becomes a voter.",
+        "To replace a failed node, add the new node first, and remove the failed one when the new node is a voter."
       },
       mixinStandardHelpOptions = true)
   static final class Add extends MemberCommand {
     @Parameters(
         index = "0",
         paramLabel = "NAME=HOST:PORT",
-        description = "A new name, and where others reach the node.")
+        description = "An unused node name, and the node's advertised address.")
     private String node = "";
 
-    @Option(names = "--learner", description = "It only follows, until cluster promote.")
+    @Option(names = "--learner", description = "Add the node as a non-voting learner; see cluster promote.")
     private boolean learner;
 
     Add(Screen screen, ConnectionOptions client) {
@@ -56,10 +56,10 @@ abstract class MemberCommand implements Callable<Integer> {
 
   @Command(
       name = "promote",
-      description = "Give a vote to a node that only follows. Waits until it has caught up.",
+      description = "Promote a learner to voter. Waits until it has caught up.",
       mixinStandardHelpOptions = true)
   static final class Promote extends MemberCommand {
-    @Parameters(index = "0", paramLabel = "NAME", description = "The node.")
+    @Parameters(index = "0", paramLabel = "NAME", description = "The node's name.")
     private String node = "";
 
     Promote(Screen screen, ConnectionOptions client) {
@@ -69,19 +69,19 @@ abstract class MemberCommand implements Callable<Integer> {
     @Override
     String change(RaftoralClient cluster) {
       cluster.promoteNode(node);
-      return node + " votes";
+      return node + " is a voter";
     }
   }
 
   @Command(
       name = "remove",
       description = {
-        "Remove a node for ever, dead or alive. Stop it afterwards; its data is of no use any more.",
-        "Refused if those that are left could not decide anything."
+        "Permanently remove a node, whether or not it is running. Stop it afterwards; its data cannot be reused.",
+        "Rejected if the remaining nodes could not form a quorum."
       },
       mixinStandardHelpOptions = true)
   static final class Remove extends MemberCommand {
-    @Parameters(index = "0", paramLabel = "NAME", description = "The node.")
+    @Parameters(index = "0", paramLabel = "NAME", description = "The node's name.")
     private String node = "";
 
     Remove(Screen screen, ConnectionOptions client) {
@@ -91,7 +91,7 @@ abstract class MemberCommand implements Callable<Integer> {
     @Override
     String change(RaftoralClient cluster) {
       cluster.removeNode(node);
-      return node + " is no member any more";
+      return node + " is no longer a member";
     }
   }
 
@@ -103,7 +103,7 @@ abstract class MemberCommand implements Callable<Integer> {
       },
       mixinStandardHelpOptions = true)
   static final class AcceptBuild extends MemberCommand {
-    @Parameters(index = "0", paramLabel = "NAME", description = "The node.")
+    @Parameters(index = "0", paramLabel = "NAME", description = "The node's name.")
     private String node = "";
 
     AcceptBuild(Screen screen, ConnectionOptions client) {

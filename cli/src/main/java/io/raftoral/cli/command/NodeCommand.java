@@ -43,28 +43,28 @@ public final class NodeCommand implements Callable<Integer> {
       names = "--id",
       required = true,
       paramLabel = "NAME",
-      description = "This node's name, one of --peers.")
+      description = "This node's name, as listed in --peers.")
   private String id = "";
 
   @Option(
       names = "--listen",
       required = true,
       paramLabel = "HOST:PORT",
-      description = "Where to accept connections.")
+      description = "Address to listen on.")
   private String listen = "";
 
   @Option(
       names = "--advertise",
       paramLabel = "HOST:PORT",
-      description = "Where others reach this node, if that is not where it listens.")
+      description = "Address that other nodes and clients connect to, if it differs from --listen.")
   private @Nullable String advertise;
 
   @Option(
       names = "--peers",
       paramLabel = "LIST",
       description = {
-        "All nodes that found the cluster, this one included: n1=host:port,n2=host:port,n3=host:port.",
-        "The same list whenever they are started again."
+        "The initial members that bootstrap the cluster, including this node: n1=host:port,n2=host:port,n3=host:port.",
+        "Use the same list on every restart."
       })
   private @Nullable String peers;
 
@@ -72,8 +72,8 @@ public final class NodeCommand implements Callable<Integer> {
       names = "--join",
       paramLabel = "LIST",
       description = {
-        "Instead of --peers: join the cluster of these nodes, to which this one was added with cluster add.",
-        "host:port of one that answers is enough."
+        "Join an existing cluster through these nodes, instead of using --peers. Run cluster add first.",
+        "The host:port of one reachable member is enough."
       })
   private @Nullable String join;
 
@@ -81,22 +81,22 @@ public final class NodeCommand implements Callable<Integer> {
       names = "--data",
       required = true,
       paramLabel = "DIR",
-      description = "Where it keeps its log and state.")
+      description = "Data directory for the Raft log and state.")
   private Path data = Path.of("");
 
   @Option(
       names = "--log-store",
       paramLabel = "TYPE",
       description =
-          "How it keeps its log, segments or rocksdb: see docs/storage.md (default: ${DEFAULT-VALUE}).")
+          "Raft log storage, segments or rocksdb; see docs/storage.md (default: ${DEFAULT-VALUE}).")
   private String logStore = "segments";
 
   @Option(
       names = "--owners",
-      paramLabel = "WHO",
+      paramLabel = "POLICY",
       description = {
-        "Which nodes act for workflows, leader or every-node (default: ${DEFAULT-VALUE}).",
-        "Every node does as soon as all nodes of the cluster have this option."
+        "Which nodes own and execute workflows: leader or every-node (default: ${DEFAULT-VALUE}).",
+        "every-node takes effect once it is set on all nodes."
       })
   private String owners = Owners.LEADER.toString();
 
@@ -105,7 +105,7 @@ public final class NodeCommand implements Callable<Integer> {
       paramLabel = "NAME",
       split = ",",
       description =
-          "What this node has and some workflow types need, such as gpu. May be repeated.")
+          "A node label that workflow types can require, such as gpu. May be repeated.")
   private List<String> labels = List.of();
 
   @Option(
@@ -118,7 +118,7 @@ public final class NodeCommand implements Callable<Integer> {
       names = "--tls",
       paramLabel = "DIR",
       description = {
-        "Encrypt and authenticate all connections, with ca.pem, NAME.pem and NAME.key in this directory.",
+        "Use mutual TLS for all connections, with ca.pem, NAME.pem and NAME.key from this directory.",
         "See certs --help."
       })
   private @Nullable Path tls;
@@ -133,26 +133,26 @@ public final class NodeCommand implements Callable<Integer> {
       names = "--metrics",
       paramLabel = "HOST:PORT",
       description =
-          "Serve metrics there for Prometheus, at /metrics, to whoever asks: see docs/metrics.md.")
+          "Serve Prometheus metrics at /metrics on this address, without authentication; see docs/metrics.md.")
   private @Nullable String metricsAddress;
 
   @Option(
       names = "--console",
       paramLabel = "HOST:PORT",
       description =
-          "Open a console there, to see workflows and put them right in a browser: see docs/console.md.")
+          "Serve the web console on this address; see docs/console.md.")
   private @Nullable String console;
 
   @Mixin private final ConsoleFlags consoleFlags = new ConsoleFlags();
 
   @Option(
       names = "--insecure",
-      description = "Allow unencrypted connections to other machines than this one.")
+      description = "Allow unencrypted connections to other hosts.")
   private boolean insecure;
 
   @Option(
       names = "--safe-mode",
-      description = "Execute no workflow code, so that runs which kill the node can be terminated.")
+      description = "Execute no workflow code, so that runs that crash the node can be terminated.")
   private boolean safeMode;
 
   @Option(
@@ -160,13 +160,13 @@ public final class NodeCommand implements Callable<Integer> {
       converter = ReplayCheckArgument.class,
       paramLabel = "MODE",
       description =
-          "What a new build does about open runs that it cannot replay: off, report (default) or enforce.")
+          "How a new build handles open runs that it cannot replay: off, report (default) or enforce.")
   private ReplayCheck replayCheck = ReplayCheck.REPORT;
 
   @Option(
       names = "--effects-url",
       paramLabel = "URL",
-      description = "POST the side effects of the sample workflows there, as JSON.")
+      description = "POST the side effects of the sample workflows to this URL, as JSON.")
   private @Nullable String effectsUrl;
 
   @Option(
@@ -218,7 +218,7 @@ public final class NodeCommand implements Callable<Integer> {
         .println(
             "raftoral: node "
                 + id
-                + " stopped because going on would have been unsafe; see its log");
+                + " stopped because it could not continue safely; see its log");
     return ExitCode.FAILED;
   }
 
@@ -234,7 +234,7 @@ public final class NodeCommand implements Callable<Integer> {
             .listener(new LoggingListener(failed));
     if (peers == null && join == null) {
       throw new UsageException(
-          "give --peers with all nodes of a new cluster, or --join with some of one that exists");
+          "specify --peers with all nodes of a new cluster, or --join with members of an existing cluster");
     }
     if (peers != null) {
       builder.peers(peers);
@@ -320,12 +320,12 @@ public final class NodeCommand implements Callable<Integer> {
 
     @Override
     public void runBlocked(String node, String workflowId, String problem) {
-      LOG.error("{} cannot go on with {}: {}", node, workflowId, problem);
+      LOG.error("{} is blocked on run {}: {}", node, workflowId, problem);
     }
 
     @Override
     public void failed(String node, Throwable cause) {
-      LOG.error("{} stops", node, cause);
+      LOG.error("{} is stopping", node, cause);
       failed.countDown();
     }
   }

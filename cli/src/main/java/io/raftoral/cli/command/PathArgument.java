@@ -15,12 +15,12 @@ public final class PathArgument implements ITypeConverter<Path> {
   @Override
   public Path convert(String text) {
     if (text.isBlank()) {
-      throw new TypeConversionException("it is empty. Is a variable of the shell not set? Write . for the present directory");
+      throw new TypeConversionException("the path is empty. Is a shell variable unset? Use . for the current directory");
     }
     try {
       return Path.of(text);
     } catch (InvalidPathException e) {
-      throw new TypeConversionException("\"" + text + "\" cannot be the name of a file: " + e.getReason());
+      throw new TypeConversionException("\"" + text + "\" is not a valid path: " + e.getReason());
     }
   }
 }

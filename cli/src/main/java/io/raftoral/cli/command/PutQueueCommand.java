@@ -21,8 +21,8 @@ import picocli.CommandLine.TypeConversionException;
 @Command(
     name = "put",
     description = {
-      "Create a queue, or change one: limits that are not named stay as they are.",
-      "They hold for the whole cluster, and take effect at once."
+      "Create or update a queue. Limits that are not specified keep their values.",
+      "Limits apply across the cluster and take effect immediately."
     },
     mixinStandardHelpOptions = true)
 final class PutQueueCommand implements Callable<Integer> {
@@ -36,41 +36,41 @@ final class PutQueueCommand implements Callable<Integer> {
   @Parameters(index = "0", paramLabel = "NAME", description = "The queue's name.")
   private String name = "";
 
-  @Option(names = "--running", paramLabel = "N", description = "How many runs there may be at a time; 0 for any number.")
+  @Option(names = "--running", paramLabel = "N", description = "Concurrency limit; 0 for unlimited.")
   private @Nullable Integer running;
 
   @Option(
       names = "--running-per-key",
       paramLabel = "N",
-      description = "How many of one key, for example 1 for one after the other; 0 for any number.")
+      description = "Concurrency limit per key, for example 1 to run sequentially; 0 for unlimited.")
   private @Nullable Integer runningPerKey;
 
   @Option(
       names = "--rate",
       paramLabel = "N/TIME",
       converter = Rates.class,
-      description = "How many may begin in a time, for example 200/1s or 1000/1h; 0/1s for any number.")
+      description = "Rate limit in starts per period, for example 200/1s or 1000/1h; 0/1s for unlimited.")
   private @Nullable Rate rate;
 
   @Option(
       names = "--burst",
       paramLabel = "N",
-      description = "How many may start at once after an idle period (default: 1 plus the whole number of starts that the rate allows in 50 ms).")
+      description = "Maximum burst of starts after an idle period (default: 1 plus the whole number of starts that the" + " rate allows in 50 ms).")
   private @Nullable Integer burst;
 
-  @Option(names = "--waiting", paramLabel = "N", description = "How many may wait; more are refused.")
+  @Option(names = "--waiting", paramLabel = "N", description = "Maximum number of queued runs; further runs are rejected.")
   private @Nullable Long waiting;
 
   @Option(
       names = "--kept-for",
       paramLabel = "TIME",
-      description = "How long a side effect's place is kept at least if it is interrupted or its node dies: longer than any of its calls takes (at first 40s).")
+      description = "Minimum time for which a side effect's permit is retained if it is interrupted or its node fails." + " Set it longer than the slowest call (initially 40s).")
   private @Nullable Duration keptFor;
 
   @Option(
       names = "--long-sleep",
       paramLabel = "TIME",
-      description = "A run that sleeps for so long gives its place back, and goes on without one; 0s: it keeps it.")
+      description = "A run that sleeps at least this long releases its permit and resumes without one; 0s disables this.")
   private @Nullable Duration longSleep;
 
   /** So many in a time. */
@@ -84,7 +84,7 @@ final class PutQueueCommand implements Callable<Integer> {
       try {
         return new Rate(Integer.parseInt(text.substring(0, Math.max(0, slash))), Durations.parse(text.substring(slash + 1)));
       } catch (IllegalArgumentException malformed) {
-        throw new TypeConversionException("it is a number and a time, for example 200/1s, and not \"" + text + "\"");
+        throw new TypeConversionException("expected a count and a period, for example 200/1s, but got \"" + text + "\"");
       }
     }
   }
@@ -103,7 +103,7 @@ final class PutQueueCommand implements Callable<Integer> {
     screen.line(
         client.json()
             ? Json.text(Json.object().put("queue", name).put("accepted", true))
-            : name + " lets run: " + QueueRows.limits(limits));
+            : name + " has limits: " + QueueRows.limits(limits));
     return ExitCode.OK;
   }
 

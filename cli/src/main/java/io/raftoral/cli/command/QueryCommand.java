@@ -12,24 +12,24 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "query",
     description = {
-      "Ask a run something: one of its type's queries, or the value of a replicated variable.",
-      "Runs that sleep or have ended answer too."
+      "Query a run: call a query handler, or read a replicated variable.",
+      "Sleeping and finished runs can also be queried."
     },
     mixinStandardHelpOptions = true)
 final class QueryCommand implements Callable<Integer> {
   private final Screen screen;
   @Mixin private final ConnectionOptions client;
 
-  @Parameters(index = "0", paramLabel = "ID", description = "The run's id.")
+  @Parameters(index = "0", paramLabel = "ID", description = "The workflow ID.")
   private String id = "";
 
-  @Parameters(index = "1", paramLabel = "NAME", description = "The query's or the variable's name.")
+  @Parameters(index = "1", paramLabel = "NAME", description = "The name of the query or variable.")
   private String name = "";
 
   @Option(
       names = "--argument",
       paramLabel = "JSON",
-      description = "For queries that take one; " + Json.SOURCES)
+      description = "The query's argument, if it takes one; " + Json.SOURCES)
   private String argument = "null";
 
   QueryCommand(Screen screen, ConnectionOptions client) {

@@ -6,26 +6,26 @@ import picocli.CommandLine.Option;
 
 /** Where a run waits for its turn. */
 final class QueueOptions {
-  @Option(names = "--queue", paramLabel = "NAME", description = "Let the run wait in this queue until there is room for it.")
+  @Option(names = "--queue", paramLabel = "NAME", description = "Enqueue the run in this queue; it starts when it gets a permit.")
   private @Nullable String queue;
 
-  @Option(names = "--key", paramLabel = "TEXT", description = "Whose run it is in the queue, for example a customer's id: keys take turns.")
+  @Option(names = "--key", paramLabel = "TEXT", description = "The run's key in the queue, for example a customer ID. Keys are served round-robin.")
   private @Nullable String key;
 
-  @Option(names = "--priority", paramLabel = "N", description = "From 1, which goes first in the queue, to 9 (default: 5).")
+  @Option(names = "--priority", paramLabel = "N", description = "Queue priority, from 1 (highest) to 9 (default: 5).")
   private @Nullable Integer priority;
 
   @Option(
       names = "--deduplication-key",
       paramLabel = "TEXT",
-      description = "Refuse the start while another run waits in the queue under the same key.")
+      description = "Reject the start if another run with this deduplication key is waiting in the queue.")
   private @Nullable String deduplicationKey;
 
   /** Null if it begins at once. */
   @Nullable QueueEntry entry() {
     if (queue == null) {
       if (key != null || priority != null || deduplicationKey != null) {
-        throw new UsageException("--key, --priority and --deduplication-key belong to a --queue");
+        throw new UsageException("--key, --priority and --deduplication-key require --queue");
       }
       return null;
     }

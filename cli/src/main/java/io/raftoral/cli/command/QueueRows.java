@@ -39,19 +39,19 @@ final class QueueRows {
 
   /** What a queue allows, in a few words. */
   static String limits(QueueLimits limits) {
-    StringBuilder text = new StringBuilder(limits.running() == 0 ? "any number" : limits.running() + " at a time");
+    StringBuilder text = new StringBuilder(limits.running() == 0 ? "unlimited concurrency" : limits.running() + " concurrent");
     if (limits.runningPerKey() > 0) {
-      text.append(", ").append(limits.runningPerKey()).append(" a key");
+      text.append(", ").append(limits.runningPerKey()).append(" per key");
     }
     if (limits.rate() > 0) {
-      text.append(", ").append(limits.rate()).append(" in ").append(Durations.text(limits.period()));
+      text.append(", ").append(limits.rate()).append(" per ").append(Durations.text(limits.period()));
     }
     return text.toString();
   }
 
   /** What it does now. */
   static String state(QueueDescription queue) {
-    return queue.paused() ? queue.draining() ? "paused, drains" : "paused" : queue.draining() ? "drains" : "open";
+    return queue.paused() ? queue.draining() ? "paused, draining" : "paused" : queue.draining() ? "draining" : "open";
   }
 
   /** How many begin in a second. */

@@ -10,9 +10,8 @@ import picocli.CommandLine.Command;
 @Command(
     name = "raw-node",
     description = {
-      "Follow a command through the Raft core: one node in memory, then three.",
-      "Shows each Ready, which is what the core wants done, in the order in which it is done. The program is in"
-          + " examples/src/main/java/io/raftoral/examples/rawnode/MemoryNode.java."
+      "Trace a command through the Raft core in memory, first on one node, then on three.",
+      "Prints each Ready (a batch of work that the core hands to its caller) in processing order. The" + " source is examples/src/main/java/io/raftoral/examples/rawnode/MemoryNode.java."
     },
     mixinStandardHelpOptions = true)
 public final class RawNodeCommand implements Callable<Integer> {

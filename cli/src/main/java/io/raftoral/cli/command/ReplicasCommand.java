@@ -27,7 +27,7 @@ abstract class ReplicasCommand implements Callable<Integer> {
   private final BiFunction<RaftoralClient, String, List<RunReplica>> question;
   @Mixin private final ConnectionOptions client;
 
-  @Parameters(index = "0", paramLabel = "ID", description = "The run's id.")
+  @Parameters(index = "0", paramLabel = "ID", description = "The workflow ID.")
   private String id = "";
 
   private ReplicasCommand(
@@ -42,8 +42,8 @@ abstract class ReplicasCommand implements Callable<Integer> {
   @Command(
       name = "replicas",
       description = {
-        "Show what each node does about a run, and what keeps it from going on there.",
-        "Exit code 1 if it cannot go on somewhere."
+        "Show the state of a run on each node, and why it is blocked, if it is.",
+        "Exit code 1 if the run is blocked on any node."
       },
       mixinStandardHelpOptions = true)
   static final class Look extends ReplicasCommand {
@@ -66,7 +66,7 @@ abstract class ReplicasCommand implements Callable<Integer> {
   @Command(
       name = "skip",
       description =
-          "Tell nodes on which a run cannot go on to leave it alone, until they have to run it actively.",
+          "Stop replaying a run on the nodes where it is blocked, until one of them becomes its owner.",
       mixinStandardHelpOptions = true)
   static final class Skip extends ReplicasCommand {
     Skip(Screen screen, ConnectionOptions client) {
@@ -101,7 +101,7 @@ abstract class ReplicasCommand implements Callable<Integer> {
     screen.table(table);
     if (replicas.stream().anyMatch(replica -> replica.state() == RunReplica.State.ENDED)) {
       screen.line(
-          "It has ended: raftoral workflow restart lets it go on from a position.", Tone.FAINT);
+          "The run has finished. Use raftoral workflow restart to restart it from a journal position.", Tone.FAINT);
     }
     for (RunReplica replica : replicas) {
       RunProblem problem = replica.problem();

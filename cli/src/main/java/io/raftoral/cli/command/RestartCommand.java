@@ -14,31 +14,31 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "restart",
     description = {
-      "Continue a workflow from a position of its journal, for example after a bug was mended.",
-      "It is a new run of the same id; the one before ends, if it is open.",
-      "What is kept is not done again, what came later is."
+      "Restart a workflow from a journal position, for example after a bug fix.",
+      "Starts a new run with the same ID, and ends the previous run if it is open.",
+      "Steps up to the position are kept; later steps are executed again."
     },
     mixinStandardHelpOptions = true)
 final class RestartCommand implements Callable<Integer> {
   private final Screen screen;
   @Mixin private final ConnectionOptions client;
 
-  @Parameters(index = "0", paramLabel = "ID", description = "The run's id.")
+  @Parameters(index = "0", paramLabel = "ID", description = "The workflow ID.")
   private String id = "";
 
   @Option(
       names = "--position",
       paramLabel = "N",
       description = {
-        "The last position that is kept; 0 begins anew (default: the one before the side effect that failed last).",
-        "\"raftoral workflow history ID\" shows them: the number at the beginning of each line."
+        "The last journal position to keep; 0 restarts from the beginning (default: just before the last" + " failed side effect).",
+        "\"raftoral workflow history ID\" shows the position at the start of each line."
       })
   private @Nullable Long givenPosition;
 
   @Option(
       names = "--drop-signals",
       description =
-          "Do not deliver signals and updates again that the run received after the position.")
+          "Do not redeliver signals and updates that the run received after the position.")
   private boolean dropSignals;
 
   @Mixin private final MeantRun run = new MeantRun();
@@ -67,7 +67,7 @@ final class RestartCommand implements Callable<Integer> {
                         .put("workflow", id)
                         .put("position", position)
                         .put("accepted", true)))
-            : id + (position == 0 ? " begins anew" : " goes on after position " + position));
+            : id + (position == 0 ? " is restarted from the beginning" : " is restarted after position " + position));
     if (!client.json()) {
       blocked.print(screen, "The restart has not unblocked the run.");
     }

@@ -14,32 +14,32 @@ import picocli.CommandLine.Option;
 @Command(
     name = "restore",
     description = {
-      "Make the data directory of one node from a backup.",
-      "Do this for every node of the new cluster, with the same backup, before the first one is started."
+      "Restore one node's data directory from a backup.",
+      "Restore every node of the new cluster from the same backup before starting any of them."
     },
     mixinStandardHelpOptions = true,
     footer = {
       "",
-      "Then start the nodes with the same --id, --peers, --data and --cluster. With the old cluster's name, effects",
-      "that run again have the idempotency keys they had. Nodes that were not restored from this backup are refused."
+      "Then start the nodes with the same --id, --peers, --data and --cluster. If the cluster name is" + " unchanged, repeated",
+      "side effects keep their idempotency keys. Nodes that were not restored from this backup are rejected."
     })
 public final class RestoreCommand implements Callable<Integer> {
   private final Screen screen;
 
-  @Option(names = "--from", required = true, paramLabel = "FILE", description = "What 'raftoral backup' wrote.")
+  @Option(names = "--from", required = true, paramLabel = "FILE", description = "A file that 'raftoral backup' wrote.")
   private Path file = Path.of("");
 
-  @Option(names = "--id", required = true, paramLabel = "NAME", description = "The node's name, one of --peers.")
+  @Option(names = "--id", required = true, paramLabel = "NAME", description = "The node's name, as listed in --peers.")
   private String id = "";
 
   @Option(
       names = "--peers",
       required = true,
       paramLabel = "LIST",
-      description = "All nodes of the new cluster: n1=host:port,n2=host:port,n3=host:port. Others than before, if you like.")
+      description = "All nodes of the new cluster: n1=host:port,n2=host:port,n3=host:port. They may differ from the original nodes.")
   private String peers = "";
 
-  @Option(names = "--data", required = true, paramLabel = "DIR", description = "The directory to fill; new or empty.")
+  @Option(names = "--data", required = true, paramLabel = "DIR", description = "The data directory to restore into; must be new or empty.")
   private Path data = Path.of("");
 
   @Option(names = "--cluster", paramLabel = "NAME", description = "The new cluster's name (default: ${DEFAULT-VALUE}).")
@@ -48,8 +48,8 @@ public final class RestoreCommand implements Callable<Integer> {
   @Option(
       names = "--rejoin",
       description = {
-        "Not a new cluster: this node has lost its data, and takes its place again in the one that the backup is of,",
-        "which runs. Do it while all other nodes are up."
+        "Restore a node that lost its data, so that it rejoins the running cluster that the backup was taken from.",
+        "All other nodes must be up."
       })
   private boolean rejoin;
 

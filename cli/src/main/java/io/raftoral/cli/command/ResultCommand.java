@@ -11,13 +11,13 @@ import picocli.CommandLine.Parameters;
 /** {@code workflow result}. */
 @Command(
     name = "result",
-    description = "Wait for the end of a run, and print its result. Exit code 1 if the run failed.",
+    description = "Wait for a run to finish, and print its result. Exit code 1 if the run failed.",
     mixinStandardHelpOptions = true)
 final class ResultCommand implements Callable<Integer> {
   private final Screen screen;
   @Mixin private final ConnectionOptions client;
 
-  @Parameters(index = "0", paramLabel = "ID", description = "The run's id.")
+  @Parameters(index = "0", paramLabel = "ID", description = "The workflow ID.")
   private String id = "";
 
   ResultCommand(Screen screen, ConnectionOptions client) {

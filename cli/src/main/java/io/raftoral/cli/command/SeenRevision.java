@@ -10,8 +10,8 @@ final class SeenRevision {
       names = "--revision",
       paramLabel = "REV",
       description = {
-        "Only if nobody has changed it since describe showed this revision, nor, if a schedule is to start runs, started others",
-        "(default: whatever it is by now)."
+        "Apply only if the revision still matches the one that describe showed. A command that starts runs" + " of a schedule also requires that nobody has started others since",
+        "(default: no check)."
       })
   private String revision = "";
 

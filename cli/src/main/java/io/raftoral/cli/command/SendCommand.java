@@ -15,16 +15,16 @@ abstract class SendCommand implements Callable<Integer> {
   private final Screen screen;
   @Mixin private final ConnectionOptions client;
 
-  @Parameters(index = "0", paramLabel = "ID", description = "The run's id.")
+  @Parameters(index = "0", paramLabel = "ID", description = "The workflow ID.")
   private String id = "";
 
-  @Parameters(index = "1", paramLabel = "NAME", description = "What the workflow's code calls it.")
+  @Parameters(index = "1", paramLabel = "NAME", description = "The name of the signal or update.")
   private String name = "";
 
   @Option(
       names = "--value",
       paramLabel = "JSON",
-      description = "What to hand over (default: ${DEFAULT-VALUE}); " + Json.SOURCES)
+      description = "The value to send (default: ${DEFAULT-VALUE}); " + Json.SOURCES)
   private String value = "null";
 
   @Mixin private final MeantRun run = new MeantRun();
@@ -36,7 +36,7 @@ abstract class SendCommand implements Callable<Integer> {
 
   @Command(
       name = "signal",
-      description = {"Hand a value to a run, and do not wait for what it does with it.", "It is not lost, and counts once."},
+      description = {"Send a signal to a run, without waiting for the run to handle it.", "The signal is durable and is delivered once."},
       mixinStandardHelpOptions = true)
   static final class Signal extends SendCommand {
     Signal(Screen screen, ConnectionOptions client) {
@@ -53,8 +53,8 @@ abstract class SendCommand implements Callable<Integer> {
   @Command(
       name = "update",
       description = {
-        "Hand a value to a run, and print its answer.",
-        "Exit code 1 if the workflow refused it; 4 if there was no answer in time: the same --request-id waits again."
+        "Send an update to a run, and print the response.",
+        "Exit code 1 if the workflow rejected the update, 4 on timeout. Repeat with the same --request-id to" + " keep waiting."
       },
       mixinStandardHelpOptions = true)
   static final class Update extends SendCommand {
@@ -83,7 +83,7 @@ abstract class SendCommand implements Callable<Integer> {
       ObjectNode sent = Json.object().put("workflow", id).put("name", name).put("requestId", requestId);
       screen.line(Json.text(answer == null ? sent.put("accepted", true) : sent.set("answer", Json.payload(answer))));
     } else {
-      screen.line(answer == null ? id + " has got " + name : answer);
+      screen.line(answer == null ? id + " was sent signal " + name : answer);
     }
     return ExitCode.OK;
   }

@@ -20,16 +20,16 @@ import picocli.CommandLine.TypeConversionException;
 /** {@code workflow start}. */
 @Command(
     name = "start",
-    description = "Start a workflow, or find it: the same id means the same run.",
+    description = "Start a workflow. Idempotent: an existing workflow ID refers to the existing run.",
     mixinStandardHelpOptions = true)
 final class StartCommand implements Callable<Integer> {
   private final Screen screen;
   @Mixin private final ConnectionOptions client;
 
-  @Parameters(index = "0", paramLabel = "TYPE", description = "The type's name, for example order-fulfilment.")
+  @Parameters(index = "0", paramLabel = "TYPE", description = "The workflow type, for example order-fulfilment.")
   private String type = "";
 
-  @Parameters(index = "1", paramLabel = "ID", description = "The run's id: any text of your own.")
+  @Parameters(index = "1", paramLabel = "ID", description = "The workflow ID: any string.")
   private String id = "";
 
   @Option(
@@ -42,38 +42,38 @@ final class StartCommand implements Callable<Integer> {
   @Option(
       names = "--run-timeout",
       paramLabel = "TIME",
-      description = "How long the run may take before it is ended, for example 2h (default: as long as it does).")
+      description = "Run timeout, for example 2h (default: none).")
   private @Nullable Duration runTimeout;
 
   @Option(
       names = "--delay",
       paramLabel = "TIME",
-      description = "How long the run waits before its code begins, for example 7d (default: not at all).")
+      description = "Start delay, for example 7d (default: none).")
   private Duration delay = Duration.ZERO;
 
   @Option(
       names = "--again",
       paramLabel = "WHEN",
       converter = Again.class,
-      description = "Whether a new run begins where the last one of this id is over: never, if-failed, if-ended (default: never).")
+      description = "ID reuse policy: whether to start a new run if the previous run with this ID has finished. One of" + " never, if-failed, if-ended (default: never).")
   private IdReuse again = IdReuse.NEVER;
 
   @Option(
       names = "--signal",
       paramLabel = "NAME=JSON",
-      description = "Send the run this signal in the same step, whether it begins or was there.")
+      description = "Signal-with-start: atomically send this signal to the new or existing run.")
   private @Nullable String signal;
 
   @Option(
       names = "--request-id",
       paramLabel = "ID",
-      description = "The same id again finds the run that it has begun, and sends no second signal (default: one for each call).")
+      description = "Idempotency key: a repeated request returns the same run and sends no second signal (default: a new ID).")
   private @Nullable String requestId;
 
   @Option(
       names = "--header",
       paramLabel = "NAME=TEXT",
-      description = "A text that goes with the run and its children, besides the input, for example tenant=blue. May be repeated.")
+      description = "A header that is propagated to the run and its child workflows, for example tenant=blue. May be repeated.")
   private Map<String, String> headers = Map.of();
 
   @Mixin private final QueueOptions queue = new QueueOptions();
@@ -85,7 +85,7 @@ final class StartCommand implements Callable<Integer> {
       try {
         return IdReuse.valueOf(value.toUpperCase(Locale.ROOT).replace('-', '_'));
       } catch (IllegalArgumentException e) {
-        throw new TypeConversionException("it is never, if-failed or if-ended, and not \"" + value + "\"");
+        throw new TypeConversionException("expected never, if-failed or if-ended, but got \"" + value + "\"");
       }
     }
   }
@@ -109,7 +109,7 @@ final class StartCommand implements Callable<Integer> {
     }
     int equals = signal.indexOf('=');
     if (equals < 1) {
-      throw new UsageException("--signal takes NAME=JSON, for example approve=true, and not \"" + signal + "\"");
+      throw new UsageException("--signal takes NAME=JSON, for example approve=true, but got \"" + signal + "\"");
     }
     String name = signal.substring(0, equals);
     return options.withSignalJson(name, Json.argument("--signal", signal.substring(equals + 1)));

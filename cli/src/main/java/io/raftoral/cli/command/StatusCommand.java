@@ -25,8 +25,8 @@ import tools.jackson.databind.node.ObjectNode;
 @Command(
     name = "status",
     description = {
-      "Show every node: role, share of the workflows, term, log indexes, a digest of its replicated state, and labels.",
-      "Digests are equal on all nodes at equal indexes."
+      "Show each node's role, share of the workflows, term, log indexes, state digest and labels.",
+      "Nodes at the same index must have the same digest."
     },
     mixinStandardHelpOptions = true)
 final class StatusCommand implements Callable<Integer> {
@@ -173,7 +173,7 @@ final class StatusCommand implements Callable<Integer> {
               Cell.of(node.commitIndex()),
               Cell.of(node.appliedIndex()),
               Cell.of(
-                  digest.isEmpty() ? "(takes long)" : shortDigest + " at " + node.digestIndex()),
+                  digest.isEmpty() ? "(pending)" : shortDigest + " at " + node.digestIndex()),
               Cell.of(node.openRuns()),
               Cell.of(node.endedRuns())));
     }
@@ -189,7 +189,7 @@ final class StatusCommand implements Callable<Integer> {
     }
     differences(status).forEach(difference -> screen.line(difference, Tone.BAD));
     if (leader(status).isEmpty()) {
-      screen.line("No node leads at present.", Tone.BAD);
+      screen.line("The cluster has no leader.", Tone.BAD);
     }
   }
 }

@@ -92,8 +92,8 @@ final class Demo {
         timeline.event(name + " listens on " + cluster.address(name));
       }
       await("no node became the leader", LEADER_PATIENCE, () -> witness.active().isPresent());
-      await("the nodes do not share the workflows", LEADER_PATIENCE, cluster::isShared);
-      timeline.event("each node acts for a third of the workflows");
+      await("the workflows were not distributed across the nodes", LEADER_PATIENCE, cluster::isShared);
+      timeline.event("each node owns a third of the workflows");
       witness.killAfter(killAfter);
       try (RaftoralClient client = RaftoralClient.connect(cluster.addresses(), REQUEST_TIMEOUT);
           OrderDesk desk = new OrderDesk(client, prefix, patience)) {
@@ -106,7 +106,7 @@ final class Demo {
 
   private Evidence run(RaftoralClient client, OrderDesk desk, long startedAt)
       throws InterruptedException, DemoFailedException {
-    timeline.event("handing in " + Counted.of(orders.size(), "order"));
+    timeline.event("submitting " + Counted.of(orders.size(), "order"));
     desk.handIn(orders);
     awaitKillMoment(desk);
     Witness.Killing killing =
@@ -121,15 +121,15 @@ final class Demo {
     witness
         .failoverNanos()
         .ifPresent(
-            nanos -> timeline.event("its workflows go on elsewhere, " + nanos / 1_000_000 + " ms after the kill"));
+            nanos -> timeline.event("its workflows resumed on other nodes, " + nanos / 1_000_000 + " ms after the kill"));
 
     long enough = killing.afterCheckpoints() + (expectedCheckpoints - killing.afterCheckpoints()) / 3;
-    await("the orders stand still", patience, () -> reached(desk, enough));
+    await("the orders have stalled", patience, () -> reached(desk, enough));
     Optional<Evidence.Restart> restart = restart(killing.node());
 
-    await("orders are open", patience, () -> desk.ended() == orders.size());
+    await("some orders have not finished", patience, () -> desk.ended() == orders.size());
     timeline.done();
-    timeline.event("all orders have ended");
+    timeline.event("all orders have finished");
     List<NodeStatus> statuses = awaitAgreement(client);
     List<String> lost = new LostCheckpoints(client, patience).missing(killing.acknowledged());
     timeline.done();
@@ -164,10 +164,10 @@ final class Demo {
         break;
       }
       if (System.nanoTime() - end > 0) {
-        throw new DemoFailedException("the orders stand still", witness.problems());
+        throw new DemoFailedException("the orders have stalled", witness.problems());
       }
     }
-    await("no node leads", LEADER_PATIENCE, () -> witness.active().isPresent());
+    await("the cluster has no leader", LEADER_PATIENCE, () -> witness.active().isPresent());
   }
 
   private boolean reached(OrderDesk desk, long checkpoints) {
@@ -176,12 +176,12 @@ final class Demo {
   }
 
   private String progress(OrderDesk desk) {
-    return "%d of %s ended, %s, %s"
+    return "%d of %s finished, %s, %s"
         .formatted(
             desk.ended(),
             Counted.of(orders.size(), "order"),
             Counted.of(witness.count(), "checkpoint"),
-            witness.active().map(name -> name + " leads").orElse("no leader"));
+            witness.active().map(name -> name + " is leader").orElse("no leader"));
   }
 
   /**
@@ -193,13 +193,13 @@ final class Demo {
     for (int i = 1; !witness.failover().await(0, TimeUnit.MILLISECONDS); i++) {
       if (System.nanoTime() - end > 0) {
         // That it did not happen is for the verdict to say.
-        timeline.event("none of its workflows went on for " + FAILOVER_PATIENCE.toSeconds() + " s", Tone.BAD);
+        timeline.event("none of its workflows resumed within " + FAILOVER_PATIENCE.toSeconds() + " s", Tone.BAD);
         return;
       }
       try {
         client.start(Sleeper.type(), prefix + PROBE + i, new Sleeper.Request(1)).result();
       } catch (RaftoralException e) {
-        timeline.event("a run started after the kill did not end: " + e.getMessage(), Tone.BAD);
+        timeline.event("a run started after the kill did not finish: " + e.getMessage(), Tone.BAD);
       }
     }
   }
@@ -209,7 +209,7 @@ final class Demo {
     long restartedAt = System.nanoTime();
     long goal = cluster.anyRunning().status().appliedIndex();
     cluster.start(name);
-    timeline.event(name + " is started again, with its log up to index " + found.log().lastIndex());
+    timeline.event(name + " is restarted, with its log up to index " + found.log().lastIndex());
     long end = restartedAt + AGREEMENT_PATIENCE.toNanos();
     while (System.nanoTime() - end < 0) {
       long applied = cluster.running(name).status().appliedIndex();

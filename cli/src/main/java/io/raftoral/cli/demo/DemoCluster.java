@@ -116,7 +116,7 @@ final class DemoCluster implements AutoCloseable {
   String address(String name) {
     String address = addresses.get(name);
     if (address == null) {
-      throw new IllegalArgumentException("no node is called " + name);
+      throw new IllegalArgumentException("unknown node " + name);
     }
     return address;
   }

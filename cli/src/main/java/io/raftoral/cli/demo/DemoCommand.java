@@ -26,8 +26,8 @@ import picocli.CommandLine.Option;
 @Command(
     name = "demo",
     description = {
-      "Run a workflow for each order on three nodes, kill the leader in the middle, and show what became of the work.",
-      "Exit code 0 only if every promise was kept."
+      "Run one workflow per order on three nodes, kill the leader midway, and report the outcome.",
+      "Exit code 0 only if all checks pass."
     },
     mixinStandardHelpOptions = true)
 public final class DemoCommand implements Callable<Integer> {
@@ -39,25 +39,25 @@ public final class DemoCommand implements Callable<Integer> {
   @Option(
       names = "--orders",
       paramLabel = "FILE",
-      description = "Orders to work on, as JSON (default: examples/orders.json of the repository).")
+      description = "JSON file of orders to process (default: examples/orders.json in the repository).")
   private @Nullable Path ordersFile;
 
   @Option(
       names = "--data",
       paramLabel = "DIR",
-      description = "Where the nodes keep their data (default: a temporary directory, removed after success).")
+      description = "Data directory for the nodes (default: a temporary directory, removed on success).")
   private @Nullable Path data;
 
   @Option(
       names = "--base-port",
       paramLabel = "PORT",
-      description = "The nodes listen on this port of 127.0.0.1 and the next two (default: any free ones).")
+      description = "The nodes listen on 127.0.0.1, on this port and the next two (default: any free ports).")
   private int basePort;
 
   @Option(
       names = "--kill-after",
       paramLabel = "N",
-      description = "Kill the leader when N checkpoints are committed (default: 40 %% of those the orders make).")
+      description = "Kill the leader after N committed checkpoints (default: 40 %% of the expected total).")
   private @Nullable Long killAfter;
 
   @Option(
@@ -65,10 +65,10 @@ public final class DemoCommand implements Callable<Integer> {
       paramLabel = "HOST:PORT",
       arity = "0..1",
       fallbackValue = "127.0.0.1:7180",
-      description = "Afterwards, keep the nodes running and open a console there, to look at the orders (${FALLBACK-VALUE} if it is not said).")
+      description = "Keep the nodes running afterwards, and serve the web console on this address (default address:" + " ${FALLBACK-VALUE}).")
   private @Nullable String console;
 
-  @Option(names = "--all", description = "List every order, however many there are.")
+  @Option(names = "--all", description = "List all orders instead of truncating the table.")
   private boolean all;
 
   /** The command, writing to {@code screen}. */
@@ -144,7 +144,7 @@ public final class DemoCommand implements Callable<Integer> {
         new CountDownLatch(1).await();
       }
     } catch (IOException e) {
-      throw new UncheckedIOException("the keyboard cannot be read", e);
+      throw new UncheckedIOException("cannot read standard input", e);
     }
   }
 
@@ -168,7 +168,7 @@ public final class DemoCommand implements Callable<Integer> {
     }
     if (killAfter < 1 || killAfter > checkpoints) {
       throw new UsageException(
-          "--kill-after must be 1 to " + checkpoints + ", the checkpoints that these orders make, but is " + killAfter);
+          "--kill-after must be 1 to " + checkpoints + ", the number of checkpoints that these orders produce, but is " + killAfter);
     }
     return killAfter;
   }

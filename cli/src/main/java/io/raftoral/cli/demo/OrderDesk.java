@@ -119,7 +119,7 @@ final class OrderDesk implements AutoCloseable {
           return refusal;
         }
       } catch (RequestOutcomeUnknownException e) {
-        refusal = "no end in time: " + e.getMessage();
+        refusal = "did not finish in time: " + e.getMessage();
       } catch (RaftoralException e) {
         return String.valueOf(e.getMessage());
       } catch (InterruptedException e) {
@@ -133,7 +133,7 @@ final class OrderDesk implements AutoCloseable {
         return "interrupted";
       }
     }
-    return refusal.isEmpty() ? "no time was left" : refusal;
+    return refusal.isEmpty() ? "the deadline had passed" : refusal;
   }
 
   /** Gives up on what is not finished. */

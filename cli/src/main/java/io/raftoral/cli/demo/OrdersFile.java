@@ -85,7 +85,7 @@ final class OrdersFile {
         throw problem(json.currentTokenLocation(), "expected the end of the file, but found " + describe(after));
       }
       if (orders.isEmpty()) {
-        throw new OrdersFileException(name + ": holds no orders, so there is nothing to show");
+        throw new OrdersFileException(name + ": contains no orders");
       }
       return orders;
     } catch (JacksonException e) {
@@ -104,7 +104,7 @@ final class OrdersFile {
     Map<String, TokenStreamLocation> locations = new LinkedHashMap<>();
     for (JsonToken next = json.nextToken(); next != JsonToken.END_OBJECT; next = json.nextToken()) {
       if (next != JsonToken.PROPERTY_NAME) {
-        throw problem(json.currentLocation(), which + ": the file ends in the middle of it");
+        throw problem(json.currentLocation(), which + ": unexpected end of file");
       }
       String field = json.currentName();
       TokenStreamLocation fieldLocation = json.currentTokenLocation();
@@ -136,7 +136,7 @@ final class OrdersFile {
     TokenStreamLocation idLocation = locations.getOrDefault("id", start);
     Integer before = lineOfId.putIfAbsent(order.id(), idLocation.getLineNr());
     if (before != null) {
-      throw problem(idLocation, which + ": id \"" + order.id() + "\" was used already, in line " + before);
+      throw problem(idLocation, which + ": id \"" + order.id() + "\" is already used in line " + before);
     }
     return order;
   }
@@ -174,7 +174,7 @@ final class OrdersFile {
           case "cancelled" -> OrderStatus.CANCELLED;
           default -> throw wrongType(which, field, "\"shipped\" or \"cancelled\"", value);
         };
-        default -> throw problem(location, which + ": unknown field \"" + field + "\"; there are " + FIELDS);
+        default -> throw problem(location, which + ": unknown field \"" + field + "\"; valid fields are " + FIELDS);
       }
     }
 

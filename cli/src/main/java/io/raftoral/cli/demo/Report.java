@@ -109,7 +109,7 @@ final class Report {
         new ScreenTable(
             List.of(
                 Column.text("side effect"),
-                Column.number("calls that counted"),
+                Column.number("effective calls"),
                 Column.number("expected"),
                 Column.number("executions"),
                 Column.number("repeated")));
@@ -126,7 +126,7 @@ final class Report {
     }
     screen.table(table);
     screen.line(
-        "Repeated around the kill with the same idempotency key, and counted once.", Tone.FAINT);
+        "Calls repeated around the kill have the same idempotency key and take effect once.", Tone.FAINT);
   }
 
   /** Who did what, before the kill, while the dead node's workflows waited, and after. */
@@ -135,7 +135,7 @@ final class Report {
         new ScreenTable(
             List.of(
                 Column.text("node"),
-                new Column("led", Fit.ELASTIC, false),
+                new Column("leader", Fit.ELASTIC, false),
                 Column.number("orders"),
                 Column.number("side effects"),
                 Column.number("before"),
@@ -160,7 +160,7 @@ final class Report {
               Cell.of(after)));
     }
     screen.table(table);
-    screen.line("Side effects before the kill, until its orders went on elsewhere, and after.", Tone.FAINT);
+    screen.line("The last three columns count side effects before the kill, during failover, and after it.", Tone.FAINT);
   }
 
   private String reigns(String node) {
@@ -182,7 +182,7 @@ final class Report {
             + " from the kill of "
             + evidence.killing().node()
             + " to the next checkpoint of its orders"
-            + (evidence.probed() ? " (an extra run: its orders had ended)" : ""),
+            + (evidence.probed() ? " (measured with an extra run, because its orders had finished)" : ""),
         evidence.failoverNanos().isPresent());
     evidence
         .restart()
@@ -190,12 +190,12 @@ final class Report {
             restart -> {
               fact(
                   "restart",
-                  "%s had the log up to index %d on its disk, the state up to %d"
+                  "%s recovered its log up to index %d and its state up to %d"
                       .formatted(evidence.killing().node(), restart.logIndex(), restart.stateIndex()),
                   true);
               fact(
                   "",
-                  "applied the log from there, and caught up to index %d in %d ms"
+                  "replayed the rest of the log, and caught up to index %d in %d ms"
                       .formatted(restart.caughtUpIndex(), restart.catchUpNanos() / 1_000_000),
                   true);
             });
@@ -210,7 +210,7 @@ final class Report {
     fact(
         "owners",
         verdict.stray().isEmpty()
-            ? "no node acted for an order that another had taken over"
+            ? "no node executed an order after another had taken it over"
             : Counted.of(verdict.stray().size(), "side effect") + " ran on a node after another had taken over",
         verdict.stray().isEmpty());
     for (NodeStatus status : evidence.statuses()) {
@@ -218,7 +218,7 @@ final class Report {
           "state of " + status.node(),
           status.reachable()
               ? "index %d, digest %s".formatted(status.digestIndex(), digest(status.stateDigest()))
-              : "did not answer",
+              : "did not respond",
           Verdict.converged(evidence.statuses()));
     }
   }

@@ -83,7 +83,7 @@ record Verdict(List<Row> rows, List<String> lost, List<String> stray, List<Strin
     }
     List<String> problems = new ArrayList<>(evidence.problems());
     if (evidence.failoverNanos().isEmpty()) {
-      problems.add("none of " + evidence.killing().node() + "'s workflows went on after it was killed");
+      problems.add("none of " + evidence.killing().node() + "'s workflows resumed after it was killed");
     }
     if (evidence.restart().isEmpty()) {
       problems.add(evidence.killing().node() + " did not catch up after its restart");
@@ -98,7 +98,7 @@ record Verdict(List<Row> rows, List<String> lost, List<String> stray, List<Strin
     String outcome =
         switch (end) {
           case null -> {
-            problems.add("nothing is known of it");
+            problems.add("no outcome was recorded");
             yield "unknown";
           }
           case OrderEnd.Trouble trouble -> {
@@ -150,7 +150,7 @@ record Verdict(List<Row> rows, List<String> lost, List<String> stray, List<Strin
     List<String> silent =
         statuses.stream().filter(status -> !status.reachable()).map(NodeStatus::node).toList();
     if (!silent.isEmpty()) {
-      return Optional.of("at the end, " + String.join(" and ", silent) + " did not answer");
+      return Optional.of("at the end, " + String.join(" and ", silent) + " did not respond");
     }
     if (converged(statuses)) {
       return Optional.empty();

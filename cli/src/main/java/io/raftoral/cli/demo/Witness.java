@@ -86,7 +86,7 @@ final class Witness {
         }
         periods.add(new ActivePeriod(node, term, System.nanoTime(), ActivePeriod.OPEN, false));
       }
-      announce.accept(node + " leads in term " + term);
+      announce.accept(node + " is leader in term " + term);
     }
 
     @Override
@@ -97,7 +97,7 @@ final class Witness {
         }
         end(node, term, false);
       }
-      announce.accept(node + " does not lead any more");
+      announce.accept(node + " is no longer leader");
     }
 
     @Override
@@ -111,12 +111,12 @@ final class Witness {
 
     @Override
     public void runBlocked(String node, String workflowId, String problem) {
-      problem(workflowId + " cannot go on at " + node + ": " + problem);
+      problem(workflowId + " is blocked on " + node + ": " + problem);
     }
 
     @Override
     public void failed(String node, Throwable cause) {
-      problem(node + " stopped by itself: " + cause);
+      problem(node + " stopped unexpectedly: " + cause);
     }
 
     private void problem(String text) {

@@ -43,7 +43,7 @@ final class CutNodes {
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new InterruptedIOException("interrupted while the way from " + from + " to " + to + " was cut");
+      throw new InterruptedIOException("interrupted while cutting the link from " + from + " to " + to);
     }
   }
 

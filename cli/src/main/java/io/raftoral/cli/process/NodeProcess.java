@@ -93,10 +93,10 @@ public final class NodeProcess implements AutoCloseable {
     long endNanos = System.nanoTime() + PATIENCE.toNanos();
     while (!output().contains(name + " is ready: ")) {
       if (!process.isAlive()) {
-        throw new IllegalStateException(name + " ended with code " + awaitExit() + " and said: " + output());
+        throw new IllegalStateException(name + " exited with code " + awaitExit() + "; output: " + output());
       }
       if (System.nanoTime() > endNanos) {
-        throw new IllegalStateException(name + " is not ready after " + PATIENCE + "; it said: " + output());
+        throw new IllegalStateException(name + " is not ready after " + PATIENCE + "; output: " + output());
       }
       Thread.sleep(POLL_MS);
     }
@@ -131,7 +131,7 @@ public final class NodeProcess implements AutoCloseable {
   /** Waits for the end; returns the exit code. */
   public int awaitExit() throws InterruptedException {
     if (!process.waitFor(PATIENCE.toMillis(), TimeUnit.MILLISECONDS)) {
-      throw new IllegalStateException(name + " still runs after " + PATIENCE + "; it said: " + output());
+      throw new IllegalStateException(name + " is still running after " + PATIENCE + "; output: " + output());
     }
     return process.exitValue();
   }

@@ -58,8 +58,8 @@ final class Disturbances {
     LinkCut cut = CUTS.get(random.nextInt(CUTS.size()));
     String what =
         switch (cut) {
-          case DEAF -> victim + " hears nothing";
-          case MUTE -> victim + " is not heard";
+          case DEAF -> victim + " cannot receive";
+          case MUTE -> victim + " cannot send";
           case UNREACHABLE -> "the links to " + victim + " are cut";
         };
     timeline.event(what + " for " + lastsMs + " ms");

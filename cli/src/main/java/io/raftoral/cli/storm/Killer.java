@@ -95,7 +95,7 @@ final class Killer {
     synchronized (nodes) {
       List<String> victims = victims(target, leader);
       if (target == Target.FROZEN) {
-        timeline.event(victims.getFirst() + " stands still for " + FROZEN.toSeconds() + " s", Tone.STRONG);
+        timeline.event(victims.getFirst() + " is frozen for " + FROZEN.toSeconds() + " s", Tone.STRONG);
         struck();
         nodes.process(victims.getFirst()).freeze(true);
         Thread.sleep(FROZEN);
@@ -106,7 +106,7 @@ final class Killer {
       struck();
       String whom =
           target == Target.ALL ? "all nodes" : victims.getFirst() + (victims.contains(leader) ? " (leader)" : " (follower)");
-      timeline.event("kill -9 " + whom + (target == Target.DISK ? ", and its data is gone" : ""), Tone.STRONG);
+      timeline.event("kill -9 " + whom + (target == Target.DISK ? ", and its data is deleted" : ""), Tone.STRONG);
       if (target == Target.DISK) {
         nodes.wipe(victims.getFirst());
       }
@@ -133,7 +133,7 @@ final class Killer {
           return;
         }
       } catch (RaftoralException e) {
-        timeline.progress(() -> "nobody says who votes: " + e.getMessage());
+        timeline.progress(() -> "cannot determine the voters: " + e.getMessage());
       }
       Thread.sleep(100);
     }
@@ -152,7 +152,7 @@ final class Killer {
           return active.node();
         }
       } catch (RaftoralException e) {
-        timeline.progress(() -> "nobody says who leads: " + e.getMessage());
+        timeline.progress(() -> "cannot determine the leader: " + e.getMessage());
       }
       Thread.sleep(100);
     }

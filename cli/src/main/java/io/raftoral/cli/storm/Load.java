@@ -129,6 +129,6 @@ final class Load {
   /** How far things are. */
   String progress() {
     return started.get() + " of " + workflows + " started, " + finished.get() + " finished, " + Counted.of(insistence.repeats(), "request")
-        + " repeated after their time was over";
+        + " retried after a timeout";
   }
 }

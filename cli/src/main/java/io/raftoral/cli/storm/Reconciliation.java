@@ -80,7 +80,7 @@ record Reconciliation(
       }
       calls.keySet().stream()
           .sorted()
-          .forEach(workflow -> fault(workflow, "called the outside world, and nobody started it"));
+          .forEach(workflow -> fault(workflow, "executed a side effect, but was never started"));
       return new Reconciliation(
           reports.size(), checkpoints, ledger.size(), repeated, unknown, takenOver, late, List.copyOf(faults), faultCount);
     }
@@ -96,7 +96,7 @@ record Reconciliation(
         return;
       }
       if (answer.steps() != request.steps()) {
-        fault(workflow, "says that it did " + answer.steps() + " steps of " + request.steps());
+        fault(workflow, "reports " + answer.steps() + " completed steps of " + request.steps());
       }
       List<Integer> sent = IntStream.rangeClosed(1, request.signals()).boxed().toList();
       if (!answer.numbers().equals(sent)) {
@@ -151,7 +151,7 @@ record Reconciliation(
 
     private void atLeastOnce(String workflow, String step, List<ServiceCall> calls) {
       if (calls.isEmpty()) {
-        fault(workflow, step + " is done, says the workflow, and never happened");
+        fault(workflow, step + " was reported as completed, but is not in the ledger");
         return;
       }
       repeated += calls.size() - 1;
@@ -164,10 +164,10 @@ record Reconciliation(
 
     private void atMostOnce(String workflow, boolean known, List<ServiceCall> calls) {
       if (calls.size() > 1) {
-        fault(workflow, "an effect that runs at most once ran " + calls.size() + " times: " + calls);
+        fault(workflow, "an at-most-once side effect ran " + calls.size() + " times: " + calls);
       }
       if (known && calls.isEmpty()) {
-        fault(workflow, "an effect that runs at most once is done, says the workflow, and never happened");
+        fault(workflow, "an at-most-once side effect was reported as completed, but is not in the ledger");
       }
       unknown += known ? 0 : 1;
     }
@@ -187,7 +187,7 @@ record Reconciliation(
       }
       boolean once = effects.size() == request.steps() + 1 && effects.values().stream().allMatch(count -> count == 1);
       if (!once) {
-        fault(report.workflow(), "its journal should hold the outcome of each effect once, and holds " + effects);
+        fault(report.workflow(), "its journal should contain each side effect's outcome once, but contains " + effects);
       }
     }
 

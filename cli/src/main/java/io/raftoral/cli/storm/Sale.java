@@ -88,7 +88,7 @@ final class Sale {
     try (PaymentService service = PaymentService.start(plan.latency());
         NodeProcesses nodes = new NodeProcesses(directory, NODE_HEAP_MB, "--effects-url", service.url(), "--owners", "every-node")) {
       nodes.start(NodeProcesses.NAMES);
-      timeline.event("three nodes run, and keep their data and logs in " + directory);
+      timeline.event("three nodes are running, with data and logs in " + directory);
       try (RaftoralClient client = RaftoralClient.connect(ClientOptions.of(nodes.addresses()).withTimeout(REQUEST_TIMEOUT));
           ExecutorService threads = Executors.newThreadPerTaskExecutor(Thread.ofPlatform().daemon().factory())) {
         put(client, ORDERS, QueueLimits.atMost(OPEN_ORDERS).withRunningPerKey(1));
@@ -102,7 +102,7 @@ final class Sale {
           timeline.event("all " + plan.orders() + " orders are accepted");
           awaitEnd(client, service, killer);
           over = true;
-          timeline.event("all have ended");
+          timeline.event("all orders have finished");
           SaleKills kills = end(killer);
           return new Outcome(acceptedMs, kills, SaleAudit.of(plan.customers(), plan.each(), plan.payments(), end(operator), service.payments()));
         } finally {
@@ -187,8 +187,8 @@ final class Sale {
       }
       timeline.progress(
           () ->
-              orders.waiting() + " orders wait, " + orders.running() + " are open, " + service.count() + " payments, "
-                  + insistence.repeats() + " requests repeated");
+              orders.waiting() + " orders queued, " + orders.running() + " running, " + service.count() + " payments, "
+                  + insistence.repeats() + " requests retried");
       Thread.sleep(POLL_MS);
     }
   }
@@ -227,7 +227,7 @@ final class Sale {
       Thread.sleep(POLL_MS);
     }
     put(client, SaleOrder.PAYMENTS, plan.payments().withRunning(plan.lowered()));
-    timeline.event("payments are limited to " + plan.lowered() + " at a time");
+    timeline.event("payment concurrency is limited to " + plan.lowered());
     QueueDescription payments;
     do {
       Thread.sleep(POLL_MS);
@@ -235,14 +235,14 @@ final class Sale {
       // A node that has just come back may not know of the lower limit yet.
     } while (payments.limits().running() != plan.lowered() || payments.running() > plan.lowered());
     long fromNanos = System.nanoTime();
-    timeline.event("those that had begun before have ended, or their node has been dead for long enough");
+    timeline.event("payments started under the previous limit have finished, or their permits have expired");
     while (System.nanoTime() - fromNanos < plan.pause().toNanos() && service.count() < plan.orders() * 2 / 3) {
       Thread.sleep(POLL_MS);
     }
     awaitPayment(service, fromNanos);
     long toNanos = System.nanoTime();
     put(client, SaleOrder.PAYMENTS, plan.payments());
-    timeline.event("payments are limited to " + plan.payments().running() + " at a time");
+    timeline.event("payment concurrency is limited to " + plan.payments().running());
     return new SaleAudit.Lowered(plan.lowered(), fromNanos, toNanos);
   }
 

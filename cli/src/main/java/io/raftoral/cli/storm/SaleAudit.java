@@ -56,19 +56,17 @@ record SaleAudit(
     int most = atATime(payments, Long.MIN_VALUE, Long.MAX_VALUE);
     int mostLowered = atATime(payments, lowered.fromNanos(), lowered.toNanos());
     if (limits.running() > 0 && most > limits.running()) {
-      faults.add(most + " payments at a time, where " + limits.running() + " may be");
+      faults.add(most + " concurrent payments exceed the limit of " + limits.running());
     }
     if (lowered.running() > 0 && mostLowered > lowered.running()) {
-      faults.add(mostLowered + " payments at a time, after the limit was lowered to " + lowered.running());
+      faults.add(mostLowered + " concurrent payments after the limit was lowered to " + lowered.running());
     }
     if (lowered.running() > 0 && payments.stream().noneMatch(lowered::covers)) {
-      faults.add("no payment began while the limit was " + lowered.running() + ", so nothing shows that it holds; if none was left, "
-          + "have more orders");
+      faults.add("no payment started while the limit was " + lowered.running() + ", so the limit was not tested; if no orders were left, raise --orders");
     }
     int mostAfterwards = atATime(payments, lowered.toNanos(), Long.MAX_VALUE);
     if (lowered.running() < limits.running() && mostAfterwards <= lowered.running()) {
-      faults.add("at most " + mostAfterwards + " payments at a time after the limit was " + limits.running() + " again, so nothing shows "
-          + "that it was lifted; if no more were wanted, have more customers and orders, or a longer latency");
+      faults.add("at most " + mostAfterwards + " concurrent payments after the limit was restored to " + limits.running() + ", so the increase was not tested; if demand was too low, raise --customers, --orders or --latency");
     }
     int inASecond = rate(payments, limits, 1, faults);
     int inTenSeconds = rate(payments, limits, 10, faults);
@@ -89,7 +87,7 @@ record SaleAudit(
   private static int rate(List<Payment> payments, QueueLimits limits, int seconds, List<String> faults) {
     int most = within(payments, TimeUnit.SECONDS.toNanos(seconds));
     if (limits.rate() > 0 && most > mayBegin(limits, seconds)) {
-      faults.add(most + " payments have begun within " + seconds + " s, where " + mayBegin(limits, seconds) + " may");
+      faults.add(most + " payments started within " + seconds + " s, but the rate limit allows " + mayBegin(limits, seconds));
     }
     return most;
   }
@@ -140,7 +138,7 @@ record SaleAudit(
         Payment before = counting.get(id(customer, number - 1));
         Payment next = first.get(id(customer, number));
         if (before != null && next != null && next.beganNanos() < before.endedNanos() && before.beganNanos() < next.endedNanos()) {
-          faults.add(next.workflow() + " and " + before.workflow() + " were paid at the same time");
+          faults.add(next.workflow() + " and " + before.workflow() + " were paid concurrently");
         }
       }
     }

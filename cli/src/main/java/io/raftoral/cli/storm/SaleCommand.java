@@ -15,34 +15,34 @@ import picocli.CommandLine.Option;
 @Command(
     name = "sale",
     description = {
-      "Run a flash sale on three processes, kill -9 one after the other, and read the payment service's log.",
-      "Orders wait in a queue, one at a time for each customer; payments have a limit, which is lowered for a while and lifted again.",
-      "Exit code 0 only if the service never saw more than it was promised, and every customer's orders in their order."
+      "Test queue limits with a flash sale on three processes: kill -9 each node in turn, then audit the" + " payment service's log.",
+      "Orders are queued and run sequentially per customer. Payments have a concurrency limit, which is" + " temporarily lowered.",
+      "Exit code 0 only if no limit was exceeded and each customer's orders were paid in order."
     },
     mixinStandardHelpOptions = true)
 public final class SaleCommand extends TrialCommand<Sale.Outcome> {
-  @Option(names = "--customers", paramLabel = "N", description = "How many there are (default: ${DEFAULT-VALUE}).")
+  @Option(names = "--customers", paramLabel = "N", description = "Number of customers (default: ${DEFAULT-VALUE}).")
   private int customers = 100;
 
-  @Option(names = "--orders", paramLabel = "N", description = "Of each customer (default: ${DEFAULT-VALUE}).")
+  @Option(names = "--orders", paramLabel = "N", description = "Orders per customer (default: ${DEFAULT-VALUE}).")
   private int orders = 20;
 
-  @Option(names = "--running", paramLabel = "N", description = "Payments at a time (default: ${DEFAULT-VALUE}).")
+  @Option(names = "--running", paramLabel = "N", description = "Concurrency limit for payments (default: ${DEFAULT-VALUE}).")
   private int running = 50;
 
-  @Option(names = "--lowered", paramLabel = "N", description = "The same for a while (default: ${DEFAULT-VALUE}).")
+  @Option(names = "--lowered", paramLabel = "N", description = "The temporarily lowered concurrency limit (default: ${DEFAULT-VALUE}).")
   private int lowered = 5;
 
-  @Option(names = "--rate", paramLabel = "N", description = "Payments a second, 0 for any number (default: ${DEFAULT-VALUE}).")
+  @Option(names = "--rate", paramLabel = "N", description = "Rate limit in payments per second; 0 for unlimited (default: ${DEFAULT-VALUE}).")
   private int rate = 200;
 
-  @Option(names = "--latency", paramLabel = "TIME", description = "How long each takes (default: 100ms).")
+  @Option(names = "--latency", paramLabel = "TIME", description = "Duration of each payment (default: 100ms).")
   private Duration latency = Duration.ofMillis(100);
 
-  @Option(names = "--kept-for", paramLabel = "TIME", description = "How long a dead node's places are kept (default: 6s).")
+  @Option(names = "--kept-for", paramLabel = "TIME", description = "How long a failed node's permits are retained (default: 6s).")
   private Duration keptFor = Duration.ofSeconds(6);
 
-  @Option(names = "--every", paramLabel = "TIME", description = "From one kill to the next, unless the node takes longer to come back (default: 10s).")
+  @Option(names = "--every", paramLabel = "TIME", description = "Interval between kills; extended if a node takes longer to restart (default: 10s).")
   private Duration pause = Duration.ofSeconds(10);
 
   /** The command, writing to {@code screen}. */
@@ -76,23 +76,23 @@ public final class SaleCommand extends TrialCommand<Sale.Outcome> {
   void print(Sale.Outcome outcome) {
     SaleAudit audit = outcome.audit();
     SaleKills kills = outcome.kills();
-    line(audit.orders(), "orders accepted in " + seconds(outcome.acceptedMs()) + ", each paid, and those of each customer in their order");
+    line(audit.orders(), "orders accepted in " + seconds(outcome.acceptedMs()) + ", all paid, in order for each customer");
     String intervals = ", every " + seconds(kills.meanIntervalMs()) + " on average, at most " + seconds(kills.longestIntervalMs()) + " apart";
     line(kills.count(), "nodes killed" + (kills.count() > 1 ? intervals : ""));
     if (kills.late() > 0) {
-      line(kills.late(), "of them later than after " + seconds(pause.toMillis()) + ", as the one before was not back yet");
+      line(kills.late(), "kills delayed beyond " + seconds(pause.toMillis()) + ", because the previous node was still restarting");
     }
-    line(audit.payments() - audit.orders(), "payments made again, as their node had died");
-    line(audit.mostAtATime(), "payments at a time, at most; " + running + " may be");
-    line(audit.mostWhileLowered(), "while " + lowered + " may be");
-    line(audit.mostAfterwards(), "when " + running + " may be again");
-    line(audit.mostInASecond(), "have begun within a second, at most" + mayBegin(1));
-    line(audit.mostInTenSeconds(), "within ten seconds" + mayBegin(10));
-    line(audit.faults().size(), "broken promises");
+    line(audit.payments() - audit.orders(), "payments repeated after a node failure");
+    line(audit.mostAtATime(), "concurrent payments at peak; limit " + running);
+    line(audit.mostWhileLowered(), "at peak with the limit lowered to " + lowered);
+    line(audit.mostAfterwards(), "at peak with the limit restored to " + running);
+    line(audit.mostInASecond(), "payments started in the busiest second" + mayBegin(1));
+    line(audit.mostInTenSeconds(), "payments started in the busiest ten seconds" + mayBegin(10));
+    line(audit.faults().size(), "violations");
   }
 
   private String mayBegin(int seconds) {
-    return rate == 0 ? "" : String.format(Locale.ROOT, "; %,d may", SaleAudit.mayBegin(payments(), seconds));
+    return rate == 0 ? "" : String.format(Locale.ROOT, "; limit %,d", SaleAudit.mayBegin(payments(), seconds));
   }
 
   private static String seconds(long ms) {

@@ -67,7 +67,7 @@ final class Storm {
                 : new NodeProcesses(directory, NODE_HEAP_MB, options(ledger));
         ScheduledExecutorService clock = Executors.newSingleThreadScheduledExecutor(Thread.ofVirtual().factory())) {
       nodes.start(NodeProcesses.NAMES);
-      timeline.event("three nodes run, and keep their data and logs in " + directory);
+      timeline.event("three nodes are running, with data and logs in " + directory);
       try (RaftoralClient client =
           RaftoralClient.connect(ClientOptions.of(nodes.addresses()).withTimeout(REQUEST_TIMEOUT))) {
         Killer killer = new Killer(nodes, client, timeline, new Random(plan.seed()), plan.strikes(), plan.pause(), plan.rough());
@@ -86,9 +86,9 @@ final class Storm {
         List<ClientReport> reports = load.run();
         troubles.forEach(CompletableFuture::join);
         progress.cancel(false);
-        timeline.event("everything has ended; " + load.progress());
+        timeline.event("all workflows have finished; " + load.progress());
         awaitAgreement(client);
-        timeline.event("the nodes agree");
+        timeline.event("the nodes' states match");
         return Reconciliation.of(plan.request(), reports, ledger.calls());
       }
     } finally {

@@ -16,40 +16,39 @@ import picocli.CommandLine.Option;
 @Command(
     name = "storm",
     description = {
-      "Run many workflows on three processes, kill -9 nodes again and again, and check every promise.",
-      "Strikes hit the leader, a follower or all nodes; in the end, what clients were told is held against a ledger"
-          + " outside the cluster.",
-      "Exit code 0 only if every promise was kept."
+      "Run a chaos test: execute many workflows on three processes, repeatedly kill -9 nodes, and verify" + " the guarantees.",
+      "Each fault hits the leader, a follower or all nodes. Finally, the results that clients received are" + " reconciled with an external ledger.",
+      "Exit code 0 only if no guarantee was violated."
     },
     mixinStandardHelpOptions = true)
 public final class StormCommand extends TrialCommand<Reconciliation> {
   private static final int MAX_WORKFLOWS = 100_000;
   private static final int SIGNALS = 2;
 
-  @Option(names = "--workflows", paramLabel = "N", description = "How many run at once (default: ${DEFAULT-VALUE}).")
+  @Option(names = "--workflows", paramLabel = "N", description = "Number of concurrent workflows (default: ${DEFAULT-VALUE}).")
   private int workflows = 1_000;
 
-  @Option(names = "--steps", paramLabel = "N", description = "Effects of each (default: ${DEFAULT-VALUE}).")
+  @Option(names = "--steps", paramLabel = "N", description = "Side effects per workflow (default: ${DEFAULT-VALUE}).")
   private int steps = 5;
 
-  @Option(names = "--strikes", paramLabel = "N", description = "How often to kill (default: ${DEFAULT-VALUE}).")
+  @Option(names = "--strikes", paramLabel = "N", description = "Number of faults to inject (default: ${DEFAULT-VALUE}).")
   private int strikes = 8;
 
   @Option(
       names = "--every",
       paramLabel = "TIME",
-      description = "How long to wait before the next strike, when all nodes run again (default: 3s).")
+      description = "Delay before the next fault, once all nodes are running again (default: 3s).")
   private Duration pause = Duration.ofSeconds(3);
 
   @Option(
       names = "--rough",
-      description = "Also freeze nodes, cut them off one way, keep the disk busy, take a node's data away, and replace members.")
+      description = "Also freeze nodes, create one-way partitions, saturate the disk, delete a node's data, and replace members.")
   private boolean rough;
 
   @Option(
       names = "--owners",
       paramLabel = "POLICY",
-      description = "Which nodes act for workflows: every-node or leader (default: ${DEFAULT-VALUE}).")
+      description = "Which nodes own and execute workflows: every-node or leader (default: ${DEFAULT-VALUE}).")
   private String owners = "every-node";
 
   /** The command, writing to {@code screen}. */
@@ -80,11 +79,11 @@ public final class StormCommand extends TrialCommand<Reconciliation> {
     line(result.workflows(), "workflow", "accepted, and accounted for");
     line(result.checkpoints(), "checkpoint", "in their journals");
     line(result.effects(), "side effect", "in the ledger");
-    line(result.repeated(), "repetition", "among them, of effects that run at least once");
-    line(result.unknown(), "unknown outcome", "reported, of effects that run at most once");
-    line(result.takenOver(), "workflow", "with effects on more than one node");
-    line(result.late(), "late call", "of a former owner, which a target can refuse by the fencing token");
-    line(result.faultCount(), "broken promise", "");
+    line(result.repeated(), "repetition", "of at-least-once side effects");
+    line(result.unknown(), "unknown outcome", "reported for at-most-once side effects");
+    line(result.takenOver(), "workflow", "with side effects on more than one node");
+    line(result.late(), "late call", "from a former owner, which the target can reject by fencing token");
+    line(result.faultCount(), "violation", "");
   }
 
   @Override

@@ -25,13 +25,13 @@ abstract class TrialCommand<R> implements Callable<Integer> {
   final Screen screen;
   private final String name;
 
-  @Option(names = "--seed", paramLabel = "N", description = "For what is left to chance (default: ${DEFAULT-VALUE}).")
+  @Option(names = "--seed", paramLabel = "N", description = "Random seed (default: ${DEFAULT-VALUE}).")
   long seed = 1;
 
   @Option(
       names = "--data",
       paramLabel = "DIR",
-      description = "Where the nodes keep data and logs (default: a temporary directory, removed after success).")
+      description = "Directory for the nodes' data and logs (default: a temporary directory, removed on success).")
   private @Nullable Path data;
 
   @Option(names = "--json", description = "Print the result as one line of JSON.")

@@ -46,7 +46,7 @@ class BackupCommandsTest {
     CommandResult again = CommandResult.of(restore);
     assertThat(again.exitCode()).isEqualTo(ExitCode.USAGE);
     assertThat(again.err()).contains("is not empty");
-    assertThat(CommandResult.of("inspect", "--data", data.toString()).out()).contains("1 completed", "Everything is what was written.");
+    assertThat(CommandResult.of("inspect", "--data", data.toString()).out()).contains("1 completed", "All checksums are valid.");
     try (RaftoralNode node = node(data).start()) {
       assertThat(node.client().handle("c").result()).contains("2");
     }

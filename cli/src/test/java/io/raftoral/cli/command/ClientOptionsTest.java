@@ -25,11 +25,11 @@ class ClientOptionsTest {
   void peersWithoutAPortAreRefused() {
     assertThatThrownBy(() -> ConnectionOptions.addresses("n1=127.0.0.1"))
         .isInstanceOf(UsageException.class)
-        .hasMessage("--peers: \"n1=127.0.0.1\" is no host:port, nor name=host:port");
+        .hasMessage("--peers: \"n1=127.0.0.1\" is not host:port or name=host:port");
     for (String lacking : List.of("a:1,,b:2", "a:1,", " ")) {
       assertThatThrownBy(() -> ConnectionOptions.addresses(lacking))
           .isInstanceOf(UsageException.class)
-          .hasMessageContaining("\"" + lacking + "\" lacks a node");
+          .hasMessageContaining("\"" + lacking + "\" has an empty entry");
     }
   }
 }

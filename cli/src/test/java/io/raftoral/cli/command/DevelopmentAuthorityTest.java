@@ -72,6 +72,6 @@ class DevelopmentAuthorityTest {
     TlsFiles second = again.issue(CertificateIdentity.node("test", "n2"), YEAR);
     assertThat(TlsContext.load(first).identity()).isEqualTo(NODE);
     assertThat(TlsContext.load(second).identity()).isEqualTo(CertificateIdentity.node("test", "n2"));
-    assertThatThrownBy(() -> again.issue(CertificateIdentity.node("t", "ca"), YEAR)).hasMessageContaining("be called ca");
+    assertThatThrownBy(() -> again.issue(CertificateIdentity.node("t", "ca"), YEAR)).hasMessageContaining("invalid node or client name: ca");
   }
 }

@@ -49,7 +49,7 @@ class InspectCommandTest {
     Path data = data();
     CommandResult text = inspect("--data", data.toString());
     assertThat(text.exitCode()).as(text.toString()).isZero();
-    assertThat(text.out()).contains("node       n1, number 1", "3 completed", "Everything is what was written.");
+    assertThat(text.out()).contains("node       n1, number 1", "3 completed", "All checksums are valid.");
     CommandResult json = inspect("--data", data.toString(), "--json");
     assertThat(json.exitCode()).isZero();
     assertThat(json.out()).contains("\"whole\":true", "\"verified\":true", "\"COMPLETED\":3").hasLineCount(1);

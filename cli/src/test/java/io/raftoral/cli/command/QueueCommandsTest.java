@@ -43,15 +43,15 @@ class QueueCommandsTest {
   @Test
   void aQueueIsCreatedChangedAndShown() {
     assertThat(run("queue", "put", "mail", "--running", "50", "--rate", "200/1s", "--running-per-key", "1"))
-        .isEqualTo("mail lets run: 50 at a time, 1 a key, 200 in 1s\n");
-    assertThat(run("queue", "put", "mail", "--running", "5")).as("the rest stays").isEqualTo("mail lets run: 5 at a time, 1 a key, 200 in 1s\n");
+        .isEqualTo("mail has limits: 50 concurrent, 1 per key, 200 per 1s\n");
+    assertThat(run("queue", "put", "mail", "--running", "5")).as("the rest stays").isEqualTo("mail has limits: 5 concurrent, 1 per key, 200 per 1s\n");
     JsonNode limits = json("queue", "describe", "mail").path("limits");
     assertThat(limits.path("burst").intValue()).isEqualTo(11);
-    assertThat(run("queue", "list")).containsPattern("mail +5 at a time, 1 a key, 200 in 1s +open +0 +0");
+    assertThat(run("queue", "list")).containsPattern("mail +5 concurrent, 1 per key, 200 per 1s +open +0 +0");
     assertThat(run("queue", "pause", "mail")).isEqualTo("mail is paused\n");
-    assertThat(run("queue", "drain", "mail")).isEqualTo("mail drains\n");
-    assertThat(run("queue", "describe", "mail")).contains("state     paused, drains\n", "at once   at most 11\n");
-    assertThat(run("queue", "resume", "mail")).isEqualTo("mail goes on\n");
+    assertThat(run("queue", "drain", "mail")).isEqualTo("mail is draining\n");
+    assertThat(run("queue", "describe", "mail")).contains("state     paused, draining\n", "burst     at most 11\n");
+    assertThat(run("queue", "resume", "mail")).isEqualTo("mail is resumed\n");
     assertThat(json("queue", "delete", "mail").path("accepted").booleanValue()).isTrue();
     assertFails(ExitCode.REFUSED, "there is no queue \"mail\": raftoral queue list shows them", "queue", "pause", "mail");
     assertFails(ExitCode.REFUSED, "there is no queue \"mail\"", "queue", "delete", "mail");
@@ -59,7 +59,7 @@ class QueueCommandsTest {
 
   @Test
   void whatSomebodyElseHasChangedStays() {
-    assertThat(run("queue", "put", "shared", "--running", "1", "--revision", "none")).contains("1 at a time");
+    assertThat(run("queue", "put", "shared", "--running", "1", "--revision", "none")).contains("1 concurrent");
     assertFails(ExitCode.REFUSED, "it was modified after you read it", "queue", "put", "shared", "--running", "2", "--revision", "none");
     String seen = json("queue", "describe", "shared").path("revision").stringValue();
     assertThat(run("queue", "describe", "shared")).contains("revision  " + seen);
@@ -79,9 +79,9 @@ class QueueCommandsTest {
     start[3] = "third";
     assertFails(ExitCode.REFUSED, "another run waits in the queue under the same deduplication key", with(start, "--deduplication-key", "d"));
     assertThat(run("workflow", "describe", "second")).contains("waits in queue calls");
-    assertThat(run("queue", "describe", "calls")).contains("waiting   1 of at most 1000000, the first for ", "first, since ", "second of mia, since ");
+    assertThat(run("queue", "describe", "calls")).contains("waiting   1 of at most 1000000, oldest for ", "first, since ", "second of mia, since ");
     await().until(() -> json("queue", "describe", "calls").path("begunPerSecond").doubleValue() > 0);
-    assertThat(run("queue", "describe", "calls")).containsPattern("begun +1, \\d\\.\\d a second in the last 10s");
+    assertThat(run("queue", "describe", "calls")).containsPattern("started +1, \\d\\.\\d per second in the last 10s");
     assertFails(ExitCode.REFUSED, "because it still has queued runs: wait for them to start, or purge it first", "queue", "delete", "calls");
     run("workflow", "terminate", "first");
     await().until(() -> json("queue", "describe", "calls").path("places").path(0).path("key").stringValue("").equals("mia"));
@@ -93,11 +93,11 @@ class QueueCommandsTest {
 
   @Test
   void whatMakesNoSenseIsRefusedInOneLineThatSaysWhatToDo() {
-    assertFails(ExitCode.USAGE, "a number and a time, for example 200/1s", "queue", "put", "bad", "--rate", "fast");
-    assertFails(ExitCode.USAGE, "a number and a time, for example 200/1s", "queue", "put", "bad", "--rate", "200");
+    assertFails(ExitCode.USAGE, "a count and a period, for example 200/1s", "queue", "put", "bad", "--rate", "fast");
+    assertFails(ExitCode.USAGE, "a count and a period, for example 200/1s", "queue", "put", "bad", "--rate", "200");
     assertFails(ExitCode.USAGE, "not -1; pause it to let none begin", "queue", "put", "bad", "--running", "-1");
     assertFails(ExitCode.USAGE, "a priority is 1 to 9, not 10", "workflow", "start", "counter", "x", "--input", ENDLESS, "--queue", "q", "--priority", "10");
-    assertFails(ExitCode.USAGE, "belong to a --queue", "workflow", "start", "counter", "x", "--input", ENDLESS, "--key", "mia");
+    assertFails(ExitCode.USAGE, "require --queue", "workflow", "start", "counter", "x", "--input", ENDLESS, "--key", "mia");
     assertFails(ExitCode.USAGE, "for both", "workflow", "start", "counter", "x", "--input", ENDLESS, "--queue", "q", "--delay", "1h");
     assertFails(ExitCode.REFUSED, "there is no queue named", "workflow", "start", "counter", "x", "--input", ENDLESS, "--queue", "nowhere");
   }

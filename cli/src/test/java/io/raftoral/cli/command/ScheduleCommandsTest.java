@@ -58,7 +58,7 @@ class ScheduleCommandsTest {
     assertThat(run("schedule", "list")).contains("report", "counter", "0 6 1 1 * Europe/Paris", "-01-01T05:00:00Z");
 
     assertThat(run("schedule", "backfill", "report", "--from", "2020-01-01T00:00:00Z", "--to", "2022-01-01T00:00:00Z"))
-        .isEqualTo("report makes up for its times from 2020-01-01T00:00:00Z until 2022-01-01T00:00:00Z\n");
+        .isEqualTo("report is backfilling from 2020-01-01T00:00:00Z until 2022-01-01T00:00:00Z\n");
     await().until(() -> json("schedule", "describe", "report").path("started").intValue() == 2);
     assertThat(run("workflow", "result", "report@2021-01-01T05:00:00Z")).contains("2");
     assertThat(run("schedule", "describe", "report")).contains("last run  report@2021-01-01T05:00:00Z, completed\n");
@@ -84,7 +84,7 @@ class ScheduleCommandsTest {
     assertThat(json("workflow", "describe", started).path("headers").path("tenant").stringValue()).isEqualTo("blue");
     assertThat(run("workflow", "result", started)).contains("2");
 
-    assertThat(run("schedule", "resume", "poll")).isEqualTo("poll goes on\n");
+    assertThat(run("schedule", "resume", "poll")).isEqualTo("poll is resumed\n");
     assertThat(json("schedule", "describe", "poll").path("upcoming").valueStream().map(JsonNode::stringValue))
         .hasSize(5)
         .allMatch(time -> time.endsWith("T00:00:00Z"));
@@ -99,7 +99,7 @@ class ScheduleCommandsTest {
     String[] create = {"schedule", "create", "monthly", "--type", "counter", "--input", INPUT};
     run(with(create, "--cron", "@monthly"));
     assertFails(ExitCode.REFUSED, "schedule \"monthly\" already exists; replace it", with(create, "--every", "24h"));
-    assertThat(run(with(create, "--every", "24h", "--replace"))).startsWith("monthly is in place: counter, every 24h; before: counter, @monthly UTC, with input {");
+    assertThat(run(with(create, "--every", "24h", "--replace"))).startsWith("monthly is saved: counter, every 24h; previously: counter, @monthly UTC, with input {");
     assertThat(json(with(create, "--every", "24h", "--replace")).path("accepted").booleanValue()).isTrue();
     assertThat(json("schedule", "describe", "monthly").path("everyMs").longValue()).isEqualTo(86_400_000);
   }
@@ -140,14 +140,14 @@ class ScheduleCommandsTest {
   @Test
   void whatMakesNoScheduleIsRefusedInOneLineThatSaysWhatToDo() {
     String[] create = {"schedule", "create", "bad", "--type", "counter", "--input", INPUT};
-    assertFails(ExitCode.USAGE, "say when: either --cron", create);
-    assertFails(ExitCode.USAGE, "say when: either --cron", with(create, "--cron", "@daily", "--every", "1h"));
-    assertFails(ExitCode.USAGE, "--zone belongs to --cron", with(create, "--every", "1h", "--zone", "UTC"));
+    assertFails(ExitCode.USAGE, "specify either --cron", create);
+    assertFails(ExitCode.USAGE, "specify either --cron", with(create, "--cron", "@daily", "--every", "1h"));
+    assertFails(ExitCode.USAGE, "--zone requires --cron", with(create, "--every", "1h", "--zone", "UTC"));
     assertFails(ExitCode.USAGE, "at least PT1S", with(create, "--every", "5ms"));
-    assertFails(ExitCode.USAGE, "\"wait\" is none of skip, allow,", with(create, "--every", "1h", "--overlap", "wait"));
+    assertFails(ExitCode.USAGE, "\"wait\" is not one of skip, allow,", with(create, "--every", "1h", "--overlap", "wait"));
     assertFails(ExitCode.REFUSED, "it has 1 fields, not 5", with(create, "--cron", "daily"));
     assertFails(ExitCode.REFUSED, "take a name such as UTC", with(create, "--cron", "@daily", "--zone", "Paris"));
-    assertFails(ExitCode.USAGE, "--from has to be before --to", "schedule", "backfill", "bad", "--from", "1h", "--to", "2h");
+    assertFails(ExitCode.USAGE, "--from must be before --to", "schedule", "backfill", "bad", "--from", "1h", "--to", "2h");
   }
 
   @Test
@@ -165,7 +165,7 @@ class ScheduleCommandsTest {
     run("workflow", "result", "mended");
     assertThat(run("workflow", "history", "mended")).startsWith("1  ").contains("effect step-1", "effect step-2");
 
-    assertThat(run("workflow", "restart", "mended", "--position", "1")).isEqualTo("mended goes on after position 1\n");
+    assertThat(run("workflow", "restart", "mended", "--position", "1")).isEqualTo("mended is restarted after position 1\n");
     run("workflow", "result", "mended");
     assertThat(json("workflow", "describe", "mended").path("run").longValue()).isGreaterThan(1);
     assertThat(ledger.entries())
@@ -174,7 +174,7 @@ class ScheduleCommandsTest {
         .extracting(ServiceCall::step)
         .as("what is kept is not done again")
         .containsExactly("step-1", "step-2", "step-2");
-    assertThat(run("workflow", "restart", "mended", "--position", "0")).isEqualTo("mended begins anew\n");
+    assertThat(run("workflow", "restart", "mended", "--position", "0")).isEqualTo("mended is restarted from the beginning\n");
     assertFails(ExitCode.REFUSED, "can be restarted from position 0 to", "workflow", "restart", "mended", "--position", "99");
     assertThat(CommandResult.of("workflow", "restart", "--help").out()).contains("workflow history ID");
   }

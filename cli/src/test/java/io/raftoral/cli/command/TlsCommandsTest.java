@@ -99,7 +99,7 @@ class TlsCommandsTest {
     var _ = DevelopmentAuthority.create(old, "old", Duration.ofDays(30).plusHours(1));
     CommandResult late = CommandResult.of("certs", "--out", old.toString(), "--nodes", "n1", "--days", "31");
     assertThat(late.exitCode()).isEqualTo(ExitCode.USAGE);
-    assertThat(late.err()).contains("ends at 20", "ask for --days 30 at most", "Nothing was written");
+    assertThat(late.err()).contains("expires at 20", "use --days 30 or less", "Nothing was written");
     try (Stream<Path> files = Files.list(old)) {
       assertThat(files).hasSize(2);
     }
@@ -108,7 +108,7 @@ class TlsCommandsTest {
 
     Path over = temporary.resolve("ended-authority");
     var _ = DevelopmentAuthority.create(over, "over", Duration.ofSeconds(-1));
-    assertThat(CommandResult.of("certs", "--out", over.toString()).err()).contains("ended at 20", "make another one");
+    assertThat(CommandResult.of("certs", "--out", over.toString()).err()).contains("expired at 20", "create a new CA");
   }
 
   @Test

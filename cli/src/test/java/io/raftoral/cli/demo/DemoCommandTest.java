@@ -34,7 +34,7 @@ class DemoCommandTest {
     assertThat(out.toString().lines().toList().getLast()).as(out.toString()).isEqualTo("demo: ok");
     assertThat(exitCode).isZero();
     assertThat(err.toString()).isEmpty();
-    assertThat(out.toString()).contains("is killed after", "its workflows go on elsewhere", "none lost");
+    assertThat(out.toString()).contains("is killed after", "its workflows resumed on other nodes", "none lost");
   }
 
   @Test

@@ -27,10 +27,10 @@ class ReportTest {
             "charge-payment                   2         2           3         1",
             "n1, killed  0.10 s to 0.50 s        2             4       4         0      0",
             "failover        120 ms from the kill of n1 to the next checkpoint of its orders",
-            "restart         n1 had the log up to index 7 on its disk, the state up to 4",
-            "                applied the log from there, and caught up to index 9 in 50 ms",
+            "restart         n1 recovered its log up to index 7 and its state up to 4",
+            "                replayed the rest of the log, and caught up to index 9 in 50 ms",
             "checkpoints     12 committed; 7 of them before the kill, none lost",
-            "owners          no node acted for an order that another had taken over");
+            "owners          no node executed an order after another had taken it over");
     assertThat(String.join("", lines)).doesNotContain("\033");
   }
 

@@ -30,7 +30,7 @@ class VerdictTest {
   void anOrderThatNobodyKnowsIsFound() {
     story.ends.remove("A");
 
-    assertThat(problemsOfFirstOrder()).isEqualTo("nothing is known of it");
+    assertThat(problemsOfFirstOrder()).isEqualTo("no outcome was recorded");
   }
 
   @Test
@@ -104,7 +104,7 @@ class VerdictTest {
   void aNodeThatDoesNotAnswerIsFound() {
     story.statuses.set(0, Story.unreachable("n1"));
 
-    assertThat(Verdict.of(story.evidence()).problems()).containsExactly("at the end, n1 did not answer");
+    assertThat(Verdict.of(story.evidence()).problems()).containsExactly("at the end, n1 did not respond");
   }
 
   @Test
@@ -114,12 +114,12 @@ class VerdictTest {
 
     assertThat(Verdict.of(story.evidence()).problems())
         .containsExactly(
-            "none of n1's workflows went on after it was killed", "n1 did not catch up after its restart");
+            "none of n1's workflows resumed after it was killed", "n1 did not catch up after its restart");
   }
 
   @Test
   void complaintsOfTheNodesCount() {
-    story.problems.add("demo/B cannot go on at n3: diverged");
+    story.problems.add("demo/B is blocked on n3: diverged");
 
     assertThat(Verdict.of(story.evidence()).ok()).isFalse();
   }

@@ -43,7 +43,7 @@ class WitnessTest {
     assertThat(killing.token()).isEqualTo(2);
     assertThat(killing.acknowledged()).containsOnlyKeys("demo/A");
     assertThat(killing.acknowledged().get("demo/A")).containsOnlyKeys(1L);
-    assertThat(announced).containsExactly("n1 leads in term 2", "n2 leads in term 3");
+    assertThat(announced).containsExactly("n1 is leader in term 2", "n2 is leader in term 3");
   }
 
   @Test

@@ -130,7 +130,7 @@ class ClientCommandsTest {
     run("workflow", "start", "purchase", "laptop", "--input", "{\"item\": \"laptop\", \"amountCents\": 9, \"days\": 3}");
 
     assertThat(run("workflow", "update", "laptop", "change-amount", "--value", "7").out()).isEqualTo("7\n");
-    assertThat(run("workflow", "describe", "laptop").out()).contains("  4, the last one: answer = 7\n");
+    assertThat(run("workflow", "describe", "laptop").out()).contains("  4, latest: answer = 7\n");
     Result refused = cluster.client().run("workflow", "update", "laptop", "change-amount", "--value", "-7", "--json");
     assertThat(refused.exitCode()).isEqualTo(1);
     assertThat(refused.json().path("message").stringValue()).contains("an amount has to be positive");
@@ -139,9 +139,9 @@ class ClientCommandsTest {
 
     Path decision = Files.writeString(directory.resolve("decision.json"), "{\"approved\": true, \"by\": \"Mia\"}");
     String[] signal = {"workflow", "signal", "laptop", "decision", "--value", "@" + decision, "--request-id", "1"};
-    assertThat(run(signal).out()).isEqualTo("laptop has got decision\n");
+    assertThat(run(signal).out()).isEqualTo("laptop was sent signal decision\n");
     assertThat(run("workflow", "result", "laptop").json().path("by").stringValue()).isEqualTo("Mia");
-    assertThat(run(signal).out()).as("repeated when the run is over").isEqualTo("laptop has got decision\n");
+    assertThat(run(signal).out()).as("repeated when the run is over").isEqualTo("laptop was sent signal decision\n");
     assertRefused("RUN_ENDED", "workflow", "signal", "laptop", "decision");
     assertRefused("UNKNOWN_WORKFLOW", "workflow", "signal", "nobody", "decision");
     assertThat(cluster.client().run("workflow", "signal", "laptop", "decision", "--value", "{").exitCode()).isEqualTo(2);
@@ -156,7 +156,7 @@ class ClientCommandsTest {
     }
 
     assertThat(run("workflow", "cancel", "cancelled", "--reason", "no need").out())
-        .isEqualTo("cancelled is asked to end\n");
+        .isEqualTo("cancelled has a cancellation request\n");
     assertThat(run("workflow", "terminate", "terminated").out()).isEqualTo("terminated is terminated\n");
     for (String id : List.of("cancelled", "terminated")) {
       assertThat(cluster.client().run("workflow", "result", id).exitCode()).isEqualTo(1);
@@ -177,7 +177,7 @@ class ClientCommandsTest {
     assertThat(activity.path("until").stringValue()).endsWith("Z");
     assertThat(run(describe).json().path("threads")).isEmpty();
     assertThat(run("workflow", "describe", "desk", "--stack").out())
-        .contains("now          waits for signal decision, since ", "No thread works for it");
+        .contains("now          waits for signal decision, since ", "The run has no active threads");
     assertThat(run("workflow", "list", "--id", "desk").out()).contains("waits for signal decision");
     assertThat(run("workflow", "list", "--id", "desk", "--stuck", "0s").out()).isEqualTo("no runs\n");
     assertThat(run("workflow", "list", "--diverged").out()).isEqualTo("no runs\n");
@@ -203,7 +203,7 @@ class ClientCommandsTest {
     assertRefused("UNKNOWN_WORKFLOW", "workflow", "describe", "twice", "--run", "999999");
     assertRefused("UNKNOWN_WORKFLOW", "workflow", "history", "twice", "--run", "999999");
     assertRefused("RUN_ENDED", "workflow", "restart", "twice", "--run", first);
-    assertThat(run("workflow", "restart", "twice", "--position", "0", "--run", second).out()).isEqualTo("twice begins anew\n");
+    assertThat(run("workflow", "restart", "twice", "--position", "0", "--run", second).out()).isEqualTo("twice is restarted from the beginning\n");
   }
 
   @Test

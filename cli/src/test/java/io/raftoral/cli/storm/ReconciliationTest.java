@@ -103,7 +103,7 @@ class ReconciliationTest {
   @Test
   void anEffectThatNeverHappenedIsFound() {
     ledger.removeFirst();
-    assertFault(ANSWER, "step-1 is done, says the workflow, and never happened");
+    assertFault(ANSWER, "step-1 was reported as completed, but is not in the ledger");
   }
 
   @Test
@@ -121,7 +121,7 @@ class ReconciliationTest {
   @Test
   void anEffectThatIsKnownAndNeverHappenedIsFound() {
     ledger.removeLast();
-    assertFault(ANSWER, "at most once is done, says the workflow, and never happened");
+    assertFault(ANSWER, "at-most-once side effect was reported as completed, but is not in the ledger");
     assertThat(result(new Errand.Answer(2, false, List.of(1, 2))).faults()).as("nobody claimed that it did").isEmpty();
   }
 
@@ -137,7 +137,7 @@ class ReconciliationTest {
     HistoryEntry second = journal.remove(1);
     assertFault(ANSWER, "position 2 of its journal is missing");
     journal.add(1, entry(second.position(), "step-1"));
-    assertFault(ANSWER, "each effect once");
+    assertFault(ANSWER, "each side effect's outcome once");
   }
 
   @Test
@@ -149,6 +149,6 @@ class ReconciliationTest {
   @Test
   void aWorkflowThatNobodyStartedIsFound() {
     Reconciliation result = Reconciliation.of(REQUEST, List.of(), ledger);
-    assertThat(result.faults()).containsExactly("w: called the outside world, and nobody started it");
+    assertThat(result.faults()).containsExactly("w: executed a side effect, but was never started");
   }
 }

@@ -60,14 +60,14 @@ class SaleAuditTest {
   @Test
   void twoOrdersOfACustomerThatArePaidAtTheSameTimeAreFound() {
     assertThat(faultsOfOneCustomer(payment(0, 0, 0, 100), payment(0, 1, 99, 200)))
-        .containsExactly("sale-0-1 and sale-0-0 were paid at the same time");
+        .containsExactly("sale-0-1 and sale-0-0 were paid concurrently");
     assertThat(faultsOfOneCustomer(payment(0, 0, 0, 100), payment(0, 1, 100, 200))).isEmpty();
   }
 
   @Test
   void theNextOrderHasToWaitForAPaymentThatIsMadeAgain() {
     assertThat(faultsOfOneCustomer(payment(0, 0, 0, 100), repeated(0, 0, 200, 300), payment(0, 1, 250, 350)))
-        .containsExactly("sale-0-1 and sale-0-0 were paid at the same time");
+        .containsExactly("sale-0-1 and sale-0-0 were paid concurrently");
   }
 
   @Test
@@ -80,7 +80,7 @@ class SaleAuditTest {
     assertThat(audit(payment(0, 0, 0, 100), payment(1, 0, 999, 1_100), payment(0, 1, 2_000, 2_100), payment(1, 1, 2_100, 2_200)).faults())
         .singleElement()
         .asString()
-        .startsWith("no payment began while the limit was 1");
+        .startsWith("no payment started while the limit was 1");
   }
 
   @Test
@@ -88,9 +88,9 @@ class SaleAuditTest {
     assertThat(
             audit(payment(0, 0, 0, 100), repeated(0, 0, 10, 100), payment(1, 0, 20, 100), payment(1, 1, 100, 200), LAST)
                 .faults())
-        .containsExactly("3 payments at a time, where 2 may be");
+        .containsExactly("3 concurrent payments exceed the limit of 2");
     assertThat(audit(payment(0, 0, 990, 1_100), payment(1, 0, 1_050, 1_100), payment(0, 1, 2_000, 2_100), payment(1, 1, 2_050, 2_100)).faults())
-        .containsExactly("2 payments at a time, after the limit was lowered to 1");
+        .containsExactly("2 concurrent payments after the limit was lowered to 1");
     assertThat(audit(payment(0, 1, 0, 10), payment(0, 0, 20, 30), payment(1, 0, 1_040, 1_050)).faults())
         .containsExactly("sale-0-0 was paid after number 1", "7 orders were paid, of 8");
   }
@@ -101,7 +101,7 @@ class SaleAuditTest {
     assertThat(SaleAudit.of(2, 2, LIMITS, LOWERED, oneByOne).faults())
         .singleElement()
         .asString()
-        .startsWith("at most 1 payments at a time after the limit was 2 again");
+        .startsWith("at most 1 concurrent payments after the limit was restored to 2");
   }
 
   private static List<String> faultsOfPayments(int count, long everyMs) {
@@ -112,8 +112,8 @@ class SaleAuditTest {
   @Test
   void theBurstTheRateAndThoseThatHadTheirPlacesMayBeginInASecondAndInTen() {
     assertThat(faultsOfPayments(13, 20)).isEmpty();
-    assertThat(faultsOfPayments(14, 20)).containsExactly("14 payments have begun within 1 s, where 13 may");
+    assertThat(faultsOfPayments(14, 20)).containsExactly("14 payments started within 1 s, but the rate limit allows 13");
     assertThat(faultsOfPayments(103, 80)).isEmpty();
-    assertThat(faultsOfPayments(104, 80)).containsExactly("104 payments have begun within 10 s, where 103 may");
+    assertThat(faultsOfPayments(104, 80)).containsExactly("104 payments started within 10 s, but the rate limit allows 103");
   }
 }

@@ -30,7 +30,7 @@ class SaleCommandTest {
 
     assertThat(exitCode).as(out + "\n" + err).isZero();
     assertThat(out.toString())
-        .contains("kill -9 n", "payments are limited to 2 at a time", "240  orders accepted in ", "nodes killed", " 0  broken promises\n", "sale: ok");
+        .contains("kill -9 n", "payment concurrency is limited to 2", "240  orders accepted in ", "nodes killed", " 0  violations\n", "sale: ok");
   }
 
   @Test

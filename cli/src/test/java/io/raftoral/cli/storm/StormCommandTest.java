@@ -30,7 +30,7 @@ class StormCommandTest {
 
     assertThat(exitCode).as(out + "\n" + err).isZero();
     assertThat(out.toString())
-        .contains("(leader)", "kill -9 all nodes", "150  workflows accepted", " 0  broken promises\n", "storm: ok");
+        .contains("(leader)", "kill -9 all nodes", "150  workflows accepted", " 0  violations\n", "storm: ok");
   }
 
   @Test

@@ -54,7 +54,7 @@ public final class CheckoutServer implements AutoCloseable {
       try {
         answer(exchange, 200, service.checkout(new Order(id, Integer.parseInt(body))));
       } catch (NumberFormatException e) {
-        answer(exchange, 400, "the body is the price in cents, not \"" + body + "\"");
+        answer(exchange, 400, "the body must be the price in cents, but is \"" + body + "\"");
       } catch (RaftoralException e) {
         answer(exchange, status(e), String.valueOf(e.getMessage()));
       }

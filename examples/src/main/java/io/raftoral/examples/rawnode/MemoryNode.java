@@ -61,7 +61,7 @@ public final class MemoryNode {
     out.accept("propose(\"x=1\")");
     CompletableFuture<Long> answer = node.propose("x=1");
     node.work();
-    out.accept("the client hears: applied at index " + answer.resultNow());
+    out.accept("the client receives: applied at index " + answer.resultNow());
   }
 
   /** Appends a command to the leader's log. The answer comes when it is applied, and is its index. */
@@ -103,7 +103,7 @@ public final class MemoryNode {
     if (client != null && client.term == entry.term()) {
       client.answer.complete(entry.index());
     } else if (client != null) {
-      client.answer.completeExceptionally(new IllegalStateException("lost: a newer leader put another entry there"));
+      client.answer.completeExceptionally(new IllegalStateException("lost: a newer leader overwrote the entry"));
     }
   }
 }

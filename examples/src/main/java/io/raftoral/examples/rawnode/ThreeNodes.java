@@ -22,12 +22,12 @@ public final class ThreeNodes {
   /** The nodes elect a leader, and carry out a command that is proposed there. */
   public static void run(Consumer<String> out) {
     ThreeNodes cluster = new ThreeNodes(out);
-    out.accept("tick() on each node until one leads");
+    out.accept("tick() on each node until one is leader");
     MemoryNode leader = cluster.elect();
     out.accept("propose(\"x=1\") on n" + leader.id);
     CompletableFuture<Long> answer = leader.propose("x=1");
     cluster.deliver();
-    out.accept("the client hears: applied at index " + answer.resultNow());
+    out.accept("the client receives: applied at index " + answer.resultNow());
   }
 
   /** Lets time pass until there is a leader. */

@@ -39,7 +39,7 @@ public final class HttpLedger implements Ledger {
     URI parsed = URI.create(url);
     boolean http = "http".equals(parsed.getScheme()) || "https".equals(parsed.getScheme());
     if (!http || parsed.getHost() == null) {
-      throw new IllegalArgumentException("not an http address: " + url);
+      throw new IllegalArgumentException("not an HTTP URL: " + url);
     }
     this.url = parsed;
   }
@@ -71,7 +71,7 @@ public final class HttpLedger implements Ledger {
         problem = e.toString();
       }
       if (attempt == 1) {
-        LOG.warn("{}: {}; trying again", url, problem);
+        LOG.warn("{}: {}; retrying", url, problem);
       }
       Thread.sleep(BETWEEN_TRIES);
     }

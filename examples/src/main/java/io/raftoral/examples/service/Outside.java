@@ -28,7 +28,7 @@ public final class Outside {
       throw new UncheckedIOException(e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new CancellationException("nobody wants to know any more: " + what);
+      throw new CancellationException("the caller is no longer waiting: " + what);
     }
     return String.format(Locale.ROOT, "%s #%08x", what, call.operationKey().hashCode());
   }

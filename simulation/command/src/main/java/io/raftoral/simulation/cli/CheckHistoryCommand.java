@@ -22,8 +22,8 @@ import picocli.CommandLine.Parameters;
     exitCodeOnInvalidInput = ExitCodes.USAGE,
     description = "Check whether register histories in Jepsen's EDN or log format are linearizable.",
     footer = {
-      "Exit codes: 0 all are linearizable, 1 one is not, 2 one could not be decided within the budget,",
-      "5 wrong usage, or a file that is no history. All files are looked at; of several codes 1 wins, then 5, then 2."
+      "Exit codes: 0 all are linearizable, 1 at least one is not, 2 at least one is undecided within the budget,",
+      "5 invalid usage or history file. All files are checked; the precedence of exit codes is 1, 5, 2."
     })
 public final class CheckHistoryCommand implements Callable<Integer> {
   /** What several files come to: the first of these that one of them has. */
@@ -36,10 +36,10 @@ public final class CheckHistoryCommand implements Callable<Integer> {
   @Option(
       names = "--budget",
       defaultValue = "" + LinearizabilityChecker.DEFAULT_BUDGET_STEPS,
-      description = "Steps that the search of one history may take (default: ${DEFAULT-VALUE}).")
+      description = "Maximum search steps per history (default: ${DEFAULT-VALUE}).")
   private long budget = LinearizabilityChecker.DEFAULT_BUDGET_STEPS;
 
-  @Option(names = "--initial", defaultValue = "nil", description = "What the registers hold at first (default: nil).")
+  @Option(names = "--initial", defaultValue = "nil", description = "Initial value of the registers (default: nil).")
   private String initial = "nil";
 
   private final PrintStream console;
@@ -80,7 +80,7 @@ public final class CheckHistoryCommand implements Callable<Integer> {
     } catch (IOException e) {
       console.println("check-history: cannot read " + file + ": " + e);
     } catch (IllegalArgumentException e) {
-      console.println("check-history: " + file + " is no history: " + e.getMessage());
+      console.println("check-history: " + file + " is not a valid history: " + e.getMessage());
     }
     return ExitCodes.USAGE;
   }

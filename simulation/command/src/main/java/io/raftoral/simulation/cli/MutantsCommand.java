@@ -17,31 +17,31 @@ import picocli.CommandLine.Parameters;
     name = "mutants",
     mixinStandardHelpOptions = true,
     exitCodeOnInvalidInput = ExitCodes.USAGE,
-    description = "Change production classes in small ways, one at a time, and list the changes that no seed notices.",
+    description = "Run mutation testing: mutate production classes, and list the mutants that no simulation seed detects.",
     footer = {
-      "A change that nobody notices is one that makes no difference, or a kind of bug that the simulator",
-      "would miss. Exit codes: 0 when done, 5 wrong usage."
+      "A surviving mutant is either equivalent to the original code, or a kind of bug that the simulator",
+      "would miss. Exit codes: 0 finished, 5 invalid usage."
     })
 public final class MutantsCommand implements Callable<Integer> {
   @Parameters(
       arity = "1..*",
       paramLabel = "CLASS|PACKAGE",
-      description = "What to change, such as raft.log or raft.Leader.")
+      description = "Classes or packages to mutate, such as raft.log or raft.Leader.")
   private List<String> names = List.of();
 
-  @Option(names = "--seeds", defaultValue = "1..30", description = "What looks for each change (default: ${DEFAULT-VALUE}).")
+  @Option(names = "--seeds", defaultValue = "1..30", description = "Seeds to run against each mutant (default: ${DEFAULT-VALUE}).")
   private String seeds = "1..30";
 
-  @Option(names = "--profile", defaultValue = "swarm", description = "Which faults (default: ${DEFAULT-VALUE}).")
+  @Option(names = "--profile", defaultValue = "swarm", description = "Fault profile (default: ${DEFAULT-VALUE}).")
   private String profile = "swarm";
 
-  @Option(names = "--sample", defaultValue = "100", description = "How many changes to try (default: ${DEFAULT-VALUE}).")
+  @Option(names = "--sample", defaultValue = "100", description = "Number of mutants to test (default: ${DEFAULT-VALUE}).")
   private int sample = 100;
 
-  @Option(names = "--draw", defaultValue = "1", description = "Seed of the choice among all changes (default: 1).")
+  @Option(names = "--draw", defaultValue = "1", description = "Random seed for sampling the mutants (default: 1).")
   private long draw = 1;
 
-  @Option(names = "--patience", defaultValue = "60s", description = "After so long a change counts as one that never ends.")
+  @Option(names = "--patience", defaultValue = "60s", description = "Timeout after which a mutant counts as non-terminating.")
   private String patience = "60s";
 
   @Option(names = "--time-limit", description = "Stop after this wall-clock time, such as 90s or 10m.")

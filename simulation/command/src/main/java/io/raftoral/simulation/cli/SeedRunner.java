@@ -133,11 +133,11 @@ final class SeedRunner {
         long first = Long.parseLong(dots < 0 ? text : text.substring(0, dots));
         long last = dots < 0 ? first : Long.parseLong(text.substring(dots + 2));
         if (first < 0 || last < first) {
-          throw new IllegalArgumentException("seeds must go upwards from 0, but are " + text);
+          throw new IllegalArgumentException("seeds must be an ascending, non-negative range, but are " + text);
         }
         return new SeedRange(first, last);
       } catch (NumberFormatException e) {
-        throw new IllegalArgumentException("seeds are one number or a range such as 1..10000, but are '" + text + "'", e);
+        throw new IllegalArgumentException("seeds must be one number or a range such as 1..10000, but are '" + text + "'", e);
       }
     }
 

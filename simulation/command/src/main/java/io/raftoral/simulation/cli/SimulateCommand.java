@@ -44,10 +44,10 @@ import picocli.CommandLine.Option;
     mixinStandardHelpOptions = true,
     exitCodeOnInvalidInput = ExitCodes.USAGE,
     exitCodeOnExecutionException = ExitCodes.CRASH,
-    description = "Run simulated clusters with faults, and check them after every event.",
+    description = "Run deterministic cluster simulations with fault injection, and check invariants after every event.",
     footer = {
       "Exit codes: 0 all invariants held, 1 safety violated, 2 liveness violated,",
-      "3 crash or assertion, 4 the same seed gave two different runs, 5 wrong usage."
+      "3 crash or assertion failure, 4 nondeterminism (one seed gave two different runs), 5 invalid usage."
     })
 public final class SimulateCommand implements Callable<Integer> {
   /** Seeds after which a run counts as long: then every mark must have been hit. */
@@ -62,21 +62,21 @@ public final class SimulateCommand implements Callable<Integer> {
   @Option(
       names = "--nodes",
       defaultValue = "0",
-      description = "Voters, 1 to 9 (default: drawn from the seed).")
+      description = "Number of voters, 1 to 9 (default: derived from the seed).")
   private int nodes;
 
   @Option(
       names = "--profile",
       defaultValue = "swarm",
       description =
-          "Which faults: swarm, election, partition, crash, disk, membership, workflow, upgrade, deploy, owners, queues (default: swarm).")
+          "Fault profile: swarm, election, partition, crash, disk, membership, workflow, upgrade, deploy," + " owners, queues (default: swarm).")
   private String profile = "swarm";
 
   @Option(
       names = "--owners",
       paramLabel = "leader|every-node",
       description =
-          "Who acts for workflows, with --profile workflow (default: drawn from the seed).")
+          "Which nodes own workflows, with --profile workflow (default: derived from the seed).")
   private @Nullable String owners;
 
   @Option(
@@ -86,7 +86,7 @@ public final class SimulateCommand implements Callable<Integer> {
 
   @Option(
       names = "--plan",
-      description = "Replay the plan in this file instead of drawing plans from seeds.")
+      description = "Replay the plan in this file instead of generating plans from seeds.")
   private @Nullable Path planFile;
 
   @Option(
@@ -98,7 +98,7 @@ public final class SimulateCommand implements Callable<Integer> {
   @Option(
       names = "--jobs",
       defaultValue = "1",
-      description = "Threads; each runs a seed of its own (default: 1).")
+      description = "Number of seeds to run in parallel (default: 1).")
   private int jobs;
 
   @Option(names = "--stats", description = "Print rates and how often each rare path was taken.")
@@ -106,31 +106,31 @@ public final class SimulateCommand implements Callable<Integer> {
 
   @Option(
       names = "--twice",
-      description = "Run every seed twice and compare the hashes over all events.")
+      description = "Check determinism: run every seed twice and compare the event hashes.")
   private boolean twice;
 
   @Option(
       names = "--shrink-runs",
       defaultValue = "400",
-      description = "Runs that shrinking may take (default: 400).")
+      description = "Maximum number of runs for shrinking a failing plan (default: 400).")
   private int shrinkRuns = PlanShrinker.DEFAULT_BUDGET_RUNS;
 
   @Option(
       names = "--out",
       defaultValue = "simulation-failures",
-      description = "Where plans and time lines of failures go (default: ${DEFAULT-VALUE}).")
+      description = "Output directory for the plans and timelines of failures (default: ${DEFAULT-VALUE}).")
   private Path out = Path.of("simulation-failures");
 
   @Option(
       names = "--planted",
       description =
-          "Plant these bugs (or all) into the production classes, one by one, and look for them; --time-limit is for each.")
+          "Inject these known bugs (or all) into the production classes one by one, and check that each is" + " detected. --time-limit applies per bug.")
   private @Nullable String planted;
 
   @Option(
       names = "--max-seeds",
       defaultValue = "2000",
-      description = "Seeds to find a planted bug in (default: 2000).")
+      description = "Maximum number of seeds per planted bug (default: 2000).")
   private long maxSeeds;
 
   private final PrintStream console;
@@ -165,7 +165,7 @@ public final class SimulateCommand implements Callable<Integer> {
   public Integer call() throws InterruptedException {
     try {
       if (!log.equals("none") && !log.equals("full")) {
-        throw new IllegalArgumentException("--log is none or full, but is " + log);
+        throw new IllegalArgumentException("--log must be none or full, but is " + log);
       }
       policy = parseOwners();
       String bug = planted;
@@ -247,14 +247,14 @@ public final class SimulateCommand implements Callable<Integer> {
     Profile drawn = parseProfile();
     if (nodes < 0 || nodes > SimPlan.MAX_NODES) {
       throw new IllegalArgumentException(
-          "--nodes is 1 to " + SimPlan.MAX_NODES + ", but is " + nodes);
+          "--nodes must be 1 to " + SimPlan.MAX_NODES + ", but is " + nodes);
     }
     if (jobs < 1) {
       throw new IllegalArgumentException("--jobs must be at least 1, but is " + jobs);
     }
     if (log.equals("full")) {
       if (range.count() > 1) {
-        throw new IllegalArgumentException("--log full is for one seed: give --seeds N");
+        throw new IllegalArgumentException("--log full requires a single seed: use --seeds N");
       }
       return one(plan(range.first(), drawn));
     }
@@ -308,7 +308,7 @@ public final class SimulateCommand implements Callable<Integer> {
       return Profile.parse(profile);
     } catch (IllegalArgumentException e) {
       throw new IllegalArgumentException(
-          "no such profile: " + profile + "; there are " + Arrays.toString(Profile.values()), e);
+          "unknown profile: " + profile + "; valid profiles are " + Arrays.toString(Profile.values()), e);
     }
   }
 
@@ -318,14 +318,14 @@ public final class SimulateCommand implements Callable<Integer> {
     }
     if (planted != null || planFile != null || parseProfile() != Profile.WORKFLOW) {
       throw new IllegalArgumentException(
-          "--owners is for seeds of --profile workflow, without --plan and --planted");
+          "--owners requires --profile workflow, and cannot be combined with --plan or --planted");
     }
     return Arrays.stream(OwnerPolicy.values())
         .filter(known -> known.toString().equals(owners))
         .findFirst()
         .orElseThrow(
             () ->
-                new IllegalArgumentException("--owners is leader or every-node, but is " + owners));
+                new IllegalArgumentException("--owners must be leader or every-node, but is " + owners));
   }
 
   private int run(SeedRange range, Profile drawn, long limitNanos, AtomicBoolean interrupted)

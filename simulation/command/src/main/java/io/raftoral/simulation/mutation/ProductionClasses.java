@@ -34,7 +34,7 @@ final class ProductionClasses {
     URL asPackage = ProductionClasses.class.getResource(resource);
     URL asClass = ProductionClasses.class.getResource(resource + ".class");
     if (asClass == null && asPackage == null) {
-      throw new IllegalArgumentException("no class and no package " + full);
+      throw new IllegalArgumentException("no such class or package: " + full);
     }
     String packageName = asClass != null ? full.substring(0, full.lastIndexOf('.')) : full;
     TreeSet<String> names = new TreeSet<>();

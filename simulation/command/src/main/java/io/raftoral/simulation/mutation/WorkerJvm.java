@@ -119,7 +119,7 @@ public final class WorkerJvm implements AutoCloseable {
                 new InputStreamReader(process.getInputStream(), StandardCharsets.UTF_8)));
     if (!SearchProcess.READY.equals(answer(started, READY_WITHIN))) {
       process.destroyForcibly();
-      throw new IOException("it did not get ready; does the code fail as it is?");
+      throw new IOException("the worker JVM did not become ready; does the unmodified code fail?");
     }
     return started;
   }

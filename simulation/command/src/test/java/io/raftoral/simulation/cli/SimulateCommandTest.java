@@ -109,7 +109,7 @@ class SimulateCommandTest {
     assertThat(run("--seeds", "1..2", "--log", "full")).isEqualTo(5);
     assertThat(run("--plan", directory.resolve("none.json").toString())).isEqualTo(5);
     assertThat(run("--no-such-option")).isEqualTo(5);
-    assertThat(printed()).contains("no such profile: chaos").doesNotContain("\tat ");
+    assertThat(printed()).contains("unknown profile: chaos").doesNotContain("\tat ");
   }
 
   @Test
@@ -125,7 +125,7 @@ class SimulateCommandTest {
     assertThat(run("check-history", HISTORIES + "stale-read.edn", "pom.xml", HISTORIES + "linearizable.edn")).isEqualTo(1);
     assertThat(printed())
         .contains("stale-read.edn: ILLEGAL")
-        .contains("pom.xml is no history")
+        .contains("pom.xml is not a valid history")
         .contains("linearizable.edn: LINEARIZABLE");
     assertThat(run("check-history", HISTORIES + "none.edn", HISTORIES + "linearizable.edn")).isEqualTo(5);
   }

@@ -34,6 +34,6 @@ class MutationsTest {
   @Test
   void aPackageStandsForItsClassesAndAWrongNameIsRefused() {
     assertThat(ProductionClasses.named("raft.log")).contains("io.raftoral.raft.log.RaftLog");
-    assertThatThrownBy(() -> ProductionClasses.named("raft.nowhere")).hasMessageContaining("no class and no package");
+    assertThatThrownBy(() -> ProductionClasses.named("raft.nowhere")).hasMessageContaining("no such class or package");
   }
 }
