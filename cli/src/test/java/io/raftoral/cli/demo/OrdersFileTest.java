@@ -58,7 +58,7 @@ class OrdersFileTest {
           """
           an object at the top      | {"orders": []}                      | :1:1: expected a JSON array of orders, but found an object
           a number at the top       | 7                                   | :1:1: expected a JSON array of orders, but found the number 7
-          no orders                 | []                                  | : holds no orders, so there is nothing to show
+          no orders                 | []                                  | : contains no orders
           nothing                   | ``                                  | : is empty; expected a JSON array of orders
           an array in it            | [[]]                                | :1:2: order 1: expected an object, but found an array
           a missing field           | [{"id": "A"}]                       | :1:2: order 1: field "customer" is missing
@@ -70,9 +70,9 @@ class OrdersFileTest {
           an id that is a number    | [GOOD("A"→17)]                      | :1:9: order 1: id must be a string, but is the number 17
           an empty id               | [GOOD("A"→" ")]                     | :1:9: order 1: id must not be empty
           a customer that is null   | [GOOD("B"→null)]                    | :1:26: order 1: customer must be a string, but is null
-          an unknown field          | [GOOD(1→1, "colour": 1)]            | :1:62: order 1: unknown field "colour"; there are id, customer
+          an unknown field          | [GOOD(1→1, "colour": 1)]            | :1:62: order 1: unknown field "colour"; valid fields are id, customer
           a field twice             | [GOOD(1→1, "id": "Z")]              | :1:62: order 1: field "id" occurs twice
-          an id twice               | [GOOD, GOOD]                        | :1:70: order 2: id "A" was used already, in line 1
+          an id twice               | [GOOD, GOOD]                        | :1:70: order 2: id "A" is already used in line 1
           a quantity beyond an int  | [GOOD(1→1, "quantity": 3000000000)] | :1:74: order 1: quantity is out of range: 3000000000
           a boolean as a string     | [GOOD(1→1, "refused": "yes")]       | :1:73: order 1: refused must be true or false, but is the string "yes"
           an impossible expectation | [GOOD(1→1, "expected": "paid")]     | :1:74: order 1: expected must be "shipped" or "cancelled", but is the string "paid"
