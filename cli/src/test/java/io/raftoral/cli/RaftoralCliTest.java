@@ -25,7 +25,9 @@ class RaftoralCliTest {
 
   @Test
   void eachCommandHasASummaryThatIsWholeAndTellsWhatToDo() {
-    assertSummaries(new RaftoralCli(Screen.plain(new PrintWriter(out), new PrintWriter(err)), Map.of()).commandLine());
+    assertSummaries(
+        new RaftoralCli(Screen.plain(new PrintWriter(out), new PrintWriter(err)), Map.of())
+            .commandLine());
   }
 
   /** A list of commands shows the first line of each description. */
@@ -41,7 +43,9 @@ class RaftoralCliTest {
   @Test
   void anUnknownCommandIsAnsweredWithUsage() {
     assertThat(run("frobnicate")).isEqualTo(2);
-    assertThat(err.toString()).startsWith("raftoral: unknown command frobnicate").contains("Usage: raftoral");
+    assertThat(err.toString())
+        .startsWith("raftoral: unknown command frobnicate")
+        .contains("Usage: raftoral");
     assertThat(out.toString()).isEmpty();
   }
 
@@ -56,7 +60,10 @@ class RaftoralCliTest {
   @Test
   void aWrongOptionIsAnsweredInOneLineAndAHint() {
     assertThat(run("workflow", "start", "counter", "c-1", "--inptu", "{}")).isEqualTo(2);
-    assertThat(err.toString().lines()).hasSize(2).last().isEqualTo("Try: raftoral workflow start --help");
+    assertThat(err.toString().lines())
+        .hasSize(2)
+        .last()
+        .isEqualTo("Try: raftoral workflow start --help");
   }
 
   @Test
@@ -75,13 +82,40 @@ class RaftoralCliTest {
 
   @Test
   void aNodeIsToldWhichOwnersThereAre(@TempDir Path directory) {
-    assertThat(run("node", "--id", "n1", "--listen", "127.0.0.1:0", "--peers", "n1=127.0.0.1:0", "--data", directory + "/n1", "--owners", "all")).isEqualTo(2);
-    assertThat(err.toString()).startsWith("raftoral: --owners must be \"leader\" or \"every-node\", but is \"all\"");
+    assertThat(
+            run(
+                "node",
+                "--id",
+                "n1",
+                "--listen",
+                "127.0.0.1:0",
+                "--peers",
+                "n1=127.0.0.1:0",
+                "--data",
+                directory + "/n1",
+                "--owners",
+                "all"))
+        .isEqualTo(2);
+    assertThat(err.toString())
+        .startsWith("raftoral: --owners must be \"leader\" or \"every-node\", but is \"all\"");
   }
 
   @Test
   void aLabelHasToBeAName(@TempDir Path directory) {
-    assertThat(run("node", "--id", "n1", "--listen", "127.0.0.1:0", "--peers", "n1=127.0.0.1:0", "--data", directory + "/n1", "--label", "big gpu")).isEqualTo(2);
+    assertThat(
+            run(
+                "node",
+                "--id",
+                "n1",
+                "--listen",
+                "127.0.0.1:0",
+                "--peers",
+                "n1=127.0.0.1:0",
+                "--data",
+                directory + "/n1",
+                "--label",
+                "big gpu"))
+        .isEqualTo(2);
     assertThat(err.toString()).startsWith("raftoral: label name \"big gpu\": only letters");
   }
 
@@ -94,15 +128,36 @@ class RaftoralCliTest {
   @Test
   void anEffectsUrlHasToBeOne(@TempDir Path data) {
     assertThat(
-            run("node", "--id", "n1", "--listen", "127.0.0.1:0", "--peers", "n1=127.0.0.1:1", "--data",
-                data.toString(), "--effects-url", "gopher://x"))
+            run(
+                "node",
+                "--id",
+                "n1",
+                "--listen",
+                "127.0.0.1:0",
+                "--peers",
+                "n1=127.0.0.1:1",
+                "--data",
+                data.toString(),
+                "--effects-url",
+                "gopher://x"))
         .isEqualTo(2);
     assertThat(err.toString()).isEqualTo("raftoral: --effects-url: not an HTTP URL: gopher://x\n");
   }
 
   @Test
   void aDirectoryWithoutANameIsNotThePresentOne() {
-    assertThat(run("node", "--id", "n1", "--listen", "127.0.0.1:0", "--peers", "n1=127.0.0.1:1", "--data", "")).isEqualTo(2);
+    assertThat(
+            run(
+                "node",
+                "--id",
+                "n1",
+                "--listen",
+                "127.0.0.1:0",
+                "--peers",
+                "n1=127.0.0.1:1",
+                "--data",
+                ""))
+        .isEqualTo(2);
     assertThat(err.toString()).contains("--data", "the path is empty. Is a shell variable unset?");
   }
 
@@ -117,7 +172,8 @@ class RaftoralCliTest {
     Path empty = Files.writeString(directory.resolve("empty.json"), "[]");
     Path one =
         Files.writeString(
-            directory.resolve("one.json"), "[{\"id\":\"A\",\"customer\":\"B\",\"item\":\"C\",\"amountCents\":1}]");
+            directory.resolve("one.json"),
+            "[{\"id\":\"A\",\"customer\":\"B\",\"item\":\"C\",\"amountCents\":1}]");
 
     assertThat(run("demo", "--orders", empty.toString())).isEqualTo(2);
     assertThat(err.toString()).isEqualTo("raftoral: " + empty + ": contains no orders\n");
@@ -125,11 +181,13 @@ class RaftoralCliTest {
     assertThat(run("demo", "--orders", one.toString(), "--kill-after", "0")).isEqualTo(2);
     assertThat(run("demo", "--orders", one.toString(), "--kill-after", "1000")).isEqualTo(2);
     assertThat(run("demo", "--orders", one.toString(), "--base-port", "65534")).isEqualTo(2);
-    assertThat(run("demo", "--orders", one.toString(), "--data", one.resolve("x").toString())).isEqualTo(2);
+    assertThat(run("demo", "--orders", one.toString(), "--data", one.resolve("x").toString()))
+        .isEqualTo(2);
     assertThat(err.toString().lines()).hasSize(6).allMatch(line -> line.startsWith("raftoral: "));
   }
 
   private int run(String... args) {
-    return new RaftoralCli(Screen.plain(new PrintWriter(out), new PrintWriter(err)), Map.of()).run(args);
+    return new RaftoralCli(Screen.plain(new PrintWriter(out), new PrintWriter(err)), Map.of())
+        .run(args);
   }
 }

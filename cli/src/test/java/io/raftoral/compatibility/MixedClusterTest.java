@@ -18,7 +18,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Nodes of a release and of today in one cluster, as processes: people upgrade node by node, with runs that are open.
+ * Nodes of a release and of today in one cluster, as processes: people upgrade node by node, with
+ * runs that are open.
  */
 @Timeout(600)
 @Order(1)
@@ -48,8 +49,8 @@ class MixedClusterTest {
   }
 
   /**
-   * Along the way an old leader has a new follower, and a new leader an old one. The newest release's cluster then has owners switched on
-   * and off, with the runs that are still open.
+   * Along the way an old leader has a new follower, and a new leader an old one. The newest
+   * release's cluster then has owners switched on and off, with the runs that are still open.
    */
   @ParameterizedTest
   @MethodSource("releases")
@@ -59,7 +60,8 @@ class MixedClusterTest {
         Load load = new Load(cluster.client())) {
       program.open(cluster.client(), "0 ", PAUSE_SECONDS);
       String leader = cluster.leader();
-      List<String> followers = MixedCluster.NAMES.stream().filter(name -> !name.equals(leader)).toList();
+      List<String> followers =
+          MixedCluster.NAMES.stream().filter(name -> !name.equals(leader)).toList();
       String last = followers.getLast();
 
       cluster.process(followers.getFirst()).terminate();
@@ -92,7 +94,8 @@ class MixedClusterTest {
       assertThat(load.end()).isEmpty();
       assertThat(load.done()).isPositive();
       cluster.awaitEqualStates();
-      assertThat(Ends.statuses(cluster.serveOldClient("old "))).isEqualTo(Ends.statuses(release, "old "));
+      assertThat(Ends.statuses(cluster.serveOldClient("old ")))
+          .isEqualTo(Ends.statuses(release, "old "));
       assertThatTheOldReleaseStopsAndTodaysGoesOn(cluster);
     }
   }
@@ -112,7 +115,8 @@ class MixedClusterTest {
           cluster.process(name).terminate();
         }
         cluster.startWithOwners(name);
-        cluster.awaitEachNode("a share for each node", node -> node.share() > 0.9 / MixedCluster.NAMES.size());
+        cluster.awaitEachNode(
+            "a share for each node", node -> node.share() > 0.9 / MixedCluster.NAMES.size());
         assertThatAllGoesOn(cluster, load);
       }
 
@@ -127,7 +131,8 @@ class MixedClusterTest {
       cluster.process(name).terminate();
       cluster.startWithOwners(name);
     }
-    cluster.awaitEachNode("a share for each node", node -> node.share() > 0.9 / MixedCluster.NAMES.size());
+    cluster.awaitEachNode(
+        "a share for each node", node -> node.share() > 0.9 / MixedCluster.NAMES.size());
     assertThatAllGoesOn(cluster, load);
   }
 
@@ -141,7 +146,9 @@ class MixedClusterTest {
 
   private static void awaitThatTheLeaderActsForAll(MixedCluster cluster) {
     cluster.leader();
-    cluster.awaitEachNode("all workflows with the leader", node -> node.share() == (node.role().equals("leader") ? 1 : 0));
+    cluster.awaitEachNode(
+        "all workflows with the leader",
+        node -> node.share() == (node.role().equals("leader") ? 1 : 0));
   }
 
   private static void assertThatAllGoesOn(MixedCluster cluster, Load load) {
@@ -150,10 +157,11 @@ class MixedClusterTest {
     cluster.assertNothingIsBlocked();
   }
 
-  private static void assertThatRunsEndAsInTheRelease(Release release, Program program, MixedCluster cluster, String... prefixes)
-      throws Exception {
+  private static void assertThatRunsEndAsInTheRelease(
+      Release release, Program program, MixedCluster cluster, String... prefixes) throws Exception {
     for (String prefix : prefixes) {
-      assertThat(Ends.statuses(program.finish(cluster.client(), prefix))).isEqualTo(Ends.statuses(release, prefix));
+      assertThat(Ends.statuses(program.finish(cluster.client(), prefix)))
+          .isEqualTo(Ends.statuses(release, prefix));
     }
   }
 
@@ -165,7 +173,8 @@ class MixedClusterTest {
   }
 
   /** As long as a member is old, nothing is written that it cannot read. */
-  private static void goBackAndForth(MixedCluster cluster, Load load, String name) throws Exception {
+  private static void goBackAndForth(MixedCluster cluster, Load load, String name)
+      throws Exception {
     cluster.process(name).terminate();
     cluster.startOld(name).awaitReady();
     load.pausedWhile(cluster::awaitEqualStates);
@@ -173,7 +182,8 @@ class MixedClusterTest {
     cluster.startToday(name);
   }
 
-  private static void assertThatTheOldReleaseStopsAndTodaysGoesOn(MixedCluster cluster) throws Exception {
+  private static void assertThatTheOldReleaseStopsAndTodaysGoesOn(MixedCluster cluster)
+      throws Exception {
     cluster.process("n3").terminate();
     NodeProcess old = cluster.startOld("n3");
 
@@ -211,7 +221,8 @@ class MixedClusterTest {
         MixedCluster cluster = new MixedCluster(release, directory)) {
       program.open(cluster.client(), "0 ", 0);
       String leader = cluster.leader();
-      List<String> others = MixedCluster.NAMES.stream().filter(name -> !name.equals(leader)).toList();
+      List<String> others =
+          MixedCluster.NAMES.stream().filter(name -> !name.equals(leader)).toList();
       cluster.process(others.getFirst()).kill();
       cluster.loseData(others.getFirst());
 
@@ -222,11 +233,15 @@ class MixedClusterTest {
       cluster.process(others.getLast()).kill();
       cluster.client().start("chance", "meanwhile", "\"x\"");
       cluster.startOld(others.getLast()).awaitReady();
-      assertThat(Ends.statuses(program.finish(cluster.client(), "0 "))).isEqualTo(Ends.statuses(release, "0 "));
+      assertThat(Ends.statuses(program.finish(cluster.client(), "0 ")))
+          .isEqualTo(Ends.statuses(release, "0 "));
     }
   }
 
-  /** As long as no other node leads, the first release takes the node for the one that it knew, and that one has to wait. */
+  /**
+   * As long as no other node leads, the first release takes the node for the one that it knew, and
+   * that one has to wait.
+   */
   @ParameterizedTest(allowZeroInvocations = true)
   @MethodSource("firstRelease")
   void aNodeThatLostItsDataHasToWaitWhereTheFirstReleaseLeads(Release release) throws Exception {
@@ -234,7 +249,8 @@ class MixedClusterTest {
         MixedCluster cluster = new MixedCluster(release, directory)) {
       program.open(cluster.client(), "0 ", 0);
       String leader = cluster.leader();
-      List<String> others = MixedCluster.NAMES.stream().filter(name -> !name.equals(leader)).toList();
+      List<String> others =
+          MixedCluster.NAMES.stream().filter(name -> !name.equals(leader)).toList();
       String lost = others.getFirst();
       cluster.process(lost).kill();
       cluster.loseData(lost);
@@ -252,13 +268,19 @@ class MixedClusterTest {
       cluster.assertNothingIsBlocked();
 
       cluster.process(others.getLast()).kill();
-      assertThat(cluster.leader()).as("the majority has the one that came back").isNotEqualTo(others.getLast());
+      assertThat(cluster.leader())
+          .as("the majority has the one that came back")
+          .isNotEqualTo(others.getLast());
       cluster.startOld(others.getLast()).awaitReady();
-      assertThat(Ends.statuses(program.finish(cluster.client(), "0 "))).isEqualTo(Ends.statuses(release, "0 "));
+      assertThat(Ends.statuses(program.finish(cluster.client(), "0 ")))
+          .isEqualTo(Ends.statuses(release, "0 "));
     }
   }
 
-  /** Stops a node, and has the others do so much that their logs no longer reach back to where it was. */
+  /**
+   * Stops a node, and has the others do so much that their logs no longer reach back to where it
+   * was.
+   */
   private static void leaveBehind(MixedCluster cluster, String name) throws Exception {
     cluster.process(name).terminate();
     long last = Inspector.inspect(cluster.data(name), inspector -> log(inspector).lastIndex());

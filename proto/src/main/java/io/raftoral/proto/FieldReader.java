@@ -5,8 +5,9 @@ import com.google.protobuf.WireFormat;
 import java.io.IOException;
 
 /**
- * Reads the fields of one record and checks every value before it becomes part of one. Fields that this version does
- * not know are skipped, as proto3 has it; a known field of the wrong type is an error.
+ * Reads the fields of one record and checks every value before it becomes part of one. Fields that
+ * this version does not know are skipped, as proto3 has it; a known field of the wrong type is an
+ * error.
  */
 final class FieldReader {
   private final CodedInputStream in;
@@ -108,7 +109,8 @@ final class FieldReader {
 
   private void requireType(String name, int wireType) throws DecodeException {
     if (WireFormat.getTagWireType(tag) != wireType) {
-      throw new DecodeException(name + " has wire type " + WireFormat.getTagWireType(tag) + ", want " + wireType);
+      throw new DecodeException(
+          name + " has wire type " + WireFormat.getTagWireType(tag) + ", want " + wireType);
     }
   }
 }

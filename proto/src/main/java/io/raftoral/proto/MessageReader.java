@@ -14,9 +14,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Reads one {@code RaftMessage} and checks everything in it.
  *
- * <p>Fields may come in any order, so a body cannot become a record before the whole message is read: its fields are
- * collected here and {@link #build} puts them together. The kinds share field numbers, all numbers are varints, and
- * the few other fields have a place of their own.
+ * <p>Fields may come in any order, so a body cannot become a record before the whole message is
+ * read: its fields are collected here and {@link #build} puts them together. The kinds share field
+ * numbers, all numbers are varints, and the few other fields have a place of their own.
  */
 final class MessageReader {
   private static final byte[] NO_DATA = new byte[0];
@@ -54,7 +54,8 @@ final class MessageReader {
             continue;
           }
           if (kind != null) {
-            throw new DecodeException("a message has two bodies: " + kind + " and " + MessageKind.ofField(field));
+            throw new DecodeException(
+                "a message has two bodies: " + kind + " and " + MessageKind.ofField(field));
           }
           kind = MessageKind.ofField(field);
           in.nested("a message's body", this::body);
@@ -70,7 +71,10 @@ final class MessageReader {
     return build(kind, from, to, term);
   }
 
-  /** A node that never ran is in term 0 and may say so when it declines to pre-vote; nobody else has a reason to. */
+  /**
+   * A node that never ran is in term 0 and may say so when it declines to pre-vote; nobody else has
+   * a reason to.
+   */
   private void checkTerm(MessageKind of, long term) throws DecodeException {
     if (of.forwarded()) {
       if (term != 0) {
@@ -100,7 +104,8 @@ final class MessageReader {
   private long plain(FieldReader in) throws IOException, DecodeException {
     return switch (kind) {
       // Rounds and contexts are counters of their sender, which start anywhere.
-      case HEARTBEAT, HEARTBEAT_RESPONSE, READ_INDEX_REQUEST, READ_INDEX_RESPONSE -> in.opaqueNumber("a field of " + kind);
+      case HEARTBEAT, HEARTBEAT_RESPONSE, READ_INDEX_REQUEST, READ_INDEX_RESPONSE ->
+          in.opaqueNumber("a field of " + kind);
       case null, default -> in.number("a field of " + kind);
     };
   }
@@ -131,7 +136,8 @@ final class MessageReader {
       snapshotData = in.bytes("a snapshot's data");
       return true;
     }
-    if (kind == MessageKind.SNAPSHOT_REQUEST && field == 4 || kind == MessageKind.SNAPSHOT_PART && field == 4) {
+    if (kind == MessageKind.SNAPSHOT_REQUEST && field == 4
+        || kind == MessageKind.SNAPSHOT_PART && field == 4) {
       cursor = in.bytes("a cursor");
       return true;
     }
@@ -159,13 +165,25 @@ final class MessageReader {
       case APPEND_REJECTED -> new Message.AppendRejected(from, to, term, first, second, third);
       case HEARTBEAT ->
           new Message.Heartbeat(
-              from, to, term, FieldReader.checked("a commit index", first), second, founding, truth(third), fourth);
+              from,
+              to,
+              term,
+              FieldReader.checked("a commit index", first),
+              second,
+              founding,
+              truth(third),
+              fourth);
       case HEARTBEAT_RESPONSE -> new Message.HeartbeatResponse(from, to, term, first);
       case VOTE_REQUEST ->
-          new Message.VoteRequest(from, to, term, first, lastTerm(term), third, fourth, truth(fifth), founding);
-      case VOTE_RESPONSE -> new Message.VoteResponse(from, to, term, truth(first), second, third, fourth);
-      case PRE_VOTE_REQUEST -> new Message.PreVoteRequest(from, to, term, first, lastTerm(term), third, fourth, founding);
-      case PRE_VOTE_RESPONSE -> new Message.PreVoteResponse(from, to, term, truth(first), second, third);
+          new Message.VoteRequest(
+              from, to, term, first, lastTerm(term), third, fourth, truth(fifth), founding);
+      case VOTE_RESPONSE ->
+          new Message.VoteResponse(from, to, term, truth(first), second, third, fourth);
+      case PRE_VOTE_REQUEST ->
+          new Message.PreVoteRequest(
+              from, to, term, first, lastTerm(term), third, fourth, founding);
+      case PRE_VOTE_RESPONSE ->
+          new Message.PreVoteResponse(from, to, term, truth(first), second, third);
       case INSTALL_SNAPSHOT -> snapshot(from, to, term);
       case TIMEOUT_NOW -> new Message.TimeoutNow(from, to, term);
       case FORWARDED_PROPOSAL -> {
@@ -213,12 +231,16 @@ final class MessageReader {
     return (int) third;
   }
 
-  /** Checks what a correct leader keeps (Raft paper, section 5.3), so that the core need not fear for its log. */
+  /**
+   * Checks what a correct leader keeps (Raft paper, section 5.3), so that the core need not fear
+   * for its log.
+   */
   private Message append(long from, long to, long term) throws DecodeException {
     long index = first;
     long newestTerm = second;
     if (newestTerm > term) {
-      throw new DecodeException("an append of term " + term + " follows an entry of term " + newestTerm);
+      throw new DecodeException(
+          "an append of term " + term + " follows an entry of term " + newestTerm);
     }
     if ((index == 0) != (newestTerm == 0)) {
       throw new DecodeException("an append follows index " + index + " of term " + newestTerm);
@@ -227,11 +249,19 @@ final class MessageReader {
     for (Entry entry : list) {
       index++;
       if (entry.index() != index) {
-        throw new DecodeException("an append holds entry " + entry.index() + " where " + index + " belongs");
+        throw new DecodeException(
+            "an append holds entry " + entry.index() + " where " + index + " belongs");
       }
       if (entry.term() < newestTerm || entry.term() > term) {
         throw new DecodeException(
-            "an append of term " + term + " holds entry " + index + " of term " + entry.term() + " after " + newestTerm);
+            "an append of term "
+                + term
+                + " holds entry "
+                + index
+                + " of term "
+                + entry.term()
+                + " after "
+                + newestTerm);
       }
       newestTerm = entry.term();
     }
@@ -245,17 +275,20 @@ final class MessageReader {
     FieldReader.positive("a snapshot's index", metadata.index());
     FieldReader.positive("a snapshot's term", metadata.term());
     if (metadata.term() > term) {
-      throw new DecodeException("a snapshot of term " + metadata.term() + " is sent in term " + term);
+      throw new DecodeException(
+          "a snapshot of term " + metadata.term() + " is sent in term " + term);
     }
     if (metadata.confState().equals(ConfState.EMPTY)) {
       throw new DecodeException("a snapshot's conf_state has no members");
     }
-    return new Message.InstallSnapshot(from, to, term, new Snapshot(metadata, snapshotData), founding);
+    return new Message.InstallSnapshot(
+        from, to, term, new Snapshot(metadata, snapshotData), founding);
   }
 
   private long lastTerm(long term) throws DecodeException {
     if (second > term || (first == 0) != (second == 0)) {
-      throw new DecodeException("a candidate of term " + term + " ends at index " + first + " of term " + second);
+      throw new DecodeException(
+          "a candidate of term " + term + " ends at index " + first + " of term " + second);
     }
     return second;
   }
@@ -297,7 +330,8 @@ final class MessageReader {
     return new Entry.Normal(term, index, data.length == 0 ? NO_DATA : data);
   }
 
-  private static SnapshotMetadata snapshotMetadata(FieldReader in) throws IOException, DecodeException {
+  private static SnapshotMetadata snapshotMetadata(FieldReader in)
+      throws IOException, DecodeException {
     long index = 0;
     long term = 0;
     ConfState confState = null;
@@ -335,7 +369,8 @@ final class MessageReader {
   }
 
   /** One id, or a packed run of them: both are valid protobuf for a repeated number. */
-  private static void readIds(String name, List<Long> ids, FieldReader in) throws IOException, DecodeException {
+  private static void readIds(String name, List<Long> ids, FieldReader in)
+      throws IOException, DecodeException {
     if (in.isPacked()) {
       in.packed(name, id -> addId(name, ids, id));
     } else {

@@ -15,17 +15,18 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Turns the messages of the Raft core into protobuf ({@code raft.proto}) and back. Stateless, for any thread. This class has
- * the writing half, which says what field of a record is what field of the schema; {@link MessageReader} has the other.
+ * Turns the messages of the Raft core into protobuf ({@code raft.proto}) and back. Stateless, for
+ * any thread. This class has the writing half, which says what field of a record is what field of
+ * the schema; {@link MessageReader} has the other.
  *
- * <p>Reading copies each payload once, from the given bytes into the record; writing copies it once, from the record
- * into the given stream. Reading checks every value and throws {@link DecodeException}, and nothing else, whatever the
- * bytes are.
+ * <p>Reading copies each payload once, from the given bytes into the record; writing copies it
+ * once, from the record into the given stream. Reading checks every value and throws {@link
+ * DecodeException}, and nothing else, whatever the bytes are.
  */
 public final class RaftCodec {
   /**
-   * The largest id, term or index that is believed. At a million entries a second it lasts for two thousand years;
-   * more can only be an attempt to make a counter run over.
+   * The largest id, term or index that is believed. At a million entries a second it lasts for two
+   * thousand years; more can only be an attempt to make a counter run over.
    */
   public static final long MAX_NUMBER = 1L << 56;
 
@@ -233,9 +234,9 @@ public final class RaftCodec {
   }
 
   /**
-   * Writes a record's fields in the order of the schema, or only counts their bytes if there is no stream: so each record is
-   * described once, and its size and content cannot disagree. A zero, a false and an empty list are not written, as
-   * proto3 has it.
+   * Writes a record's fields in the order of the schema, or only counts their bytes if there is no
+   * stream: so each record is described once, and its size and content cannot disagree. A zero, a
+   * false and an empty list are not written, as proto3 has it.
    */
   private static final class Fields {
     private final @Nullable CodedOutputStream out;
@@ -258,7 +259,8 @@ public final class RaftCodec {
         throw new AssertionError("counting does no I/O", e);
       }
       if (counted.size > Integer.MAX_VALUE) {
-        throw new IllegalArgumentException("a record of " + counted.size + " bytes is larger than protobuf allows");
+        throw new IllegalArgumentException(
+            "a record of " + counted.size + " bytes is larger than protobuf allows");
       }
       return (int) counted.size;
     }
@@ -295,7 +297,10 @@ public final class RaftCodec {
         out.writeUInt32NoTag(length);
         fields.describe(record, this);
       } else {
-        size += CodedOutputStream.computeTagSize(field) + CodedOutputStream.computeUInt32SizeNoTag(length) + length;
+        size +=
+            CodedOutputStream.computeTagSize(field)
+                + CodedOutputStream.computeUInt32SizeNoTag(length)
+                + length;
       }
     }
   }

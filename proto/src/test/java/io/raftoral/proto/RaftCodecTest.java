@@ -77,15 +77,19 @@ class RaftCodecTest {
     assertRefused(message().setTimeoutNow(body).setTerm(0), "has no term");
     assertRefused(message().setTimeoutNow(body).setFrom(-1), "out of range: 18446744073709551615");
     assertRefused(message().setTimeoutNow(body).setTerm(Long.MAX_VALUE), "out of range");
-    assertRefused(message().setReadIndexRequest(ReadIndexRequest.newBuilder().setContext(1)), "want none");
+    assertRefused(
+        message().setReadIndexRequest(ReadIndexRequest.newBuilder().setContext(1)), "want none");
   }
 
   @Test
   void onlyADeclinedPreVoteMayCarryTermZero() throws DecodeException {
     PreVoteResponse.Builder declined = PreVoteResponse.newBuilder();
-    assertThat(RaftCodec.decodeMessage(message().setTerm(0).setPreVoteResponse(declined).build().toByteArray()))
+    assertThat(
+            RaftCodec.decodeMessage(
+                message().setTerm(0).setPreVoteResponse(declined).build().toByteArray()))
         .isEqualTo(new Message.PreVoteResponse(1, 2, 0, false, 0, 0));
-    assertRefused(message().setTerm(0).setPreVoteResponse(declined.setGranted(true)), "has no term");
+    assertRefused(
+        message().setTerm(0).setPreVoteResponse(declined.setGranted(true)), "has no term");
   }
 
   @Test
@@ -96,9 +100,12 @@ class RaftCodecTest {
     assertRefused(append(entry(6, 4)), "append of term 3 holds entry 6 of term 4");
     assertRefused(append(entry(6, 2).clearData()), "no payload");
     assertRefused(append(entry(6, 0)), "term is missing");
-    assertRefused(message().setAppendRequest(AppendRequest.newBuilder().setPrevIndex(5)), "follows index 5 of term 0");
     assertRefused(
-        message().setAppendRequest(AppendRequest.newBuilder().setPrevIndex(5).setPrevTerm(4)), "follows an entry");
+        message().setAppendRequest(AppendRequest.newBuilder().setPrevIndex(5)),
+        "follows index 5 of term 0");
+    assertRefused(
+        message().setAppendRequest(AppendRequest.newBuilder().setPrevIndex(5).setPrevTerm(4)),
+        "follows an entry");
     assertRefused(message().setHeartbeat(Heartbeat.newBuilder().setCommit(-5)), "negative");
   }
 
@@ -106,37 +113,47 @@ class RaftCodecTest {
   void changesOfAnUnknownKindAreRefused() {
     var change = io.raftoral.proto.v1.ConfChange.newBuilder();
     assertRefused(
-        message().setTerm(0).setForwardedConfChange(ForwardedConfChange.newBuilder().setChange(change)),
+        message()
+            .setTerm(0)
+            .setForwardedConfChange(ForwardedConfChange.newBuilder().setChange(change)),
         "transition is missing");
     assertRefused(
         message()
             .setTerm(0)
-            .setForwardedConfChange(ForwardedConfChange.newBuilder().setChange(change.setTransitionValue(9))),
+            .setForwardedConfChange(
+                ForwardedConfChange.newBuilder().setChange(change.setTransitionValue(9))),
         "transition is unknown: 9");
     change
         .setTransition(io.raftoral.proto.v1.ConfChange.Transition.TRANSITION_AUTO)
         .addChanges(io.raftoral.proto.v1.ConfChange.Change.newBuilder().setNodeId(1));
     assertRefused(
-        message().setTerm(0).setForwardedConfChange(ForwardedConfChange.newBuilder().setChange(change)),
+        message()
+            .setTerm(0)
+            .setForwardedConfChange(ForwardedConfChange.newBuilder().setChange(change)),
         "kind is missing");
     assertRefused(
-        message().setTerm(0).setForwardedConfChange(ForwardedConfChange.getDefaultInstance()), "change is empty");
+        message().setTerm(0).setForwardedConfChange(ForwardedConfChange.getDefaultInstance()),
+        "change is empty");
   }
 
   @Test
   void snapshotsWithoutContentOrMembersAreRefused() {
     SnapshotMetadata.Builder metadata = SnapshotMetadata.newBuilder().setIndex(9).setTerm(2);
     InstallSnapshot.Builder body = InstallSnapshot.newBuilder().setMetadata(metadata);
-    assertRefused(message().setInstallSnapshot(InstallSnapshot.newBuilder()), "metadata is missing");
     assertRefused(
-        message().setInstallSnapshot(body.setData(ByteString.copyFromUtf8("s"))), "conf_state is missing");
+        message().setInstallSnapshot(InstallSnapshot.newBuilder()), "metadata is missing");
+    assertRefused(
+        message().setInstallSnapshot(body.setData(ByteString.copyFromUtf8("s"))),
+        "conf_state is missing");
     assertRefused(
         message()
             .setInstallSnapshot(
-                body.setMetadata(metadata.setConfState(ConfState.newBuilder().addVoters(2).addVoters(1)))),
+                body.setMetadata(
+                    metadata.setConfState(ConfState.newBuilder().addVoters(2).addVoters(1)))),
         "not ascending");
     assertRefused(
-        message().setInstallSnapshot(body.setMetadata(metadata.setConfState(ConfState.newBuilder()))),
+        message()
+            .setInstallSnapshot(body.setMetadata(metadata.setConfState(ConfState.newBuilder()))),
         "has no members");
   }
 
@@ -146,7 +163,8 @@ class RaftCodecTest {
     for (int id = 1; id <= RaftCodec.MAX_MEMBERS + 1; id++) {
       voters.addVoters(id);
     }
-    SnapshotMetadata.Builder metadata = SnapshotMetadata.newBuilder().setIndex(9).setTerm(2).setConfState(voters);
+    SnapshotMetadata.Builder metadata =
+        SnapshotMetadata.newBuilder().setIndex(9).setTerm(2).setConfState(voters);
     assertRefused(
         message().setInstallSnapshot(InstallSnapshot.newBuilder().setMetadata(metadata)),
         "more than " + RaftCodec.MAX_MEMBERS);

@@ -4,34 +4,43 @@ import io.raftoral.raft.message.HardState;
 import io.raftoral.raft.message.Message;
 
 /**
- * Which founding of the group this node's log goes back to, and what it makes of nodes whose logs go back to another one.
+ * Which founding of the group this node's log goes back to, and what it makes of nodes whose logs
+ * go back to another one.
  *
- * <p>When most founders have lost their data, they found the group anew and cannot know better ({@link Amnesia}). A node that
- * was down or cut off meanwhile has the log of the group before. Terms and indexes begin at 1 again, so Raft's own checks may
- * take the two logs for one:
+ * <p>When most founders have lost their data, they found the group anew and cannot know better
+ * ({@link Amnesia}). A node that was down or cut off meanwhile has the log of the group before.
+ * Terms and indexes begin at 1 again, so Raft's own checks may take the two logs for one:
  *
  * <pre>
  *   nodes 1 and 2    1@1 blank    2@1 "later 0"    3@1 "later 1"    4@1 "later 2"
  *   node 3           1@1 blank    2@1 "payment"    3@1 "invoice"    4@1 "later 2"   the entry before seems to match
  * </pre>
  *
- * <p>So each founding has a number. It is chosen by the candidate that asks for votes to found the group, goes to the
- * others with that wish, the first entry or a snapshot, and is kept beside the vote. Requests name it. If two nodes know of a committed entry each, and their
- * numbers differ, their logs contradict each other: what the one says does not count for the other, and one of them stops.
+ * <p>So each founding has a number. It is chosen by the candidate that asks for votes to found the
+ * group, goes to the others with that wish, the first entry or a snapshot, and is kept beside the
+ * vote. Requests name it. If two nodes know of a committed entry each, and their numbers differ,
+ * their logs contradict each other: what the one says does not count for the other, and one of them
+ * stops.
  *
  * <ul>
- *   <li>The node with the older log stops when a leader of the later founding speaks, unless its own leader is alive: most
- *       founders have forgotten what it knows, and people have to decide which data count.
- *   <li>The node with the later log stops when a leader of the older founding goes on speaking for longer than a leader
- *       without a quorum can. So the group lives without it, for it has grown since it was founded.
+ *   <li>The node with the older log stops when a leader of the later founding speaks, unless its
+ *       own leader is alive: most founders have forgotten what it knows, and people have to decide
+ *       which data count.
+ *   <li>The node with the later log stops when a leader of the older founding goes on speaking for
+ *       longer than a leader without a quorum can. So the group lives without it, for it has grown
+ *       since it was founded.
  * </ul>
  *
- * <p>Logs of releases that knew no numbers count as founded by the time at which a release that does has opened them first.
+ * <p>Logs of releases that knew no numbers count as founded by the time at which a release that
+ * does has opened them first.
  */
 final class Founding {
   private static final long DIGITS = (1L << HardState.FOUNDING_BITS) - 1;
 
-  /** A leader that lacks a quorum notices within two election timeouts; twice as long leaves room for clocks and pauses. */
+  /**
+   * A leader that lacks a quorum notices within two election timeouts; twice as long leaves room
+   * for clocks and pauses.
+   */
   private static final int OUTLIVES_ELECTION_TIMEOUTS = 4;
 
   private final RaftCore core;
@@ -59,12 +68,18 @@ final class Founding {
     return number;
   }
 
-  /** The number once an entry is known to be committed, 0 before: until then another first entry may take its place. */
+  /**
+   * The number once an entry is known to be committed, 0 before: until then another first entry may
+   * take its place.
+   */
   long certain() {
     return core.log().committed() > 0 ? number : 0;
   }
 
-  /** This node without data asks for votes to found the group; it keeps the number that it has voted for before. */
+  /**
+   * This node without data asks for votes to found the group; it keeps the number that it has voted
+   * for before.
+   */
   void begin() {
     if (number != 0 && !isExact(number)) {
       number |= digits;
@@ -74,8 +89,8 @@ final class Founding {
   /**
    * This node's log agrees with that of another one.
    *
-   * @param fromTheBeginning whether this node takes over its beginning: the first entry, a snapshot or the wish to found the
-   *     group
+   * @param fromTheBeginning whether this node takes over its beginning: the first entry, a snapshot
+   *     or the wish to found the group
    */
   void learn(long theirs, boolean fromTheBeginning) {
     if (fromTheBeginning || isExact(theirs)) {
@@ -105,16 +120,18 @@ final class Founding {
     boolean follows = core.leader() != Message.NOBODY && core.leader() != message.from();
     if (leads && (number < theirs ? !follows : outlives())) {
       throw core.violation(
-          "node " + message.from() + " leads a group that was founded anew (bootstrapped again) while most initial members had no data."
- + " This node's data belongs to the earlier group and cannot be merged. To keep this node's data, restore all"
- + " nodes from a backup of it; to keep the leader's, start this node with an empty directory");
+          "node "
+              + message.from()
+              + " leads a group that was founded anew (bootstrapped again) while most initial members had no data."
+              + " This node's data belongs to the earlier group and cannot be merged. To keep this node's data, restore all"
+              + " nodes from a backup of it; to keep the leader's, start this node with an empty directory");
     }
     return true;
   }
 
   /**
-   * What a request says about a founding that took place: its sender knows of a committed entry, or leads in a term in which
-   * it must have all that is committed here.
+   * What a request says about a founding that took place: its sender knows of a committed entry, or
+   * leads in a term in which it must have all that is committed here.
    */
   private long certain(Message message) {
     return switch (message) {
@@ -125,7 +142,10 @@ final class Founding {
     };
   }
 
-  /** A leader of an older founding speaks: whether it has done so for longer than it could without a quorum. */
+  /**
+   * A leader of an older founding speaks: whether it has done so for longer than it could without a
+   * quorum.
+   */
   private boolean outlives() {
     long now = core.ticks();
     if (now - heardAtTick > core.config().electionTicks()) {
@@ -144,7 +164,9 @@ final class Founding {
       return one != other;
     }
     // The one was there by a certain time, the other began in a later millisecond.
-    return isExact(one) ? millis(one) > millis(other) : isExact(other) && millis(other) > millis(one);
+    return isExact(one)
+        ? millis(one) > millis(other)
+        : isExact(other) && millis(other) > millis(one);
   }
 
   private static boolean isExact(long number) {

@@ -14,10 +14,10 @@ import io.raftoral.raft.log.InFlights;
  *                        delivered, failed
  * </pre>
  *
- * <p>Invariant: {@code match < next}. Everything up to {@code match} is known to be in the member's durable log;
- * {@code next} is what is sent next. In PROBE one message at a time looks for the point where the logs agree. In
- * REPLICATE {@code next} runs ahead of the answers, within the window of the appends in flight. In SNAPSHOT nothing is
- * sent.
+ * <p>Invariant: {@code match < next}. Everything up to {@code match} is known to be in the member's
+ * durable log; {@code next} is what is sent next. In PROBE one message at a time looks for the
+ * point where the logs agree. In REPLICATE {@code next} runs ahead of the answers, within the
+ * window of the appends in flight. In SNAPSHOT nothing is sent.
  */
 final class Progress {
 
@@ -50,7 +50,8 @@ final class Progress {
 
   /** Looks for the point where the logs agree, beginning after what is known to match. */
   void becomeProbe() {
-    // A snapshot that was delivered moves next past it, one that failed has cleared pendingSnapshot before.
+    // A snapshot that was delivered moves next past it, one that failed has cleared pendingSnapshot
+    // before.
     long from = state == Status.Replication.SNAPSHOT ? Math.max(match, pendingSnapshot) : match;
     enter(Status.Replication.PROBE);
     next = from + 1;
@@ -64,8 +65,8 @@ final class Progress {
   }
 
   /**
-   * The member has lost its log: it might hold nothing of what it acknowledged. That it followed this leader when it
-   * confirmed its rounds stays true.
+   * The member has lost its log: it might hold nothing of what it acknowledged. That it followed
+   * this leader when it confirmed its rounds stays true.
    */
   void forget(long newNext) {
     enter(Status.Replication.PROBE);
@@ -102,12 +103,14 @@ final class Progress {
       case REPLICATE -> {
         if (entries > 0) {
           if (isWindowFull()) {
-            throw place.violated(next, "flow control: an append was sent although the window is full");
+            throw place.violated(
+                next, "flow control: an append was sent although the window is full");
           }
           next += entries;
           inFlights.add(next - 1, bytes);
         }
-        // A full window is left only by an answer; an empty append after each heartbeat's answer provokes one.
+        // A full window is left only by an answer; an empty append after each heartbeat's answer
+        // provokes one.
         paused = isWindowFull();
       }
       case PROBE -> {
@@ -115,7 +118,9 @@ final class Progress {
           paused = true;
         }
       }
-      case SNAPSHOT -> throw place.violated(next, "flow control: an append was sent while a snapshot is in flight");
+      case SNAPSHOT ->
+          throw place.violated(
+              next, "flow control: an append was sent while a snapshot is in flight");
     }
   }
 
@@ -126,7 +131,8 @@ final class Progress {
 
   /** Whether telling the member that {@code commit} is committed would tell it something new. */
   boolean canBumpCommit(long commit) {
-    // Telling it of entries that it has not been sent is useless: it commits no further than its log.
+    // Telling it of entries that it has not been sent is useless: it commits no further than its
+    // log.
     return commit > sentCommit && sentCommit < next - 1;
   }
 
@@ -157,7 +163,8 @@ final class Progress {
       sentCommit = Math.min(sentCommit, next - 1);
       return true;
     }
-    // While probing one append is under way at a time, the one that begins at next: any other answer is an old one.
+    // While probing one append is under way at a time, the one that begins at next: any other
+    // answer is an old one.
     if (next - 1 != rejected) {
       return false;
     }
@@ -172,7 +179,10 @@ final class Progress {
     inFlights.freeUpTo(index);
   }
 
-  /** Whether no more entries may be sent before some are answered. The append that reaches the limit still goes out. */
+  /**
+   * Whether no more entries may be sent before some are answered. The append that reaches the limit
+   * still goes out.
+   */
   boolean isWindowFull() {
     return inFlights.count() == config.maxInFlightMessages()
         || (config.maxInFlightBytes() != 0 && inFlights.bytes() >= config.maxInFlightBytes());
@@ -230,7 +240,15 @@ final class Progress {
   /** What an operator is told of the member. */
   Status.Peer status(long node, boolean learner) {
     return new Status.Peer(
-        node, state, match, next, learner, isPaused(), pendingSnapshot, recentlyActive, inFlights.count(),
+        node,
+        state,
+        match,
+        next,
+        learner,
+        isPaused(),
+        pendingSnapshot,
+        recentlyActive,
+        inFlights.count(),
         inFlights.bytes());
   }
 }

@@ -28,6 +28,7 @@ final class RaftCore {
   private final Elections elections;
   private final Founding founding;
   private final MessageGate gate = new MessageGate(this);
+
   /** Peers whose connection is congested. A leader must know them from its first append on. */
   private final Set<Long> congested = new TreeSet<>();
 
@@ -35,7 +36,8 @@ final class RaftCore {
   private long ticks;
   private long rejectedMessages;
   private Membership membership;
-  // The last snapshot that was taken over: its configuration contains every change up to this index.
+  // The last snapshot that was taken over: its configuration contains every change up to this
+  // index.
   private long snapshotIndex;
   private long quietTicks;
   private long term;
@@ -59,7 +61,8 @@ final class RaftCore {
             config.maxCommittedSizePerReadyBytes(),
             config.asyncStorage());
     // A node without a log has confirmed nothing that it could remember.
-    boolean restarted = !hardState.equals(HardState.EMPTY) && !(hardState.amnesic() && log.lastIndex() == 0);
+    boolean restarted =
+        !hardState.equals(HardState.EMPTY) && !(hardState.amnesic() && log.lastIndex() == 0);
     this.outbox = new Outbox(config.node(), restarted);
     this.elections = new Elections(this, random, restarted);
     try {
@@ -72,7 +75,10 @@ final class RaftCore {
     this.founding = new Founding(this, hardState.founding(), readTicket);
     this.role = new Follower(this, Message.NOBODY);
     if (log.lastTerm() > term && log.lastIndex() >= log.firstIndex()) {
-      throw violation("the log ends in term " + log.lastTerm() + ": the storage lost the term it had acknowledged");
+      throw violation(
+          "the log ends in term "
+              + log.lastTerm()
+              + ": the storage lost the term it had acknowledged");
     }
     trace(TraceEvent.Kind.INIT);
   }
@@ -113,7 +119,10 @@ final class RaftCore {
     return config.node();
   }
 
-  /** For how many ticks nobody had led when this node was elected last, as those who gave their vote knew. */
+  /**
+   * For how many ticks nobody had led when this node was elected last, as those who gave their vote
+   * knew.
+   */
   long quietTicks() {
     return quietTicks;
   }
@@ -191,7 +200,10 @@ final class RaftCore {
     vote = candidate;
   }
 
-  /** What happens from now on is all that ever happened, or this node has caught up: it remembers everything that counts. */
+  /**
+   * What happens from now on is all that ever happened, or this node has caught up: it remembers
+   * everything that counts.
+   */
   void endAmnesia() {
     amnesia = null;
   }
@@ -227,11 +239,11 @@ final class RaftCore {
   }
 
   /**
-   * Takes over a snapshot, unless it is an old one or the log contains everything it stands for: then the log stays,
-   * since it may hold entries that were acknowledged.
+   * Takes over a snapshot, unless it is an old one or the log contains everything it stands for:
+   * then the log stays, since it may hold entries that were acknowledged.
    *
-   * <p>A snapshot that does not know this node as a member is taken over as well: it was made before this node was
-   * added, and the entry that adds it follows (tikv/raft-rs#472).
+   * <p>A snapshot that does not know this node as a member is taken over as well: it was made
+   * before this node was added, and the entry that adds it follows (tikv/raft-rs#472).
    */
   boolean restore(Snapshot snapshot) {
     SnapshotMetadata metadata = snapshot.metadata();
@@ -251,9 +263,14 @@ final class RaftCore {
 
   // ---- From one configuration to the next (Raft thesis, chapter 4).
 
-  /** A committed entry is being applied, unless a snapshot was faster; returns what is from now on in force. */
+  /**
+   * A committed entry is being applied, unless a snapshot was faster; returns what is from now on
+   * in force.
+   */
   ConfState applyConfChange(Entry.Membership entry) {
-    return entry.index() <= snapshotIndex ? membership.confState() : applyConfChange(entry.change());
+    return entry.index() <= snapshotIndex
+        ? membership.confState()
+        : applyConfChange(entry.change());
   }
 
   /** A committed change is being applied; returns what is from now on in force. */
@@ -416,7 +433,15 @@ final class RaftCore {
     if (!tracer.equals(Tracer.NONE)) {
       tracer.trace(
           new TraceEvent(
-              kind, id(), term, vote, log.committed(), role.name(), log.lastIndex(), membership.confState(), message));
+              kind,
+              id(),
+              term,
+              vote,
+              log.committed(),
+              role.name(),
+              log.lastIndex(),
+              membership.confState(),
+              message));
     }
   }
 }

@@ -16,7 +16,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** What leaders and followers do with requests, members and limits, on a single node that is spoken to directly. */
+/**
+ * What leaders and followers do with requests, members and limits, on a single node that is spoken
+ * to directly.
+ */
 class LeaderAndFollowerTest {
   private static final ConfState THREE = ConfState.ofVoters(List.of(1L, 2L, 3L));
   private static final byte[] DATA = {7};
@@ -137,7 +140,8 @@ class LeaderAndFollowerTest {
   void aForwardedReadIsAnsweredToWhoAsked() {
     TestNode node = leader();
     assertThat(node.step(new Message.ReadIndexRequest(3, 1, 9)))
-        .containsExactly(new Message.Heartbeat(1, 2, 1, 1, 2), new Message.Heartbeat(1, 3, 1, 0, 2));
+        .containsExactly(
+            new Message.Heartbeat(1, 2, 1, 1, 2), new Message.Heartbeat(1, 3, 1, 0, 2));
     assertThat(node.step(new Message.HeartbeatResponse(2, 1, 1, 2)))
         .containsExactly(new Message.ReadIndexResponse(1, 3, 1, 9, 1));
     assertThat(node.step(new Message.HeartbeatResponse(3, 1, 1, 2)))
@@ -185,7 +189,11 @@ class LeaderAndFollowerTest {
     node.raw().proposeConfChange(change(Kind.ADD_LEARNER, 4));
     node.handleReadys();
     assertThat(node.step(new Message.AppendAccepted(2, 1, 1, 2)))
-        .anyMatch(m -> m instanceof Message.AppendRequest append && append.to() == 4 && !append.entries().isEmpty());
+        .anyMatch(
+            m ->
+                m instanceof Message.AppendRequest append
+                    && append.to() == 4
+                    && !append.entries().isEmpty());
     assertThat(node.status().peers().get(3))
         .isEqualTo(new Status.Peer(4, Status.Replication.PROBE, 0, 2, true, true, 0, true, 0, 0));
   }
@@ -310,7 +318,8 @@ class LeaderAndFollowerTest {
     TestNode node = leader(config -> config.withMaxSizePerMessageBytes(60));
     node.raw().propose(List.of(DATA, DATA, DATA));
     assertThat(entriesFor2(node.handleReadys())).containsExactly(2);
-    assertThat(node.status().peers().get(1).inFlightBytes()).isEqualTo(2L * new Entry.Normal(1, 1, DATA).sizeBytes());
+    assertThat(node.status().peers().get(1).inFlightBytes())
+        .isEqualTo(2L * new Entry.Normal(1, 1, DATA).sizeBytes());
     assertThat(entriesFor2(node.step(new Message.AppendAccepted(2, 1, 1, 3))))
         .as("what is left goes out with the new commit index")
         .containsExactly(1);
@@ -329,7 +338,8 @@ class LeaderAndFollowerTest {
     node.raw().transferLeader(3);
     node.handleReadys();
     assertThat(node.step(new Message.AppendAccepted(2, 1, 1, 1))).isEmpty();
-    assertThat(node.step(new Message.AppendAccepted(3, 1, 1, 1))).contains(new Message.TimeoutNow(1, 3, 1));
+    assertThat(node.step(new Message.AppendAccepted(3, 1, 1, 1)))
+        .contains(new Message.TimeoutNow(1, 3, 1));
   }
 
   @Test
@@ -340,9 +350,13 @@ class LeaderAndFollowerTest {
     node.step(new Message.AppendAccepted(2, 1, 1, 2));
     node.storage.compact(2);
     // Node 3 was not heard of, and its log ends somewhere before.
-    assertThat(node.step(new Message.AppendRejected(3, 1, 1, 1, 0, 0))).as("an old answer").isEmpty();
+    assertThat(node.step(new Message.AppendRejected(3, 1, 1, 1, 0, 0)))
+        .as("an old answer")
+        .isEmpty();
     node.raw().reportUnreachable(3);
-    assertThat(node.step(new Message.HeartbeatResponse(3, 1, 1, 1))).as("no snapshot has been created yet").isEmpty();
+    assertThat(node.step(new Message.HeartbeatResponse(3, 1, 1, 1)))
+        .as("no snapshot has been created yet")
+        .isEmpty();
     node.storage.createSnapshot(2, THREE, new byte[0]);
     assertThat(node.step(new Message.HeartbeatResponse(3, 1, 1, 1)))
         .singleElement()

@@ -65,7 +65,8 @@ class ProgressTest {
     progress.sentEntries(1, 1);
     assertThatThrownBy(() -> progress.sentEntries(1, 1))
         .isInstanceOf(RaftInvariantViolation.class)
-        .hasMessage("node 1, term 3, index 7: flow control: an append was sent although the window is full");
+        .hasMessage(
+            "node 1, term 3, index 7: flow control: an append was sent although the window is full");
   }
 
   @Test
@@ -87,7 +88,8 @@ class ProgressTest {
     assertThat(progress.next()).isEqualTo(10);
     assertThatThrownBy(() -> progress.sentEntries(1, 1))
         .isInstanceOf(RaftInvariantViolation.class)
-        .hasMessage("node 1, term 3, index 10: flow control: an append was sent while a snapshot is in flight");
+        .hasMessage(
+            "node 1, term 3, index 10: flow control: an append was sent while a snapshot is in flight");
     progress.becomeProbe();
     assertThat(progress.next()).as("delivered").isEqualTo(10);
     assertThat(progress.status(2, false).pendingSnapshot()).isZero();

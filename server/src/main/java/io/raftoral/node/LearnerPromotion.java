@@ -8,7 +8,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 
-/** Asks the leader to promote this learner until it does. The leader decides when the learner has caught up. */
+/**
+ * Asks the leader to promote this learner until it does. The leader decides when the learner has
+ * caught up.
+ */
 public final class LearnerPromotion {
   private static final Logger log = QueuedLog.of(LearnerPromotion.class);
   private static final long INTERVAL_MS = 250;
@@ -21,7 +24,8 @@ public final class LearnerPromotion {
   /**
    * Creates the task for a node that joined an existing cluster.
    *
-   * @param requestPromotion sends one request to the leader; completes with the reason if it is rejected
+   * @param requestPromotion sends one request to the leader; completes with the reason if it is
+   *     rejected
    */
   public LearnerPromotion(
       ClusterMember self,
@@ -34,7 +38,10 @@ public final class LearnerPromotion {
     this.requestPromotion = requestPromotion;
   }
 
-  /** Runs until this node is a voter. A node that was added as a permanent learner sends no requests. */
+  /**
+   * Runs until this node is a voter. A node that was added as a permanent learner sends no
+   * requests.
+   */
   public void start() {
     ConfState configuration = state.configuration();
     if (configuration.voters().contains(self.id())) {
@@ -43,7 +50,11 @@ public final class LearnerPromotion {
     }
     boolean shouldVote =
         configuration.learners().contains(self.id())
-            && state.roster().member(self.name()).filter(node -> node.standing() == Roster.Standing.VOTER).isPresent();
+            && state
+                .roster()
+                .member(self.name())
+                .filter(node -> node.standing() == Roster.Standing.VOTER)
+                .isPresent();
     if (!shouldVote) {
       timer.schedule(INTERVAL_MS, this::start);
       return;
@@ -57,7 +68,8 @@ public final class LearnerPromotion {
                     log.warn("Node {} cannot request its promotion to voter", self.name(), failure);
                     return;
                   }
-                  rejection.ifPresent(reason -> log.info("Node {} is not a voter yet: {}", self.name(), reason));
+                  rejection.ifPresent(
+                      reason -> log.info("Node {} is not a voter yet: {}", self.name(), reason));
                   timer.schedule(INTERVAL_MS, this::start);
                 });
   }

@@ -21,20 +21,28 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Executes membership changes on the leader. A change is a sequence of individually safe, idempotent steps, so any leader may
- * retry it until it is complete. A rejected change fails with a {@link MemberChangeException}.
+ * Executes membership changes on the leader. A change is a sequence of individually safe,
+ * idempotent steps, so any leader may retry it until it is complete. A rejected change fails with a
+ * {@link MemberChangeException}.
  *
- * <p>A node joins as a learner and is promoted when it has caught up (Raft thesis, 4.2.1). One voter changes at a time. A change
- * that would leave the cluster without a responsive majority is rejected.
+ * <p>A node joins as a learner and is promoted when it has caught up (Raft thesis, 4.2.1). One
+ * voter changes at a time. A change that would leave the cluster without a responsive majority is
+ * rejected.
  */
 public final class MemberChanges {
   /** The largest cluster. More voters make every commit slower without a useful gain in safety. */
   public static final int MAX_MEMBERS = 15;
 
-  /** A learner that lags by at most this many entries may be promoted, and such a voter may become leader. */
+  /**
+   * A learner that lags by at most this many entries may be promoted, and such a voter may become
+   * leader.
+   */
   private static final long CAUGHT_UP_ENTRIES = 1_000;
 
-  /** How long voters have to prove that they are responsive: many times the usual replication latency. */
+  /**
+   * How long voters have to prove that they are responsive: many times the usual replication
+   * latency.
+   */
   private static final long ANSWER_MS = 500;
 
   private static final long POLL_MS = 10;
@@ -50,7 +58,12 @@ public final class MemberChanges {
    *
    * @param founders the roster to use until the first change has been applied
    */
-  public MemberChanges(ReplicatedMembership state, Group group, MemberTable members, Roster founders, NodeTimer timer) {
+  public MemberChanges(
+      ReplicatedMembership state,
+      Group group,
+      MemberTable members,
+      Roster founders,
+      NodeTimer timer) {
     this.state = state;
     this.group = group;
     this.members = members;
@@ -63,7 +76,10 @@ public final class MemberChanges {
     return changed.revision() == 0 ? founders : changed;
   }
 
-  /** Adds a learner. If {@code voter} is true, the node requests its own promotion when it has caught up. */
+  /**
+   * Adds a learner. If {@code voter} is true, the node requests its own promotion when it has
+   * caught up.
+   */
   public CompletableFuture<@Nullable Void> add(String name, String address, boolean voter) {
     return attempt(() -> addLearner(name, address, voter));
   }
@@ -73,12 +89,16 @@ public final class MemberChanges {
     return attempt(() -> promoteLearner(member(name)));
   }
 
-  /** Removes a member. The leader transfers its leadership instead of removing itself, and the caller retries. */
+  /**
+   * Removes a member. The leader transfers its leadership instead of removing itself, and the
+   * caller retries.
+   */
   public CompletableFuture<@Nullable Void> remove(String name) {
     return attempt(() -> removeMember(name));
   }
 
-  private static CompletableFuture<@Nullable Void> attempt(Supplier<CompletableFuture<@Nullable Void>> change) {
+  private static CompletableFuture<@Nullable Void> attempt(
+      Supplier<CompletableFuture<@Nullable Void>> change) {
     try {
       return change.get();
     } catch (MemberChangeException rejected) {
@@ -92,7 +112,9 @@ public final class MemberChanges {
     if (known.isPresent() && !known.get().address().equals(address)) {
       throw refused(
           Kind.BAD_REQUEST,
-          name + " is a member at " + known.get().address()
+          name
+              + " is a member at "
+              + known.get().address()
               + "; to move it, remove it and add the new one under another name");
     }
     if (known.isEmpty() && wasRemoved(roster, name)) {
@@ -108,16 +130,14 @@ public final class MemberChanges {
       throw refused(Kind.BAD_REQUEST, address + " is the address of " + neighbour.get().name());
     }
     if (known.isEmpty() && roster.members().size() >= MAX_MEMBERS) {
-      throw refused(Kind.BAD_REQUEST, "the cluster has " + MAX_MEMBERS + " nodes, which is the limit");
+      throw refused(
+          Kind.BAD_REQUEST, "the cluster has " + MAX_MEMBERS + " nodes, which is the limit");
     }
     Roster.Node node =
         known.orElseGet(
             () ->
                 new Roster.Node(
-                    roster.nextId(),
-                    name,
-                    address,
-                    voter ? Standing.VOTER : Standing.LEARNER));
+                    roster.nextId(), name, address, voter ? Standing.VOTER : Standing.LEARNER));
     // All members have to know its address before one has to talk to it.
     return (known.isPresent() ? done() : enroll(roster.with(node)))
         .thenCompose(
@@ -133,11 +153,17 @@ public final class MemberChanges {
         .thenCompose(
             status -> {
               Status.Peer peer = peer(status, node.id());
-              if (peer == null || isSilent(peer) || status.lastIndex() - peer.match() > CAUGHT_UP_ENTRIES) {
+              if (peer == null
+                  || isSilent(peer)
+                  || status.lastIndex() - peer.match() > CAUGHT_UP_ENTRIES) {
                 throw refused(
                     Kind.UNAVAILABLE,
-                    node.name() + " has not caught up: it has " + (peer == null ? 0 : peer.match()) + " of "
-                        + status.lastIndex() + " entries"
+                    node.name()
+                        + " has not caught up: it has "
+                        + (peer == null ? 0 : peer.match())
+                        + " of "
+                        + status.lastIndex()
+                        + " entries"
                         + (isSilent(peer) ? " and is unresponsive; is it running?" : ""));
               }
               List<Long> voters = new ArrayList<>(state.configuration().voters());
@@ -150,7 +176,10 @@ public final class MemberChanges {
                 node.standing() == Standing.VOTER
                     ? done()
                     : enroll(
-                        roster().with(new Roster.Node(node.id(), node.name(), node.address(), Standing.VOTER))));
+                        roster()
+                            .with(
+                                new Roster.Node(
+                                    node.id(), node.name(), node.address(), Standing.VOTER))));
   }
 
   private CompletableFuture<@Nullable Void> removeMember(String name) {
@@ -168,7 +197,9 @@ public final class MemberChanges {
             status -> {
               if (node.id() == members.self().id()) {
                 handOver(status);
-                throw refused(Kind.NO_LEADER, name + " is the leader, and must transfer leadership before it is removed");
+                throw refused(
+                    Kind.NO_LEADER,
+                    name + " is the leader, and must transfer leadership before it is removed");
               }
               return configure(ConfChange.Kind.REMOVE, node);
             })
@@ -176,7 +207,8 @@ public final class MemberChanges {
   }
 
   private static boolean wasRemoved(Roster roster, String name) {
-    return roster.member(name).isEmpty() && roster.nodes().stream().anyMatch(node -> node.name().equals(name));
+    return roster.member(name).isEmpty()
+        && roster.nodes().stream().anyMatch(node -> node.name().equals(name));
   }
 
   private CompletableFuture<@Nullable Void> requireMajorityWithout(Roster.Node node) {
@@ -192,9 +224,9 @@ public final class MemberChanges {
   }
 
   /**
-   * Completes when a majority of {@code voters} holds an entry that is newer than this call. What the leader remembers of
-   * a node's last answer may be older than the node's death, and a change that is committed without a majority behind it
-   * cannot be taken back.
+   * Completes when a majority of {@code voters} holds an entry that is newer than this call. What
+   * the leader remembers of a node's last answer may be older than the node's death, and a change
+   * that is committed without a majority behind it cannot be taken back.
    */
   private CompletableFuture<@Nullable Void> requireMajority(List<Long> voters, String how) {
     long untilNs = timer.nanoTime() + TimeUnit.MILLISECONDS.toNanos(ANSWER_MS);
@@ -203,14 +235,16 @@ public final class MemberChanges {
         .thenCompose(index -> awaitMajority(voters, how, index, untilNs));
   }
 
-  private CompletableFuture<@Nullable Void> awaitMajority(List<Long> voters, String how, long index, long untilNs) {
+  private CompletableFuture<@Nullable Void> awaitMajority(
+      List<Long> voters, String how, long index, long untilNs) {
     return status()
         .thenCompose(
             status -> {
               if (status.role() != RoleName.LEADER) {
                 throw refused(Kind.NO_LEADER, members.self().name() + " is no longer the leader");
               }
-              List<Long> silent = voters.stream().filter(voter -> !holds(status, voter, index)).toList();
+              List<Long> silent =
+                  voters.stream().filter(voter -> !holds(status, voter, index)).toList();
               if (voters.size() - silent.size() > voters.size() / 2) {
                 return done();
               }
@@ -218,8 +252,11 @@ public final class MemberChanges {
                 // Final: the caller should not wait for nodes that an operator has to start.
                 throw refused(
                     Kind.BAD_REQUEST,
-                    how + " there would be no majority, because " + silent.stream().map(members::nameOf).toList()
-                        + " of the " + voters.size()
+                    how
+                        + " there would be no majority, because "
+                        + silent.stream().map(members::nameOf).toList()
+                        + " of the "
+                        + voters.size()
                         + " resulting voters are unresponsive: start them, or remove them first");
               }
               CompletableFuture<Boolean> paused = new CompletableFuture<>();
@@ -235,11 +272,14 @@ public final class MemberChanges {
 
   /** Returns the responsive voters that have caught up, best successor first. */
   public static Stream<Status.Peer> successors(Status raft) {
-    return raft.successors().stream().filter(peer -> raft.commit() - peer.match() <= CAUGHT_UP_ENTRIES);
+    return raft.successors().stream()
+        .filter(peer -> raft.commit() - peer.match() <= CAUGHT_UP_ENTRIES);
   }
 
   private void handOver(Status status) {
-    status.successors().stream().findFirst().ifPresent(best -> state.transferLeadership(best.node()));
+    status.successors().stream()
+        .findFirst()
+        .ifPresent(best -> state.transferLeadership(best.node()));
   }
 
   // ------------------------------------------------------------------------------------------------ steps
@@ -254,7 +294,8 @@ public final class MemberChanges {
         .thenCompose(
             applied -> {
               if (!state.roster().equals(next)) {
-                throw refused(Kind.UNAVAILABLE, "a concurrent membership change was committed first");
+                throw refused(
+                    Kind.UNAVAILABLE, "a concurrent membership change was committed first");
               }
               return done();
             });
@@ -272,7 +313,9 @@ public final class MemberChanges {
                     case REMOVE -> !isMember(node.id());
                   };
               if (!there) {
-                throw refused(Kind.UNAVAILABLE, "the membership change for " + node.name() + " was lost in a leader change");
+                throw refused(
+                    Kind.UNAVAILABLE,
+                    "the membership change for " + node.name() + " was lost in a leader change");
               }
               return done();
             });
@@ -298,13 +341,20 @@ public final class MemberChanges {
             appended.completeExceptionally(
                 switch (reason) {
                   case NO_LEADER, NOT_LEADER, TRANSFERRING, NOT_A_MEMBER ->
-                      MemberChanges.refused(Kind.NO_LEADER, members.self().name() + " is not the leader");
-                  case OVERLOADED -> MemberChanges.refused(Kind.OVERLOADED, "the leader has too many uncommitted entries");
+                      MemberChanges.refused(
+                          Kind.NO_LEADER, members.self().name() + " is not the leader");
+                  case OVERLOADED ->
+                      MemberChanges.refused(
+                          Kind.OVERLOADED, "the leader has too many uncommitted entries");
                   case CHANGE_PENDING ->
-                      MemberChanges.refused(Kind.UNAVAILABLE, "another membership change is in progress");
+                      MemberChanges.refused(
+                          Kind.UNAVAILABLE, "another membership change is in progress");
                   case INVALID_CHANGE ->
-                      MemberChanges.refused(Kind.BAD_REQUEST, "the change would result in an invalid configuration");
-                  case STOPPED -> MemberChanges.refused(Kind.UNAVAILABLE, members.self().name() + " is being stopped");
+                      MemberChanges.refused(
+                          Kind.BAD_REQUEST, "the change would result in an invalid configuration");
+                  case STOPPED ->
+                      MemberChanges.refused(
+                          Kind.UNAVAILABLE, members.self().name() + " is being stopped");
                 });
           }
         });
@@ -327,7 +377,9 @@ public final class MemberChanges {
 
   private boolean isMember(long id) {
     ConfState now = state.configuration();
-    return now.voters().contains(id) || now.learners().contains(id) || now.votersOutgoing().contains(id);
+    return now.voters().contains(id)
+        || now.learners().contains(id)
+        || now.votersOutgoing().contains(id);
   }
 
   private Roster.Node member(String name) {
@@ -337,7 +389,9 @@ public final class MemberChanges {
             () ->
                 refused(
                     Kind.BAD_REQUEST,
-                    "no node is named " + name + "; the members are "
+                    "no node is named "
+                        + name
+                        + "; the members are "
                         + roster().members().stream().map(Roster.Node::name).toList()));
   }
 

@@ -36,9 +36,15 @@ public class MemberTable {
    *
    * @param origin the backup that the cluster was restored from, empty if none
    * @param self this node's ID
-   * @param addresses addresses from this node's settings, by member name; they override those in the roster
+   * @param addresses addresses from this node's settings, by member name; they override those in
+   *     the roster
    */
-  public MemberTable(String cluster, String origin, long self, Map<String, NetworkAddress> addresses, Roster roster) {
+  public MemberTable(
+      String cluster,
+      String origin,
+      long self,
+      Map<String, NetworkAddress> addresses,
+      Roster roster) {
     this.cluster = cluster;
     this.origin = origin;
     this.self = self;
@@ -54,7 +60,9 @@ public class MemberTable {
             .map(
                 node -> {
                   NetworkAddress own = addresses.get(node.name());
-                  return own == null ? node : new Roster.Node(node.id(), node.name(), own.toString(), node.standing());
+                  return own == null
+                      ? node
+                      : new Roster.Node(node.id(), node.name(), own.toString(), node.standing());
                 })
             .toList());
   }
@@ -85,7 +93,10 @@ public class MemberTable {
     byId = byId(roster);
   }
 
-  /** Sets the source of address corrections: it returns where a member responds if its configured address is wrong. */
+  /**
+   * Sets the source of address corrections: it returns where a member responds if its configured
+   * address is wrong.
+   */
   public void corrections(LongFunction<@Nullable String> found) {
     corrections = found;
   }
@@ -96,7 +107,8 @@ public class MemberTable {
     for (ClusterMember member : all()) {
       String found = corrections.apply(member.id());
       if (found != null) {
-        String wrong = member.name() + " is not reachable at " + member.address() + ", but at " + found;
+        String wrong =
+            member.name() + " is not reachable at " + member.address() + ", but at " + found;
         warnings.add(
             addresses.containsKey(member.name())
                 ? wrong + ": correct this node's peer list and restart it"
@@ -126,7 +138,10 @@ public class MemberTable {
         boolean picked = node.id() == self && address.port() == 0;
         members.put(
             node.id(),
-            new ClusterMember(node.id(), node.name(), picked ? new NetworkAddress(address.host(), ownPort) : address));
+            new ClusterMember(
+                node.id(),
+                node.name(),
+                picked ? new NetworkAddress(address.host(), ownPort) : address));
       }
     }
     return Collections.unmodifiableSortedMap(members);

@@ -54,14 +54,18 @@ class ServerClusterTest {
                   return transfer.isDone();
                 });
         transfer.join();
-        eventually().until(() -> servers.events.contains(followers.getFirst() + " sees leader " + next));
+        eventually()
+            .until(() -> servers.events.contains(followers.getFirst() + " sees leader " + next));
       }
       String leader = servers.leader();
       for (int i = 0; i < results.size(); i++) {
         assertThat(text(results.get(i))).isEqualTo(String.valueOf(i + 1));
       }
       servers.get(leader).close();
-      String expected = IntStream.range(0, results.size()).mapToObj(i -> "c" + i).collect(Collectors.joining(","));
+      String expected =
+          IntStream.range(0, results.size())
+              .mapToObj(i -> "c" + i)
+              .collect(Collectors.joining(","));
       Stream.of("n1", "n2", "n3")
           .filter(name -> !name.equals(leader))
           .forEach(name -> assertThat(contents(servers.get(name))).isEqualTo(expected));
@@ -81,13 +85,18 @@ class ServerClusterTest {
               return super.apply(command);
             }
           };
-      RaftServer stalled = servers.start("n2", builder -> builder.stateMachine(slow).requestTimeout(Duration.ofSeconds(2)));
+      RaftServer stalled =
+          servers.start(
+              "n2", builder -> builder.stateMachine(slow).requestTimeout(Duration.ofSeconds(2)));
       eventually().ignoreExceptions().until(() -> contents(stalled).isEmpty());
-      assertThat(failure(stalled.submit("pay-1", bytes("pay")))).isInstanceOf(UnknownOutcomeException.class);
+      assertThat(failure(stalled.submit("pay-1", bytes("pay"))))
+          .isInstanceOf(UnknownOutcomeException.class);
       released.complete(true);
 
       assertThat(text(other.submit("pay-1", bytes("pay")))).isEqualTo("1");
-      eventually().ignoreExceptions().until(() -> text(stalled.submit("next", bytes("next"))).equals("2"));
+      eventually()
+          .ignoreExceptions()
+          .until(() -> text(stalled.submit("next", bytes("next"))).equals("2"));
       assertThat(slow.entries).containsExactly("pay", "next");
     }
   }
@@ -128,7 +137,8 @@ class ServerClusterTest {
       second.removeMember("n1").join();
       eventually().until(() -> servers.events.contains("n1 removed"));
       assertNotApplied(first.submit(bytes("b")), Reason.STOPPED, "was removed");
-      assertNotApplied(second.addVoter("n1", servers.address("n1")), Reason.INVALID_REQUEST, "was removed");
+      assertNotApplied(
+          second.addVoter("n1", servers.address("n1")), Reason.INVALID_REQUEST, "was removed");
       second.close();
 
       RaftServer restarted = servers.start("n2");
@@ -141,21 +151,30 @@ class ServerClusterTest {
     TestAuthority authority = new TestAuthority(Files.createDirectory(root.resolve("tls")));
     try (TestServers servers = new TestServers(root, 2)) {
       for (String name : List.of("n1", "n2")) {
-        TlsFiles files = authority.issue(CertificateIdentity.node("raft", name), Duration.ofHours(1));
-        servers.start(name, builder -> builder.tls(files.authority(), files.certificate(), files.key()));
+        TlsFiles files =
+            authority.issue(CertificateIdentity.node("raft", name), Duration.ofHours(1));
+        servers.start(
+            name, builder -> builder.tls(files.authority(), files.certificate(), files.key()));
       }
       RaftServer follower = servers.get(servers.followers().getFirst());
       assertThat(text(follower.submit(bytes("a")))).isEqualTo("1");
 
-      TlsFiles client = authority.issue(CertificateIdentity.client("raft", "tool"), Duration.ofHours(1));
+      TlsFiles client =
+          authority.issue(CertificateIdentity.client("raft", "tool"), Duration.ofHours(1));
       NetworkAddress leader = NetworkAddress.parse("leader", servers.address(servers.leader()));
       ServerProto.PeerRequest.Builder remove =
           ServerProto.PeerRequest.newBuilder()
-              .setAdmin(ServerProto.Admin.newBuilder().setKind(ServerProto.Admin.Kind.KIND_REMOVE).setName(follower.status().name()));
+              .setAdmin(
+                  ServerProto.Admin.newBuilder()
+                      .setKind(ServerProto.Admin.Kind.KIND_REMOVE)
+                      .setName(follower.status().name()));
       try (RequestChannel channel =
-          NettyRequestChannel.connect(leader.host(), leader.port(), "raft", new Security.Tls(TlsContext.load(client)))) {
+          NettyRequestChannel.connect(
+              leader.host(), leader.port(), "raft", new Security.Tls(TlsContext.load(client)))) {
         assertThat(send(channel, remove).getMessage()).contains("not a member");
-        assertThat(send(channel, propose(follower, LogCommand.encode(1, 7, new byte[0], bytes("b")))).getMessage())
+        assertThat(
+                send(channel, propose(follower, LogCommand.encode(1, 7, new byte[0], bytes("b"))))
+                    .getMessage())
             .contains("not the member");
       }
       assertThat(contents(follower)).isEqualTo("a");
@@ -168,8 +187,12 @@ class ServerClusterTest {
       RaftServer server = servers.start("n1");
       server.submit(bytes("a")).join();
       NetworkAddress address = NetworkAddress.parse("n1", servers.address("n1"));
-      try (RequestChannel channel = NettyRequestChannel.connect(address.host(), address.port(), "raft", Security.loopbackOnly())) {
-        for (byte[] command : List.of(new byte[0], new byte[] {LogCommand.APPLICATION}, LogCommand.encode(Roster.NONE))) {
+      try (RequestChannel channel =
+          NettyRequestChannel.connect(
+              address.host(), address.port(), "raft", Security.loopbackOnly())) {
+        for (byte[] command :
+            List.of(
+                new byte[0], new byte[] {LogCommand.APPLICATION}, LogCommand.encode(Roster.NONE))) {
           assertThat(send(channel, propose(server, command)).getMessage()).contains("malformed");
         }
       }
@@ -180,10 +203,15 @@ class ServerClusterTest {
   private static ServerProto.PeerRequest.Builder propose(RaftServer member, byte[] command) {
     return ServerProto.PeerRequest.newBuilder()
         .setPropose(
-            ServerProto.Propose.newBuilder().setOrigin(1).setTerm(member.status().term()).addCommands(ByteString.copyFrom(command)));
+            ServerProto.Propose.newBuilder()
+                .setOrigin(1)
+                .setTerm(member.status().term())
+                .addCommands(ByteString.copyFrom(command)));
   }
 
-  private static ServerProto.PeerResponse send(RequestChannel channel, ServerProto.PeerRequest.Builder request) {
-    return PeerClient.decode(channel.request(request.build().toByteArray(), Duration.ofSeconds(30)).join());
+  private static ServerProto.PeerResponse send(
+      RequestChannel channel, ServerProto.PeerRequest.Builder request) {
+    return PeerClient.decode(
+        channel.request(request.build().toByteArray(), Duration.ofSeconds(30)).join());
   }
 }

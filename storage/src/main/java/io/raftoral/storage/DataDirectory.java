@@ -47,14 +47,20 @@ public final class DataDirectory implements AutoCloseable {
   /** What a store's marker is called, after the store. */
   private static final String CREATED = ".created";
 
-  /** What may lie in a directory that has no identity yet: traces of a first start that was cut short, or of mkfs. */
+  /**
+   * What may lie in a directory that has no identity yet: traces of a first start that was cut
+   * short, or of mkfs.
+   */
   private static final Set<String> HARMLESS = Set.of(LOCK, IDENTITY_TEMPORARY, "lost+found");
 
   private final Path directory;
   private final Identity identity;
   private final DirectoryLock lock;
 
-  /** Tells the file of the lock from any other that may be put there, null where the file system cannot. */
+  /**
+   * Tells the file of the lock from any other that may be put there, null where the file system
+   * cannot.
+   */
   private final @Nullable Object key;
 
   private DataDirectory(Path directory, Identity identity, DirectoryLock lock) {
@@ -65,9 +71,11 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /**
-   * Takes a directory for a node. It is created if it does not exist, and marked with the node's identity if it is empty.
+   * Takes a directory for a node. It is created if it does not exist, and marked with the node's
+   * identity if it is empty.
    *
-   * @throws StorageException if the directory is in use, belongs to another node, is damaged or cannot be written to
+   * @throws StorageException if the directory is in use, belongs to another node, is damaged or
+   *     cannot be written to
    */
   public static DataDirectory open(Path directory, Identity identity) {
     try {
@@ -85,10 +93,12 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /**
-   * Fills an empty directory with a node's data that was made elsewhere, such as a backup. Until {@code filler} has
-   * returned no node opens the directory, whatever happens; what a filling that was cut short left behind is removed.
+   * Fills an empty directory with a node's data that was made elsewhere, such as a backup. Until
+   * {@code filler} has returned no node opens the directory, whatever happens; what a filling that
+   * was cut short left behind is removed.
    *
-   * @param filler puts the data where the directory that it is given wants them, and makes them durable
+   * @param filler puts the data where the directory that it is given wants them, and makes them
+   *     durable
    * @throws StorageException if the directory holds anything, is in use, or cannot be written to
    */
   public static void fill(Path directory, Identity identity, Consumer<DataDirectory> filler) {
@@ -101,7 +111,10 @@ public final class DataDirectory implements AutoCloseable {
         } else if (!strangers(directory).isEmpty()) {
           throw new StorageException(
               StorageException.Kind.FOREIGN,
-              "directory " + directory + " is not empty (it holds '" + strangers(directory).getFirst()
+              "directory "
+                  + directory
+                  + " is not empty (it holds '"
+                  + strangers(directory).getFirst()
                   + "'), and will not be overwritten; choose an empty or new directory, or empty it first");
         }
         Files.write(marker, new byte[0]);
@@ -120,7 +133,8 @@ public final class DataDirectory implements AutoCloseable {
   private static void clear(Path directory) throws IOException {
     try (Stream<Path> all = Files.walk(directory)) {
       Set<Path> kept = Set.of(directory, directory.resolve(LOCK), directory.resolve(FILLING));
-      for (Path each : all.sorted(Comparator.reverseOrder()).filter(path -> !kept.contains(path)).toList()) {
+      for (Path each :
+          all.sorted(Comparator.reverseOrder()).filter(path -> !kept.contains(path)).toList()) {
         Files.delete(each);
       }
     }
@@ -137,7 +151,10 @@ public final class DataDirectory implements AutoCloseable {
       if (!Files.isRegularFile(file)) {
         throw new StorageException(
             StorageException.Kind.FOREIGN,
-            directory + " is not the data directory of a node: there is no file " + file + "; check the path");
+            directory
+                + " is not the data directory of a node: there is no file "
+                + file
+                + "; check the path");
       }
       return Identity.read(file);
     } catch (IOException e) {
@@ -156,8 +173,8 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /**
-   * Whether its files are still there. Open files outlive their removal, so a node whose directory was cleared or replaced works on, and
-   * has lost everything when its process ends.
+   * Whether its files are still there. Open files outlive their removal, so a node whose directory
+   * was cleared or replaced works on, and has lost everything when its process ends.
    */
   public boolean isThere() {
     return isOwned(directory) && Objects.equals(key, key(directory.resolve(LOCK)));
@@ -177,8 +194,8 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /**
-   * A number for the node's present process: greater than that of each former one, also where the clock has gone back, and where the
-   * directory is new.
+   * A number for the node's present process: greater than that of each former one, also where the
+   * clock has gone back, and where the directory is new.
    *
    * @param nowMs the wall clock
    */
@@ -188,7 +205,13 @@ public final class DataDirectory implements AutoCloseable {
     try {
       long last = Files.exists(file) ? Long.parseLong(Files.readString(file).strip()) : 0;
       long next = Math.max(nowMs, last + 1);
-      Files.writeString(temporary, next + "\n", StandardOpenOption.CREATE, StandardOpenOption.TRUNCATE_EXISTING, StandardOpenOption.WRITE, StandardOpenOption.SYNC);
+      Files.writeString(
+          temporary,
+          next + "\n",
+          StandardOpenOption.CREATE,
+          StandardOpenOption.TRUNCATE_EXISTING,
+          StandardOpenOption.WRITE,
+          StandardOpenOption.SYNC);
       Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
       Directories.sync(directory);
       return next;
@@ -197,8 +220,10 @@ public final class DataDirectory implements AutoCloseable {
     } catch (NumberFormatException damaged) {
       throw new StorageException(
           StorageException.Kind.DAMAGED,
-          "file " + file + " is damaged: it must hold the node's last process generation; write a timestamp later than the node's last"
- + " start into it, in epoch milliseconds",
+          "file "
+              + file
+              + " is damaged: it must hold the node's last process generation; write a timestamp later than the node's last"
+              + " start into it, in epoch milliseconds",
           damaged);
     }
   }
@@ -232,7 +257,8 @@ public final class DataDirectory implements AutoCloseable {
   private static void create(Path directory) throws IOException {
     if (Files.exists(directory) && !Files.isDirectory(directory)) {
       throw new StorageException(
-          StorageException.Kind.IO, "data directory " + directory + " is a file; choose another path or remove it");
+          StorageException.Kind.IO,
+          "data directory " + directory + " is a file; choose another path or remove it");
     }
     boolean fresh = !Files.exists(directory);
     Files.createDirectories(directory);
@@ -247,7 +273,9 @@ public final class DataDirectory implements AutoCloseable {
     if (Files.exists(directory.resolve(FILLING))) {
       throw new StorageException(
           StorageException.Kind.DAMAGED,
-          "data directory " + directory + " holds an incomplete restore from a backup; restore it again");
+          "data directory "
+              + directory
+              + " holds an incomplete restore from a backup; restore it again");
     }
     Path file = directory.resolve(IDENTITY);
     if (Files.exists(file)) {
@@ -261,14 +289,21 @@ public final class DataDirectory implements AutoCloseable {
     if (names.contains(LOG) || names.contains(STATE)) {
       throw new StorageException(
           StorageException.Kind.DAMAGED,
-          "data directory " + directory + " holds a node's data but its file " + IDENTITY + " is missing, so the node that owns it"
- + " is unknown; restore the file from a backup or choose an empty directory");
+          "data directory "
+              + directory
+              + " holds a node's data but its file "
+              + IDENTITY
+              + " is missing, so the node that owns it"
+              + " is unknown; restore the file from a backup or choose an empty directory");
     }
     List<String> strangers = strangers(directory);
     if (!strangers.isEmpty()) {
       throw new StorageException(
           StorageException.Kind.FOREIGN,
-          "directory " + directory + " holds unrelated files (such as '" + strangers.getFirst()
+          "directory "
+              + directory
+              + " holds unrelated files (such as '"
+              + strangers.getFirst()
               + "'); choose an empty or new directory for the node's data");
     }
     identity.write(file);
@@ -292,53 +327,88 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /**
-   * A node opens its log before its state, so where a state was once, a log was too. Without it the node would not know
-   * what it has voted and acknowledged. (A state that is gone is no such loss: it is applied again from the log, or the
-   * driver refuses because the log does not reach back far enough.)
+   * A node opens its log before its state, so where a state was once, a log was too. Without it the
+   * node would not know what it has voted and acknowledged. (A state that is gone is no such loss:
+   * it is applied again from the log, or the driver refuses because the log does not reach back far
+   * enough.)
    */
   private static void requireLog(Path directory) {
     Path log = directory.resolve(LOG + CREATED);
     if (Files.exists(directory.resolve(STATE + CREATED)) && !Files.exists(log)) {
       throw new StorageException(
           StorageException.Kind.DAMAGED,
-          "data directory " + directory + " holds a node's state, but its Raft log is missing (there is no " + log
-              + "), including its votes and acknowledged entries; restore directory '" + LOG + "' and the files next to it, or"
+          "data directory "
+              + directory
+              + " holds a node's state, but its Raft log is missing (there is no "
+              + log
+              + "), including its votes and acknowledged entries; restore directory '"
+              + LOG
+              + "' and the files next to it, or"
               + " let the node rejoin its cluster with an empty data directory");
     }
   }
 
   private static void requireSame(Path directory, Identity there, Identity wanted) {
-    String owner = "data directory " + directory + " belongs to node '" + there.node() + "' of cluster '" + there.cluster() + "'";
+    String owner =
+        "data directory "
+            + directory
+            + " belongs to node '"
+            + there.node()
+            + "' of cluster '"
+            + there.cluster()
+            + "'";
     if (!there.cluster().equals(wanted.cluster()) || !there.node().equals(wanted.node())) {
       throw new StorageException(
           StorageException.Kind.FOREIGN,
-          owner + ", not to node '" + wanted.node() + "' of cluster '" + wanted.cluster()
+          owner
+              + ", not to node '"
+              + wanted.node()
+              + "' of cluster '"
+              + wanted.cluster()
               + "'; give this node a directory of its own");
     }
     if (!there.equals(wanted)) {
       throw new StorageException(
           StorageException.Kind.FOREIGN,
-          owner + ", which was bootstrapped with members " + there.initialMembers() + " and has node ID " + there.nodeId()
-              + "; now it was started with node ID " + wanted.nodeId() + " and members " + wanted.initialMembers()
+          owner
+              + ", which was bootstrapped with members "
+              + there.initialMembers()
+              + " and has node ID "
+              + there.nodeId()
+              + "; now it was started with node ID "
+              + wanted.nodeId()
+              + " and members "
+              + wanted.initialMembers()
               + ". Start it with the initial members, or use an empty directory for another cluster");
     }
   }
 
   private static StorageException translate(Path directory, IOException e) {
-    String reason = e instanceof FileSystemException f ? String.valueOf(f.getReason()) : String.valueOf(e.getMessage());
+    String reason =
+        e instanceof FileSystemException f
+            ? String.valueOf(f.getReason())
+            : String.valueOf(e.getMessage());
     String lower = reason.toLowerCase(Locale.ROOT);
-    if (e instanceof AccessDeniedException || lower.contains("read-only") || lower.contains("permission denied")) {
+    if (e instanceof AccessDeniedException
+        || lower.contains("read-only")
+        || lower.contains("permission denied")) {
       return readOnly(directory, e);
     }
     if (StorageException.isFull(lower)) {
       return new StorageException(
           StorageException.Kind.FULL,
-          "the disk of data directory " + directory + " is full; " + StorageException.Kind.FULL.remedy(), e);
+          "the disk of data directory "
+              + directory
+              + " is full; "
+              + StorageException.Kind.FULL.remedy(),
+          e);
     }
     if (e instanceof FileAlreadyExistsException || lower.contains("not a directory")) {
       return new StorageException(
           StorageException.Kind.IO,
-          "data directory " + directory + " cannot be created, because part of the path is a file; choose another path",
+          "data directory "
+              + directory
+              + " cannot be created, because part of the path is a file; choose another path",
           e);
     }
     return new StorageException(
@@ -347,7 +417,9 @@ public final class DataDirectory implements AutoCloseable {
 
   private static StorageException readOnly(Path directory, @Nullable IOException e) {
     String message =
-        "data directory " + directory + " cannot be written to by this user; check its owner, its permissions and how"
+        "data directory "
+            + directory
+            + " cannot be written to by this user; check its owner, its permissions and how"
             + " its file system is mounted";
     return e == null
         ? new StorageException(StorageException.Kind.READ_ONLY, message)

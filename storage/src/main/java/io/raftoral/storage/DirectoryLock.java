@@ -13,9 +13,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Keeps a second node out of a data directory.
  *
- * <p>The file lock keeps other processes out; the operating system lets go of it when the process dies, however it dies.
- * It does not keep this process out (POSIX locks belong to the process, and closing any descriptor of the file drops
- * them), so the directories that are open in this JVM are remembered as well.
+ * <p>The file lock keeps other processes out; the operating system lets go of it when the process
+ * dies, however it dies. It does not keep this process out (POSIX locks belong to the process, and
+ * closing any descriptor of the file drops them), so the directories that are open in this JVM are
+ * remembered as well.
  */
 final class DirectoryLock implements AutoCloseable {
   private static final Set<Path> OPEN_IN_THIS_PROCESS = ConcurrentHashMap.newKeySet();
@@ -38,7 +39,9 @@ final class DirectoryLock implements AutoCloseable {
     if (!OPEN_IN_THIS_PROCESS.add(real)) {
       throw new StorageException(
           StorageException.Kind.LOCKED,
-          "data directory " + directory + " is already open in this process; give every node a directory of its own,"
+          "data directory "
+              + directory
+              + " is already open in this process; give every node a directory of its own,"
               + " or close the node that uses it");
     }
     FileChannel channel = null;
@@ -49,7 +52,10 @@ final class DirectoryLock implements AutoCloseable {
       if (!locked) {
         throw new StorageException(
             StorageException.Kind.LOCKED,
-            "data directory " + directory + " is in use by another process, which holds a lock on " + lockFile
+            "data directory "
+                + directory
+                + " is in use by another process, which holds a lock on "
+                + lockFile
                 + "; stop that process or choose another directory");
       }
       return new DirectoryLock(real, channel);
@@ -78,7 +84,9 @@ final class DirectoryLock implements AutoCloseable {
       channel.close();
     } catch (IOException e) {
       throw new StorageException(
-          StorageException.Kind.IO, "cannot release the lock on data directory " + realDirectory + ": " + e, e);
+          StorageException.Kind.IO,
+          "cannot release the lock on data directory " + realDirectory + ": " + e,
+          e);
     } finally {
       OPEN_IN_THIS_PROCESS.remove(realDirectory);
     }

@@ -8,9 +8,9 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Which node a data directory belongs to. Written once, when the directory is first used, and never changed: a disk that is
- * mounted in the wrong place must not be taken for a node's memory of its votes. It is kept as lines that a person can read, the
- * last of which is a checksum of the others:
+ * Which node a data directory belongs to. Written once, when the directory is first used, and never
+ * changed: a disk that is mounted in the wrong place must not be taken for a node's memory of its
+ * votes. It is kept as lines that a person can read, the last of which is a checksum of the others:
  *
  * <pre>
  * raftoral-identity 1
@@ -27,22 +27,29 @@ import java.util.TreeMap;
  * @param cluster the cluster's name; not blank
  * @param node this node's name, as in {@code n1}; not blank
  * @param nodeId this node's number in Raft; positive
- * @param initialMembers names and numbers of the members with which the cluster was founded; contains this node unless
- *     it joined later
- * @param origin the backup that the cluster was restored from, empty if it was founded without one. Two clusters of one
- *     name that differ in it have different pasts
+ * @param initialMembers names and numbers of the members with which the cluster was founded;
+ *     contains this node unless it joined later
+ * @param origin the backup that the cluster was restored from, empty if it was founded without one.
+ *     Two clusters of one name that differ in it have different pasts
  */
 public record Identity(
-    String cluster, String node, long nodeId, SortedMap<String, Long> initialMembers, String origin) {
+    String cluster,
+    String node,
+    long nodeId,
+    SortedMap<String, Long> initialMembers,
+    String origin) {
 
-  /** The longest name, in characters: names travel in every handshake and stand in every log line. */
+  /**
+   * The longest name, in characters: names travel in every handshake and stand in every log line.
+   */
   public static final int MAX_NAME_LENGTH = 200;
 
   private static final String MAGIC = "raftoral-identity ";
   private static final int VERSION = 1;
 
   /** Of a cluster that was founded without a backup. */
-  public Identity(String cluster, String node, long nodeId, SortedMap<String, Long> initialMembers) {
+  public Identity(
+      String cluster, String node, long nodeId, SortedMap<String, Long> initialMembers) {
     this(cluster, node, nodeId, initialMembers, "");
   }
 
@@ -63,7 +70,12 @@ public record Identity(
     Long listed = members.get(node);
     if (listed != null && listed != nodeId) {
       throw new IllegalArgumentException(
-          "node '" + node + "' has ID " + nodeId + " but is listed among the members with ID " + listed);
+          "node '"
+              + node
+              + "' has ID "
+              + nodeId
+              + " but is listed among the members with ID "
+              + listed);
     }
     initialMembers = Collections.unmodifiableSortedMap(members);
   }
@@ -74,15 +86,23 @@ public record Identity(
   }
 
   private static void requireName(String what, String name) {
-    if (name.isBlank() || name.length() > MAX_NAME_LENGTH || name.chars().anyMatch(c -> c < ' ' || c == 0x7f)) {
+    if (name.isBlank()
+        || name.length() > MAX_NAME_LENGTH
+        || name.chars().anyMatch(c -> c < ' ' || c == 0x7f)) {
       throw new IllegalArgumentException(
-          what + " name '" + name + "' must have 1 to " + MAX_NAME_LENGTH + " printable characters");
+          what
+              + " name '"
+              + name
+              + "' must have 1 to "
+              + MAX_NAME_LENGTH
+              + " printable characters");
     }
   }
 
   private static void requirePositive(String name, long id) {
     if (id <= 0) {
-      throw new IllegalArgumentException("the ID of node '" + name + "' must be positive, not " + id);
+      throw new IllegalArgumentException(
+          "the ID of node '" + name + "' must be positive, not " + id);
     }
   }
 
@@ -97,7 +117,11 @@ public record Identity(
     if (version > VERSION) {
       throw new StorageException(
           StorageException.Kind.NEWER_FORMAT,
-          file + " has format version " + version + ", but this release supports versions up to " + VERSION
+          file
+              + " has format version "
+              + version
+              + ", but this release supports versions up to "
+              + VERSION
               + "; run the newer release that wrote the directory");
     }
     String body = ChecksummedText.body(text);
@@ -147,7 +171,8 @@ public record Identity(
     StringBuilder lines = new StringBuilder(MAGIC + VERSION + "\n");
     lines.append("cluster ").append(cluster).append('\n');
     lines.append("node ").append(nodeId).append(' ').append(node).append('\n');
-    initialMembers.forEach((name, id) -> lines.append("member ").append(id).append(' ').append(name).append('\n'));
+    initialMembers.forEach(
+        (name, id) -> lines.append("member ").append(id).append(' ').append(name).append('\n'));
     if (!origin.isEmpty()) {
       lines.append("origin ").append(origin).append('\n');
     }
@@ -157,7 +182,11 @@ public record Identity(
   private static StorageException damaged(Path file, String what) {
     return new StorageException(
         StorageException.Kind.DAMAGED,
-        "identity file " + file + " is damaged: " + what + "; restore the file from a backup, or remove the whole data"
+        "identity file "
+            + file
+            + " is damaged: "
+            + what
+            + "; restore the file from a backup, or remove the whole data"
             + " directory and let the node rejoin its cluster as a new member");
   }
 }

@@ -5,8 +5,8 @@ import java.nio.file.AccessDeniedException;
 import java.util.Locale;
 
 /**
- * A directory or a store in it cannot be used, or can no longer be relied upon. The message names the file or directory
- * and says what to do about it.
+ * A directory or a store in it cannot be used, or can no longer be relied upon. The message names
+ * the file or directory and says what to do about it.
  */
 public final class StorageException extends RuntimeException {
   private static final long serialVersionUID = 1L;
@@ -37,7 +37,7 @@ public final class StorageException extends RuntimeException {
       return switch (this) {
         case FULL ->
             "remove or move other files, and start the node again: df -h shows free space, and df -i shows"
- + " free inodes";
+                + " free inodes";
         case LOCKED -> "stop the process that uses it";
         case READ_ONLY -> "check the owner, the permissions and how the file system is mounted";
         case DAMAGED ->
@@ -86,7 +86,9 @@ public final class StorageException extends RuntimeException {
   public static StorageException damaged(String store, String what) {
     return new StorageException(
         Kind.DAMAGED,
-        store + " is damaged: " + what
+        store
+            + " is damaged: "
+            + what
             + ". Restore the original file, or let the node rejoin its cluster with an empty data directory");
   }
 

@@ -202,10 +202,16 @@ public abstract class StateStoreContract {
         put(key, "");
       }
       List<String> seen = new ArrayList<>();
-      store.scan(bytes("a"), bytes("z"), (key, value) -> seen.add(new String(key, UTF_8)) && seen.size() < 2);
+      store.scan(
+          bytes("a"),
+          bytes("z"),
+          (key, value) -> seen.add(new String(key, UTF_8)) && seen.size() < 2);
       assertThat(seen).containsExactly("a", "b");
       seen.clear();
-      store.scanBackwards(bytes("a"), bytes("z"), (key, value) -> seen.add(new String(key, UTF_8)) && seen.size() < 2);
+      store.scanBackwards(
+          bytes("a"),
+          bytes("z"),
+          (key, value) -> seen.add(new String(key, UTF_8)) && seen.size() < 2);
       assertThat(seen).containsExactly("c", "b");
     }
 
@@ -296,7 +302,8 @@ public abstract class StateStoreContract {
       harness.abandon();
       assertThatThrownBy(() -> get("a"))
           .isInstanceOfSatisfying(
-              StorageException.class, e -> assertThat(e.kind()).isEqualTo(StorageException.Kind.CLOSED));
+              StorageException.class,
+              e -> assertThat(e.kind()).isEqualTo(StorageException.Kind.CLOSED));
       assertThatThrownBy(() -> put("b", "1")).isInstanceOf(StorageException.class);
       assertThatThrownBy(() -> scan("a", "z")).isInstanceOf(StorageException.class);
       assertThatThrownBy(store::flush).isInstanceOf(StorageException.class);
@@ -333,7 +340,8 @@ public abstract class StateStoreContract {
       if (step % 50 == 0) {
         String from = Integer.toString(random.nextInt(300), 36);
         assertThat(scan(from, "zz")).isEqualTo(List.copyOf(model.tailMap(from).keySet()));
-        assertThat(scanBackwards("", from)).isEqualTo(List.copyOf(model.headMap(from, false).descendingKeySet()));
+        assertThat(scanBackwards("", from))
+            .isEqualTo(List.copyOf(model.headMap(from, false).descendingKeySet()));
         assertThat(get(from)).isEqualTo(model.get(from));
       }
       if (step % 700 == 699) {
@@ -353,7 +361,9 @@ public abstract class StateStoreContract {
     private List<String> scan(StateStore.View view) {
       List<String> seen = new ArrayList<>();
       view.scan(
-          bytes("a"), bytes("z"), (key, value) -> seen.add(new String(key, UTF_8) + "=" + new String(value, UTF_8)));
+          bytes("a"),
+          bytes("z"),
+          (key, value) -> seen.add(new String(key, UTF_8) + "=" + new String(value, UTF_8)));
       return seen;
     }
 
@@ -474,10 +484,14 @@ public abstract class StateStoreContract {
     void keysMustAscendAndBelongToTheRange() {
       try (StateStore.Replacement replacement = begin()) {
         replacement.put(bytes("m5"), bytes("1"));
-        assertThatThrownBy(() -> replacement.put(bytes("m5"), bytes("2"))).hasMessageContaining("strictly ascending");
-        assertThatThrownBy(() -> replacement.put(bytes("m4"), bytes("2"))).hasMessageContaining("strictly ascending");
-        assertThatThrownBy(() -> replacement.put(bytes("n"), bytes("2"))).hasMessageContaining("outside");
-        assertThatThrownBy(() -> replacement.put(bytes("a"), bytes("2"))).hasMessageContaining("outside");
+        assertThatThrownBy(() -> replacement.put(bytes("m5"), bytes("2")))
+            .hasMessageContaining("strictly ascending");
+        assertThatThrownBy(() -> replacement.put(bytes("m4"), bytes("2")))
+            .hasMessageContaining("strictly ascending");
+        assertThatThrownBy(() -> replacement.put(bytes("n"), bytes("2")))
+            .hasMessageContaining("outside");
+        assertThatThrownBy(() -> replacement.put(bytes("a"), bytes("2")))
+            .hasMessageContaining("outside");
       }
     }
   }

@@ -26,15 +26,15 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * One end of a connection. Cuts what arrives into frames, tells a dead connection from a quiet one, and ends with a reason
- * that both sides get to know; after that nothing more is looked at. What the frames mean is up to the two kinds of ends. All
- * on the connection's event loop.
+ * One end of a connection. Cuts what arrives into frames, tells a dead connection from a quiet one,
+ * and ends with a reason that both sides get to know; after that nothing more is looked at. What
+ * the frames mean is up to the two kinds of ends. All on the connection's event loop.
  *
- * <p>Holds at most one frame that is not complete. Frames above {@link Frames#MAX_CONTROL_BYTES} count against a budget from the
- * moment their length is known.
+ * <p>Holds at most one frame that is not complete. Frames above {@link Frames#MAX_CONTROL_BYTES}
+ * count against a budget from the moment their length is known.
  *
- * <p>This is also where the network's thread is lent: what the frames ask of the driver's loop it does itself, once it has read
- * all that there is.
+ * <p>This is also where the network's thread is lent: what the frames ask of the driver's loop it
+ * does itself, once it has read all that there is.
  */
 abstract class Connection extends ByteToMessageDecoder {
   static final Logger LOG = QueuedLog.of(NettyTransport.class);
@@ -49,7 +49,8 @@ abstract class Connection extends ByteToMessageDecoder {
    * Why a connection ended.
    *
    * @param code what either side said, null if it just broke
-   * @param tls what was wrong if it failed because of TLS, null if a certificate or nothing of the kind
+   * @param tls what was wrong if it failed because of TLS, null if a certificate or nothing of the
+   *     kind
    * @param byOther true if the other side said it
    */
   record End(@Nullable CloseCode code, @Nullable TlsFailure tls, String reason, boolean byOther) {
@@ -81,8 +82,11 @@ abstract class Connection extends ByteToMessageDecoder {
   /** Nothing more is looked at. */
   private boolean deaf;
 
-  /** @param accepted whether the other side has connected */
-  Connection(Channel channel, boolean accepted, TransportLimits.Admission limits, TransportStats stats) {
+  /**
+   * @param accepted whether the other side has connected
+   */
+  Connection(
+      Channel channel, boolean accepted, TransportLimits.Admission limits, TransportStats stats) {
     this.channel = channel;
     this.accepted = accepted;
     this.limits = limits;
@@ -108,18 +112,23 @@ abstract class Connection extends ByteToMessageDecoder {
   /** The connection has gone; told once. */
   abstract void closed(End how);
 
-  // ------------------------------------------------------------------------------------------ from begin to end
+  // ------------------------------------------------------------------------------------------ from
+  // begin to end
 
   @Override
   public void channelActive(ChannelHandlerContext ctx) {
     lastHeardNs = System.nanoTime();
     lastCheckNs = lastHeardNs;
     int timeoutMs = limits.handshakeTimeoutMs();
-    String overdue = (accepted ? "no Hello within " : "no response to Hello within ") + timeoutMs + " ms";
+    String overdue =
+        (accepted ? "no Hello within " : "no response to Hello within ") + timeoutMs + " ms";
     timer =
         channel
             .eventLoop()
-            .schedule(() -> end(CloseCode.CLOSE_CODE_HANDSHAKE_TIMEOUT, overdue), timeoutMs, TimeUnit.MILLISECONDS);
+            .schedule(
+                () -> end(CloseCode.CLOSE_CODE_HANDSHAKE_TIMEOUT, overdue),
+                timeoutMs,
+                TimeUnit.MILLISECONDS);
     if (ctx.pipeline().get(SslHandler.class) == null) {
       open(null);
     }
@@ -149,12 +158,18 @@ abstract class Connection extends ByteToMessageDecoder {
     }
   }
 
-  /** The handshake is done: takes frames up to this size, header excluded, the large ones from this budget if there is one. */
+  /**
+   * The handshake is done: takes frames up to this size, header excluded, the large ones from this
+   * budget if there is one.
+   */
   final void established(int newMaxFrameBytes, @Nullable Semaphore newBudget) {
     allowFrames(newMaxFrameBytes, newBudget);
     cancelTimer();
     int intervalMs = limits.pingIntervalMs();
-    timer = channel.eventLoop().scheduleAtFixedRate(this::check, intervalMs, intervalMs, TimeUnit.MILLISECONDS);
+    timer =
+        channel
+            .eventLoop()
+            .scheduleAtFixedRate(this::check, intervalMs, intervalMs, TimeUnit.MILLISECONDS);
   }
 
   final void allowFrames(int newMaxFrameBytes, @Nullable Semaphore newBudget) {
@@ -162,11 +177,15 @@ abstract class Connection extends ByteToMessageDecoder {
     budget = newBudget;
   }
 
-  /** The connecting side pings, the other answers, and whichever has heard nothing for too long closes. */
+  /**
+   * The connecting side pings, the other answers, and whichever has heard nothing for too long
+   * closes.
+   */
   private void check() {
     long nowNs = System.nanoTime();
     if (nowNs - lastCheckNs > TimeUnit.MILLISECONDS.toNanos(2L * limits.pingIntervalMs())) {
-      // It is this process that was stopped: what the other side sent may well lie in the socket, unread.
+      // It is this process that was stopped: what the other side sent may well lie in the socket,
+      // unread.
       lastHeardNs = nowNs;
     }
     lastCheckNs = nowNs;
@@ -181,7 +200,8 @@ abstract class Connection extends ByteToMessageDecoder {
   final boolean isHeard() {
     return channel.isActive()
         && end == null
-        && System.nanoTime() - lastHeardNs < TimeUnit.MILLISECONDS.toNanos((long) PINGS_MISSED * limits.pingIntervalMs());
+        && System.nanoTime() - lastHeardNs
+            < TimeUnit.MILLISECONDS.toNanos((long) PINGS_MISSED * limits.pingIntervalMs());
   }
 
   private void cancelTimer() {
@@ -216,7 +236,10 @@ abstract class Connection extends ByteToMessageDecoder {
     end(new End(code, reason, false), code, told);
   }
 
-  /** Ends a connection of which one side speaks TLS, and the other does not; tells it something else than this one. */
+  /**
+   * Ends a connection of which one side speaks TLS, and the other does not; tells it something else
+   * than this one.
+   */
   final void endWithoutTls(String reason, String told) {
     // Peers and clients of every release take this code for one that lasts.
     CloseCode code = CloseCode.CLOSE_CODE_CERTIFICATE;
@@ -232,8 +255,18 @@ abstract class Connection extends ByteToMessageDecoder {
       return;
     }
     sendMagic();
-    channel.writeAndFlush(Frames.close(channel.alloc(), code, told)).addListener(ChannelFutureListener.CLOSE);
-    var unusedTimer = channel.eventLoop().schedule(() -> { var ignored = channel.close(); }, LINGER_MS, TimeUnit.MILLISECONDS);
+    channel
+        .writeAndFlush(Frames.close(channel.alloc(), code, told))
+        .addListener(ChannelFutureListener.CLOSE);
+    var unusedTimer =
+        channel
+            .eventLoop()
+            .schedule(
+                () -> {
+                  var ignored = channel.close();
+                },
+                LINGER_MS,
+                TimeUnit.MILLISECONDS);
   }
 
   /** Ends the connection at once: the process at its other end is gone. */
@@ -343,7 +376,10 @@ abstract class Connection extends ByteToMessageDecoder {
       throw ProtocolException.malformed(
           isHttp(length)
               ? "it speaks HTTP, so this is probably a console or application port: use the node's --listen port"
-              : "a frame of " + Integer.toUnsignedString(length) + " bytes, want 1 to " + maxFrameBytes);
+              : "a frame of "
+                  + Integer.toUnsignedString(length)
+                  + " bytes, want 1 to "
+                  + maxFrameBytes);
     }
     if (in.readableBytes() < Frames.PREFIX_BYTES + length) {
       reserve(length);
@@ -359,7 +395,8 @@ abstract class Connection extends ByteToMessageDecoder {
     }
     stats.frameReceived(Frames.PREFIX_BYTES + length);
     lastHeardNs = System.nanoTime();
-    // The slice lives as long as the bytes under it, which are given up only after the frame is done with.
+    // The slice lives as long as the bytes under it, which are given up only after the frame is
+    // done with.
     if (type == FrameType.FRAME_TYPE_CLOSE) {
       Close close = Frames.parse(Close.parser(), "a Close", content);
       var ignored = decide(new End(close.getCode(), close.getReason(), true));
@@ -380,7 +417,8 @@ abstract class Connection extends ByteToMessageDecoder {
     if (length > Frames.MAX_CONTROL_BYTES && reservedBytes == 0 && budget != null) {
       if (!budget.tryAcquire(length)) {
         throw new ProtocolException(
-            CloseCode.CLOSE_CODE_OVERLOADED, "no memory for a frame of " + length + " bytes at present; try again");
+            CloseCode.CLOSE_CODE_OVERLOADED,
+            "no memory for a frame of " + length + " bytes at present; try again");
       }
       reservedBytes = length;
     }
@@ -394,14 +432,16 @@ abstract class Connection extends ByteToMessageDecoder {
   }
 
   /**
-   * Lets go of what has come of a frame, and looks at nothing more: the connection is about to close. Else a client that
-   * opens connections faster than they close would be given a frame's worth of memory for each.
+   * Lets go of what has come of a frame, and looks at nothing more: the connection is about to
+   * close. Else a client that opens connections faster than they close would be given a frame's
+   * worth of memory for each.
    */
   final void giveUp() throws Exception {
     // Why it closes may not be known yet: TLS closes first, and then says so.
     deaf = true;
     internalBuffer().skipBytes(internalBuffer().readableBytes());
-    // Netty gives an empty buffer back when it has read, be it nothing; this puts itself off while decode() runs.
+    // Netty gives an empty buffer back when it has read, be it nothing; this puts itself off while
+    // decode() runs.
     super.channelRead(channel.pipeline().context(this), Unpooled.EMPTY_BUFFER);
   }
 

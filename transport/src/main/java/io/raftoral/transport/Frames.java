@@ -20,8 +20,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.zip.CRC32C;
 
 /**
- * Makes frames, which a {@link Connection} finds again, and reads what is in them; {@code transport.proto} gives their layout.
- * Requests and answers are written by hand, so that a body is copied once each way.
+ * Makes frames, which a {@link Connection} finds again, and reads what is in them; {@code
+ * transport.proto} gives their layout. Requests and answers are written by hand, so that a body is
+ * copied once each way.
  */
 final class Frames {
   /** Length and check sum. */
@@ -67,9 +68,9 @@ final class Frames {
   }
 
   /**
-   * A parser of a received body, valid until the next call on this thread. Protobuf parses arrays alone; given a direct
-   * buffer it would make an array of its own each time, as garbage, so one array is used again and again. What is read
-   * from it is copied out and does not share it.
+   * A parser of a received body, valid until the next call on this thread. Protobuf parses arrays
+   * alone; given a direct buffer it would make an array of its own each time, as garbage, so one
+   * array is used again and again. What is read from it is copied out and does not share it.
    */
   static CodedInputStream input(ByteBuf body) {
     int length = body.readableBytes();
@@ -110,7 +111,8 @@ final class Frames {
       frame.writeInt(1 + bodyBytes);
       frame.writeInt(0);
       frame.writeByte(type.getNumber());
-      CodedOutputStream out = CodedOutputStream.newInstance(frame.nioBuffer(HEADER_BYTES, bodyBytes));
+      CodedOutputStream out =
+          CodedOutputStream.newInstance(frame.nioBuffer(HEADER_BYTES, bodyBytes));
       body.write(out);
       out.flush();
       out.checkNoSpaceLeft();
@@ -129,11 +131,13 @@ final class Frames {
   }
 
   /**
-   * The first part of a frame whose body ends with {@code payload}, which the caller writes after it, uncopied.
+   * The first part of a frame whose body ends with {@code payload}, which the caller writes after
+   * it, uncopied.
    *
    * @param head everything of the body before the payload's bytes
    */
-  static ByteBuf head(ByteBufAllocator alloc, FrameType type, int headBytes, Body head, ByteBuf payload) {
+  static ByteBuf head(
+      ByteBufAllocator alloc, FrameType type, int headBytes, Body head, ByteBuf payload) {
     ByteBuf frame = of(alloc, type, headBytes, head);
     CRC32C crc = new CRC32C();
     crc.update(frame.nioBuffer(PREFIX_BYTES, 1 + headBytes));
@@ -144,8 +148,12 @@ final class Frames {
   }
 
   static ByteBuf close(ByteBufAllocator alloc, CloseCode code, String reason) {
-    String text = reason.length() > MAX_REASON_CHARS ? reason.substring(0, MAX_REASON_CHARS) : reason;
-    return of(alloc, FrameType.FRAME_TYPE_CLOSE, Close.newBuilder().setCode(code).setReason(text).build());
+    String text =
+        reason.length() > MAX_REASON_CHARS ? reason.substring(0, MAX_REASON_CHARS) : reason;
+    return of(
+        alloc,
+        FrameType.FRAME_TYPE_CLOSE,
+        Close.newBuilder().setCode(code).setReason(text).build());
   }
 
   static int crcOf(ByteBuf bytes) {
@@ -187,7 +195,9 @@ final class Frames {
   }
 
   static ByteBuf reply(ByteBufAllocator alloc, long id, byte[] body) {
-    int bytes = CodedOutputStream.computeUInt64Size(1, id) + CodedOutputStream.computeByteArraySize(2, body);
+    int bytes =
+        CodedOutputStream.computeUInt64Size(1, id)
+            + CodedOutputStream.computeByteArraySize(2, body);
     return of(
         alloc,
         FrameType.FRAME_TYPE_REPLY,
@@ -223,7 +233,8 @@ final class Frames {
       throw ProtocolException.malformed("a request that is not valid protobuf");
     }
     if (id <= 0 || timeoutMs < 0) {
-      throw ProtocolException.malformed("a request with id " + id + " and a timeout of " + timeoutMs + " ms");
+      throw ProtocolException.malformed(
+          "a request with id " + id + " and a timeout of " + timeoutMs + " ms");
     }
     return new Request(id, timeoutMs, body);
   }

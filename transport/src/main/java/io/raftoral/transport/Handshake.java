@@ -10,8 +10,8 @@ import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who may talk to whom: pure checks of what the two sides say about themselves. A check that fails throws, and the
- * reason of the exception is what both sides log.
+ * Who may talk to whom: pure checks of what the two sides say about themselves. A check that fails
+ * throws, and the reason of the exception is what both sides log.
  */
 final class Handshake {
   /** The protocol versions that this code speaks. */
@@ -27,7 +27,11 @@ final class Handshake {
   private Handshake() {}
 
   static Hello peerHello(
-      TransportConfig self, int listenPort, SortedMap<Long, PeerAddress> peers, long target, String targetName) {
+      TransportConfig self,
+      int listenPort,
+      SortedMap<Long, PeerAddress> peers,
+      long target,
+      String targetName) {
     Hello.Builder hello =
         Hello.newBuilder()
             .setMinVersion(MIN_VERSION)
@@ -47,7 +51,11 @@ final class Handshake {
     peers.forEach(
         (id, peer) ->
             hello.addMembers(
-                Member.newBuilder().setId(id).setName(peer.name()).setHost(peer.host()).setPort(peer.port())));
+                Member.newBuilder()
+                    .setId(id)
+                    .setName(peer.name())
+                    .setHost(peer.host())
+                    .setPort(peer.port())));
     return hello.build();
   }
 
@@ -80,8 +88,16 @@ final class Handshake {
     if (hello.getMinVersion() > MAX_VERSION || hello.getMaxVersion() < MIN_VERSION) {
       throw new ProtocolException(
           CloseCode.CLOSE_CODE_VERSION,
-          "speaks protocol versions " + hello.getMinVersion() + " to " + hello.getMaxVersion() + "; "
-              + self.node() + " speaks " + MIN_VERSION + " to " + MAX_VERSION);
+          "speaks protocol versions "
+              + hello.getMinVersion()
+              + " to "
+              + hello.getMaxVersion()
+              + "; "
+              + self.node()
+              + " speaks "
+              + MIN_VERSION
+              + " to "
+              + MAX_VERSION);
     }
     checkName(hello.getNodeName());
     checkName(hello.getCluster());
@@ -97,33 +113,51 @@ final class Handshake {
         checkName(hello.getOrigin());
         checkOrigin(hello.getNodeName(), hello.getOrigin(), self);
       }
-      case ROLE_UNSPECIFIED, UNRECOGNIZED -> throw ProtocolException.malformed("a Hello of unknown role");
+      case ROLE_UNSPECIFIED, UNRECOGNIZED ->
+          throw ProtocolException.malformed("a Hello of unknown role");
     }
   }
 
-  private static void checkPeer(Hello hello, TransportConfig self, SortedMap<Long, PeerAddress> peers)
+  private static void checkPeer(
+      Hello hello, TransportConfig self, SortedMap<Long, PeerAddress> peers)
       throws ProtocolException {
     String sender = hello.getNodeName() + " (id " + hello.getNodeId() + ")";
     if (hello.getNodeId() == self.nodeId()) {
       if (hello.getIncarnation() == self.incarnation() && hello.getNodeName().equals(self.node())) {
         throw new ProtocolException(
-            CloseCode.CLOSE_CODE_SELF, "node " + sender + " connected to itself: a peer's address leads back to it");
+            CloseCode.CLOSE_CODE_SELF,
+            "node " + sender + " connected to itself: a peer's address leads back to it");
       }
       throw new ProtocolException(
-          CloseCode.CLOSE_CODE_DUPLICATE_NODE, "another node claims to be " + sender + ", which is this node's id");
+          CloseCode.CLOSE_CODE_DUPLICATE_NODE,
+          "another node claims to be " + sender + ", which is this node's id");
     }
     PeerAddress known = peers.get(hello.getNodeId());
     if (known == null) {
       throw new ProtocolException(
           CloseCode.CLOSE_CODE_UNKNOWN_NODE,
-          "node " + sender + " is not a member of cluster '" + self.cluster() + "' according to " + self.node());
+          "node "
+              + sender
+              + " is not a member of cluster '"
+              + self.cluster()
+              + "' according to "
+              + self.node());
     }
     checkMember(hello.getNodeId(), hello.getNodeName(), self, peers);
     if (hello.getTargetId() != self.nodeId() || !hello.getTargetName().equals(self.node())) {
       throw new ProtocolException(
           CloseCode.CLOSE_CODE_WRONG_NODE,
-          "node " + sender + " wants " + hello.getTargetName() + " (id " + hello.getTargetId() + ") but this is "
-              + self.node() + " (id " + self.nodeId() + ")");
+          "node "
+              + sender
+              + " wants "
+              + hello.getTargetName()
+              + " (id "
+              + hello.getTargetId()
+              + ") but this is "
+              + self.node()
+              + " (id "
+              + self.nodeId()
+              + ")");
     }
     if (hello.getMembersCount() > MAX_MEMBERS) {
       throw ProtocolException.malformed("a Hello with " + hello.getMembersCount() + " members");
@@ -134,7 +168,8 @@ final class Handshake {
   }
 
   /** A name that both sides know has the same id for both, and an id the same name. */
-  private static void checkMember(long id, String name, TransportConfig self, SortedMap<Long, PeerAddress> peers)
+  private static void checkMember(
+      long id, String name, TransportConfig self, SortedMap<Long, PeerAddress> peers)
       throws ProtocolException {
     checkName(name);
     PeerAddress known = peers.get(id);
@@ -142,14 +177,28 @@ final class Handshake {
     if (!here.isEmpty() && !here.equals(name)) {
       throw new ProtocolException(
           CloseCode.CLOSE_CODE_WRONG_NODE,
-          "id " + id + " is '" + name + "' there and '" + here + "' on " + self.node()
+          "id "
+              + id
+              + " is '"
+              + name
+              + "' there and '"
+              + here
+              + "' on "
+              + self.node()
               + ": the nodes were started with different member lists");
     }
     for (var peer : peers.entrySet()) {
       if (peer.getValue().name().equals(name) && peer.getKey() != id) {
         throw new ProtocolException(
             CloseCode.CLOSE_CODE_WRONG_NODE,
-            "'" + name + "' has id " + id + " there and " + peer.getKey() + " on " + self.node()
+            "'"
+                + name
+                + "' has id "
+                + id
+                + " there and "
+                + peer.getKey()
+                + " on "
+                + self.node()
                 + ": the nodes were started with different member lists");
       }
     }
@@ -170,7 +219,10 @@ final class Handshake {
     if (!wanted) {
       throw new ProtocolException(
           CloseCode.CLOSE_CODE_CERTIFICATE,
-          "the certificate belongs to " + identity + ", want " + (name.isEmpty() ? "a node" : "node " + name)
+          "the certificate belongs to "
+              + identity
+              + ", want "
+              + (name.isEmpty() ? "a node" : "node " + name)
               + (cluster.isEmpty() ? "" : " of cluster '" + cluster + "'"));
     }
   }
@@ -182,22 +234,34 @@ final class Handshake {
     boolean fits =
         identity.cluster().equals(self.cluster())
             && (!peer
-                || identity.role() == CertificateIdentity.Role.NODE && identity.name().equals(hello.getNodeName()));
+                || identity.role() == CertificateIdentity.Role.NODE
+                    && identity.name().equals(hello.getNodeName()));
     if (!fits) {
       throw new ProtocolException(
           CloseCode.CLOSE_CODE_CERTIFICATE,
-          "the certificate belongs to " + identity + " and does not authorize connecting as "
-              + (peer ? "node " + hello.getNodeName() : "a client") + " of cluster '" + self.cluster() + "'");
+          "the certificate belongs to "
+              + identity
+              + " and does not authorize connecting as "
+              + (peer ? "node " + hello.getNodeName() : "a client")
+              + " of cluster '"
+              + self.cluster()
+              + "'");
     }
   }
 
   /** Checks that a node says of itself what its certificate says. */
-  static void checkWelcomeCertificate(CertificateIdentity identity, Welcome welcome) throws ProtocolException {
+  static void checkWelcomeCertificate(CertificateIdentity identity, Welcome welcome)
+      throws ProtocolException {
     if (!identity.equals(knownAs(welcome))) {
       throw new ProtocolException(
           CloseCode.CLOSE_CODE_CERTIFICATE,
-          "the certificate belongs to " + identity + ", but " + welcome.getNodeName() + " of cluster '"
-              + welcome.getCluster() + "' answered");
+          "the certificate belongs to "
+              + identity
+              + ", but "
+              + welcome.getNodeName()
+              + " of cluster '"
+              + welcome.getCluster()
+              + "' answered");
     }
   }
 
@@ -211,14 +275,22 @@ final class Handshake {
   }
 
   /** Checks who answered: the connecting side, when it wants a certain peer. */
-  static void checkPeerWelcome(Welcome welcome, TransportConfig self, long target, String targetName)
+  static void checkPeerWelcome(
+      Welcome welcome, TransportConfig self, long target, String targetName)
       throws ProtocolException {
     checkVersion(welcome);
     checkCluster(welcome.getCluster(), self.cluster());
     if (welcome.getNodeId() != target || !welcome.getNodeName().equals(targetName)) {
       throw new ProtocolException(
           CloseCode.CLOSE_CODE_WRONG_NODE,
-          "wanted " + targetName + " (id " + target + ") but " + welcome.getNodeName() + " (id " + welcome.getNodeId()
+          "wanted "
+              + targetName
+              + " (id "
+              + target
+              + ") but "
+              + welcome.getNodeName()
+              + " (id "
+              + welcome.getNodeId()
               + ") answered");
     }
     checkOrigin(welcome.getNodeName(), welcome.getOrigin(), self);
@@ -235,32 +307,45 @@ final class Handshake {
   private static void checkVersion(Welcome welcome) throws ProtocolException {
     if (welcome.getVersion() < MIN_VERSION || welcome.getVersion() > MAX_VERSION) {
       throw new ProtocolException(
-          CloseCode.CLOSE_CODE_VERSION, welcome.getNodeName() + " chose protocol version " + welcome.getVersion());
+          CloseCode.CLOSE_CODE_VERSION,
+          welcome.getNodeName() + " chose protocol version " + welcome.getVersion());
     }
   }
 
   private static void checkCluster(String theirs, String ours) throws ProtocolException {
     if (!theirs.equals(ours)) {
       throw new ProtocolException(
-          CloseCode.CLOSE_CODE_WRONG_CLUSTER, "belongs to cluster '" + theirs + "', want '" + ours + "'");
+          CloseCode.CLOSE_CODE_WRONG_CLUSTER,
+          "belongs to cluster '" + theirs + "', want '" + ours + "'");
     }
   }
 
   /**
-   * Nodes with different pasts must not meet: one that was forgotten when the others were restored, or that comes back
-   * after it, holds a log that contradicts theirs.
+   * Nodes with different pasts must not meet: one that was forgotten when the others were restored,
+   * or that comes back after it, holds a log that contradicts theirs.
    */
-  private static void checkOrigin(String node, String theirs, TransportConfig self) throws ProtocolException {
+  private static void checkOrigin(String node, String theirs, TransportConfig self)
+      throws ProtocolException {
     if (!theirs.equals(self.origin())) {
       throw new ProtocolException(
           CloseCode.CLOSE_CODE_WRONG_CLUSTER,
-          node + " of cluster '" + self.cluster() + "' " + past(theirs) + ", but " + self.node() + " " + past(self.origin())
+          node
+              + " of cluster '"
+              + self.cluster()
+              + "' "
+              + past(theirs)
+              + ", but "
+              + self.node()
+              + " "
+              + past(self.origin())
               + ": restore the same backup on all nodes before the first one starts");
     }
   }
 
   private static String past(String origin) {
-    return origin.isEmpty() ? "was not restored from a backup" : "was restored from backup " + origin;
+    return origin.isEmpty()
+        ? "was not restored from a backup"
+        : "was restored from backup " + origin;
   }
 
   private static void checkName(String name) throws ProtocolException {

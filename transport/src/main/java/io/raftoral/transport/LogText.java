@@ -16,8 +16,8 @@ import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Words for logs and exceptions: failures by what an operator can act upon, instead of what a library calls them, and what
- * others have said.
+ * Words for logs and exceptions: failures by what an operator can act upon, instead of what a
+ * library calls them, and what others have said.
  */
 final class LogText {
   private static final int MAX_CHARS = 500;
@@ -39,7 +39,9 @@ final class LogText {
   }
 
   static String address(@Nullable SocketAddress address) {
-    return address instanceof InetSocketAddress inet ? NetUtil.toSocketAddressString(inet) : String.valueOf(address);
+    return address instanceof InetSocketAddress inet
+        ? NetUtil.toSocketAddressString(inet)
+        : String.valueOf(address);
   }
 
   /** Whether it is neither the network's fault nor the other side's. */
@@ -86,7 +88,9 @@ final class LogText {
       return printable(tlsReason(cause));
     }
     String message = cause.getMessage();
-    return cause instanceof IOException && message != null ? printable(message) : printable(cause.toString());
+    return cause instanceof IOException && message != null
+        ? printable(message)
+        : printable(cause.toString());
   }
 
   private static String tlsReason(Throwable failure) {
@@ -104,8 +108,10 @@ final class LogText {
   private static @Nullable String known(Throwable failure) {
     return switch (failure) {
       case CertificateExpiredException e -> "its certificate has expired (" + e.getMessage() + ")";
-      case CertificateNotYetValidException e -> "its certificate is not valid yet (" + e.getMessage() + ")";
-      case CertPathBuilderException ignored -> "its certificate is not signed by a trusted certificate authority";
+      case CertificateNotYetValidException e ->
+          "its certificate is not valid yet (" + e.getMessage() + ")";
+      case CertPathBuilderException ignored ->
+          "its certificate is not signed by a trusted certificate authority";
       case CertPathValidatorException e when e.getCause() == null ->
           "its certificate cannot be trusted: " + e.getMessage();
       default -> byMessage(String.valueOf(failure.getMessage()).toLowerCase(Locale.ROOT));
@@ -113,7 +119,8 @@ final class LogText {
   }
 
   /**
-   * What is known by its text only: alerts of the other side (RFC 8446, 6.2), and what has no exception of its own.
+   * What is known by its text only: alerts of the other side (RFC 8446, 6.2), and what has no
+   * exception of its own.
    */
   private static @Nullable String byMessage(String message) {
     int alertAt = message.indexOf(ALERT);
@@ -122,19 +129,24 @@ final class LogText {
       return switch (alert) {
         case "certificate_unknown", "unknown_ca", "certificate_expired", "bad_certificate" ->
             "the other side does not accept our certificate: it has expired, or is not signed by a certificate authority"
- + " that it trusts (" + alert + ")";
-        case "certificate_required" -> "the other side requires a client certificate (" + alert + ")";
+                + " that it trusts ("
+                + alert
+                + ")";
+        case "certificate_required" ->
+            "the other side requires a client certificate (" + alert + ")";
         case "protocol_version" -> "the other side does not speak TLS 1.3";
         default -> "the other side ended the TLS handshake: " + alert;
       };
     }
-    if (message.contains("empty client certificate chain") || message.contains("empty server certificate chain")) {
+    if (message.contains("empty client certificate chain")
+        || message.contains("empty server certificate chain")) {
       return "it presented no certificate";
     }
     if (message.contains("not an ssl/tls record")) {
       return "it does not speak TLS: is it a node without certificates, or another service?";
     }
-    if (message.contains("supported protocol versions") || message.contains("client requested protocol")) {
+    if (message.contains("supported protocol versions")
+        || message.contains("client requested protocol")) {
       return "it does not speak TLS 1.3";
     }
     return null;

@@ -19,12 +19,14 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How the core's messages travel: many of them, of any groups, in one {@code MessageBatch}, and one that is too large for a
- * frame in several, as a {@code Fragment} each. Written by hand like the messages themselves, so that a payload goes from the entry into
- * the frame, and from the frame into the entry, in one copy.
+ * How the core's messages travel: many of them, of any groups, in one {@code MessageBatch}, and one
+ * that is too large for a frame in several, as a {@code Fragment} each. Written by hand like the
+ * messages themselves, so that a payload goes from the entry into the frame, and from the frame
+ * into the entry, in one copy.
  *
- * <p>An instance reads what one peer sends. It puts at most one message a lane together, in a buffer that grows with what has
- * arrived, not with what was announced: a liar has to send every byte that it wants us to hold.
+ * <p>An instance reads what one peer sends. It puts at most one message a lane together, in a
+ * buffer that grows with what has arrived, not with what was announced: a liar has to send every
+ * byte that it wants us to hold.
  */
 final class MessageFrames {
   private static final int ENVELOPES = 1;
@@ -74,7 +76,8 @@ final class MessageFrames {
     return Frames.of(alloc, FrameType.FRAME_TYPE_MESSAGES, bytes, out -> write(batch, out));
   }
 
-  private static void write(List<SendQueues.Queued> batch, CodedOutputStream out) throws IOException {
+  private static void write(List<SendQueues.Queued> batch, CodedOutputStream out)
+      throws IOException {
     for (SendQueues.Queued queued : batch) {
       out.writeTag(ENVELOPES, WireFormat.WIRETYPE_LENGTH_DELIMITED);
       out.writeUInt32NoTag(contentBytes(queued));
@@ -112,7 +115,8 @@ final class MessageFrames {
     }
   }
 
-  private void readEnvelope(CodedInputStream in) throws IOException, DecodeException, ProtocolException {
+  private void readEnvelope(CodedInputStream in)
+      throws IOException, DecodeException, ProtocolException {
     int envelopeEnd = in.pushLimit(in.readRawVarint32());
     long group = 0;
     @Nullable Message message = null;
@@ -130,7 +134,8 @@ final class MessageFrames {
     }
     in.popLimit(envelopeEnd);
     if (group <= 0 || message == null) {
-      throw ProtocolException.malformed("a batch with a message of group " + group + " that has no content");
+      throw ProtocolException.malformed(
+          "a batch with a message of group " + group + " that has no content");
     }
     consumer.accept(group, message);
   }
@@ -141,7 +146,8 @@ final class MessageFrames {
     }
   }
 
-  // ---------------------------------------------------------------------------------------------- fragments
+  // ----------------------------------------------------------------------------------------------
+  // fragments
 
   /** A message too large for one frame, on its way out. */
   static final class Large {
@@ -163,7 +169,10 @@ final class MessageFrames {
       return !encoded.isReadable();
     }
 
-    /** Writes the next fragment, in a frame of at most {@code maxFrameBytes}, and returns the frame's size. */
+    /**
+     * Writes the next fragment, in a frame of at most {@code maxFrameBytes}, and returns the
+     * frame's size.
+     */
     int write(Channel channel, int maxFrameBytes) {
       int offset = encoded.readerIndex();
       int length = Math.min(encoded.readableBytes(), maxFrameBytes - FRAGMENT_HEAD_BYTES);
@@ -220,7 +229,9 @@ final class MessageFrames {
     void append(Fragment fragment) {
       int length = fragment.getData().size();
       if (filled + length > bytes.length) {
-        bytes = Arrays.copyOf(bytes, (int) Math.min(total, Math.max(2L * bytes.length, (long) filled + length)));
+        bytes =
+            Arrays.copyOf(
+                bytes, (int) Math.min(total, Math.max(2L * bytes.length, (long) filled + length)));
       }
       fragment.getData().copyTo(bytes, filled);
       filled += length;
@@ -235,7 +246,10 @@ final class MessageFrames {
     long total = fragment.getTotal();
     if (total < 1 || total > maxMessageBytes) {
       throw ProtocolException.malformed(
-          "a fragment of a message of " + Long.toUnsignedString(total) + " bytes, want at most " + maxMessageBytes);
+          "a fragment of a message of "
+              + Long.toUnsignedString(total)
+              + " bytes, want at most "
+              + maxMessageBytes);
     }
     Partial partial = lanes[lane];
     if (partial == null) {
@@ -249,9 +263,19 @@ final class MessageFrames {
         || fragment.getData().isEmpty()
         || fragment.getData().size() > partial.total - partial.filled) {
       throw ProtocolException.malformed(
-          "a fragment at " + Long.toUnsignedString(fragment.getOffset()) + " of " + total + " bytes of group "
-              + fragment.getGroup() + " where " + partial.filled + " of " + partial.total + " of group "
-              + partial.group + " belongs");
+          "a fragment at "
+              + Long.toUnsignedString(fragment.getOffset())
+              + " of "
+              + total
+              + " bytes of group "
+              + fragment.getGroup()
+              + " where "
+              + partial.filled
+              + " of "
+              + partial.total
+              + " of group "
+              + partial.group
+              + " belongs");
     }
     partial.append(fragment);
     if (partial.filled == partial.total) {

@@ -150,7 +150,7 @@ public final class NettyRequestChannel extends DialedLink implements RequestChan
               + ":"
               + port
               + " would receive plaintext requests over the network; configure TLS,"
- + " or allow plaintext explicitly (insecure)");
+              + " or allow plaintext explicitly (insecure)");
     }
     if (port < 1 || port > 65535) {
       throw new TransportException(

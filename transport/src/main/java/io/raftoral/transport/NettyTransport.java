@@ -28,9 +28,9 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * The {@link Transport} of production: TCP by Netty. One connection a direction and peer carries all groups; clients
- * use the same port. All methods may be called on any thread; none blocks but {@link #start}, {@link #close} and
- * {@link #kill}.
+ * The {@link Transport} of production: TCP by Netty. One connection a direction and peer carries
+ * all groups; clients use the same port. All methods may be called on any thread; none blocks but
+ * {@link #start}, {@link #close} and {@link #kill}.
  *
  * <p>{@code docs/transport.md} describes the protocol.
  */
@@ -69,12 +69,13 @@ public final class NettyTransport implements Transport, AutoCloseable {
    *
    * @param receiver told what arrives, on I/O threads
    * @param requests serves the requests of clients and of other nodes, on I/O threads
-   * @throws TransportException if the address is in use or cannot be bound, or plaintext would leave the machine
-   *     unasked
+   * @throws TransportException if the address is in use or cannot be bound, or plaintext would
+   *     leave the machine unasked
    */
   public synchronized void start(Receiver receiver, RequestHandler requests) {
     if (running != null || ended) {
-      throw new TransportException(TransportException.Kind.CLOSED, "the transport has already been started");
+      throw new TransportException(
+          TransportException.Kind.CLOSED, "the transport has already been started");
     }
     requireOwnCertificate();
     requireSecure(config.peers().values());
@@ -87,7 +88,9 @@ public final class NettyTransport implements Transport, AutoCloseable {
       running = node;
       if (config.security() instanceof Security.Tls tls) {
         Runnable look = tls.context()::refreshLater;
-        var ignored = loop.scheduleAtFixedRate(look, CERTIFICATE_CHECK_MS, CERTIFICATE_CHECK_MS, TimeUnit.MILLISECONDS);
+        var ignored =
+            loop.scheduleAtFixedRate(
+                look, CERTIFICATE_CHECK_MS, CERTIFICATE_CHECK_MS, TimeUnit.MILLISECONDS);
       }
       LOG.info(
           "{}: listening on {} {}",
@@ -107,7 +110,8 @@ public final class NettyTransport implements Transport, AutoCloseable {
       CertificateIdentity own = tls.context().identity();
       if (own != null && !own.equals(wanted)) {
         throw new TransportException(
-            TransportException.Kind.BAD_CERTIFICATE, "the certificate belongs to " + own + ", but this is " + wanted);
+            TransportException.Kind.BAD_CERTIFICATE,
+            "the certificate belongs to " + own + ", but this is " + wanted);
       }
     }
   }
@@ -116,21 +120,26 @@ public final class NettyTransport implements Transport, AutoCloseable {
     if (!(config.security() instanceof Security.Plaintext(boolean beyondLoopback))) {
       return;
     }
-    String remote = PeerAddressResolver.isLoopback(config.listenHost()) ? "" : config.listenHost() + ":" + config.listenPort();
+    String remote =
+        PeerAddressResolver.isLoopback(config.listenHost())
+            ? ""
+            : config.listenHost() + ":" + config.listenPort();
     for (PeerAddress peer : peers) {
       remote = PeerAddressResolver.isLoopback(peer.host()) ? remote : peer.toString();
     }
     if (beyondLoopback && !remote.isEmpty()) {
       LOG.warn(
           "{}: connections are neither encrypted nor authenticated (insecure): anyone who can reach {} can read and change"
- + " all data",
+              + " all data",
           config.node(),
           config.listenHost() + ":" + config.listenPort());
     } else if (!remote.isEmpty()) {
       throw new TransportException(
           TransportException.Kind.INSECURE,
-          "without TLS, " + remote + " would be contacted in plaintext over the network; configure certificates,"
- + " allow plaintext explicitly (insecure), or use loopback addresses");
+          "without TLS, "
+              + remote
+              + " would be contacted in plaintext over the network; configure certificates,"
+              + " allow plaintext explicitly (insecure), or use loopback addresses");
     }
   }
 
@@ -152,10 +161,12 @@ public final class NettyTransport implements Transport, AutoCloseable {
                   @Override
                   protected void initChannel(Channel channel) {
                     node.channels.add(channel);
-                    Pipelines.accepted(channel, config.security(), new InboundConnection(node, channel));
+                    Pipelines.accepted(
+                        channel, config.security(), new InboundConnection(node, channel));
                   }
                 });
-    ChannelFuture bound = bootstrap.bind(config.listenHost(), config.listenPort()).awaitUninterruptibly();
+    ChannelFuture bound =
+        bootstrap.bind(config.listenHost(), config.listenPort()).awaitUninterruptibly();
     if (!bound.isSuccess()) {
       throw cannotListen(bound.cause());
     }
@@ -167,10 +178,13 @@ public final class NettyTransport implements Transport, AutoCloseable {
   private TransportException cannotListen(Throwable cause) {
     String address = config.listenHost() + ":" + config.listenPort();
     if (cause instanceof BindException) {
-      boolean inUse = String.valueOf(cause.getMessage()).toLowerCase(Locale.ROOT).contains("in use");
+      boolean inUse =
+          String.valueOf(cause.getMessage()).toLowerCase(Locale.ROOT).contains("in use");
       return inUse
           ? new TransportException(
-              TransportException.Kind.ADDRESS_IN_USE, "port in use: " + address + "; is another node running?", cause)
+              TransportException.Kind.ADDRESS_IN_USE,
+              "port in use: " + address + "; is another node running?",
+              cause)
           : new TransportException(
               TransportException.Kind.BAD_ADDRESS,
               "cannot listen on " + address + ": " + LogText.reason(cause),
@@ -178,10 +192,14 @@ public final class NettyTransport implements Transport, AutoCloseable {
     }
     if (cause instanceof UnknownHostException || cause instanceof UnresolvedAddressException) {
       return new TransportException(
-          TransportException.Kind.BAD_ADDRESS, "cannot listen on " + address + ": no such host", cause);
+          TransportException.Kind.BAD_ADDRESS,
+          "cannot listen on " + address + ": no such host",
+          cause);
     }
     return new TransportException(
-        TransportException.Kind.IO, "cannot listen on " + address + ": " + LogText.reason(cause), cause);
+        TransportException.Kind.IO,
+        "cannot listen on " + address + ": " + LogText.reason(cause),
+        cause);
   }
 
   private NodeContext running() {
@@ -225,7 +243,8 @@ public final class NettyTransport implements Transport, AutoCloseable {
   }
 
   /**
-   * The channel by which this node asks another one; shared by all callers and closed with this transport.
+   * The channel by which this node asks another one; shared by all callers and closed with this
+   * transport.
    *
    * @throws TransportException if {@code id} is no member's
    */
@@ -234,8 +253,9 @@ public final class NettyTransport implements Transport, AutoCloseable {
   }
 
   /**
-   * The channel for the requests that keep the cluster working, such as lease renewals. It has its own connection, and the limits on
-   * clients and their requests do not apply to it. Shared by all callers and closed with this transport.
+   * The channel for the requests that keep the cluster working, such as lease renewals. It has its
+   * own connection, and the limits on clients and their requests do not apply to it. Shared by all
+   * callers and closed with this transport.
    *
    * @throws TransportException if {@code id} is no member's
    */
@@ -246,14 +266,16 @@ public final class NettyTransport implements Transport, AutoCloseable {
   private RequestChannel channel(NodeContext.Lane lane) {
     RequestChannel channel = running().requestChannel(lane);
     if (channel == null) {
-      throw new TransportException(TransportException.Kind.BAD_ADDRESS, "node " + lane.node() + " is not a member");
+      throw new TransportException(
+          TransportException.Kind.BAD_ADDRESS, "node " + lane.node() + " is not a member");
     }
     return channel;
   }
 
   /**
-   * From now on the {@linkplain #requestChannel channel} to a member is connected as soon as that is reached, and not when it is first
-   * used: whoever has to ask a new leader does not wait for a handshake.
+   * From now on the {@linkplain #requestChannel channel} to a member is connected as soon as that
+   * is reached, and not when it is first used: whoever has to ask a new leader does not wait for a
+   * handshake.
    */
   public void connectAhead() {
     NodeContext node = running();
@@ -272,7 +294,11 @@ public final class NettyTransport implements Transport, AutoCloseable {
         (id, address) -> {
           if (id != config.nodeId()) {
             PeerLink link = old.get(id);
-            links.put(id, link != null && link.address.equals(address) ? link : new PeerLink(node, id, address));
+            links.put(
+                id,
+                link != null && link.address.equals(address)
+                    ? link
+                    : new PeerLink(node, id, address));
           }
         });
     node.peers = Collections.unmodifiableSortedMap(new TreeMap<>(peers));
@@ -303,35 +329,44 @@ public final class NettyTransport implements Transport, AutoCloseable {
     return node == null ? null : node.links.get(id);
   }
 
-  /** What another node last said about itself; {@link NodeCondition#SILENT} if it is not connected or says nothing. */
+  /**
+   * What another node last said about itself; {@link NodeCondition#SILENT} if it is not connected
+   * or says nothing.
+   */
   public NodeCondition condition(long id) {
     PeerLink link = link(id);
     return link == null ? NodeCondition.SILENT : link.condition();
   }
 
   /**
-   * Where another node answers, if that is not where this one's configuration has it; null if the configuration is right, or nothing
-   * else is known.
+   * Where another node answers, if that is not where this one's configuration has it; null if the
+   * configuration is right, or nothing else is known.
    */
   public @Nullable String foundElsewhere(long id) {
     PeerLink link = link(id);
     return link == null ? null : link.resolver.correction();
   }
 
-  /** Processes that claimed lately to be a member that runs elsewhere, each with what to do about it. */
+  /**
+   * Processes that claimed lately to be a member that runs elsewhere, each with what to do about
+   * it.
+   */
   public List<String> impostors() {
     NodeContext node = running;
     return node == null ? List.of() : node.impostors();
   }
 
-  /** This node's wall clock, which the others compare with theirs. Called before the transport is started. */
+  /**
+   * This node's wall clock, which the others compare with theirs. Called before the transport is
+   * started.
+   */
   public void wallClock(LongSupplier clock) {
     wallClock = clock;
   }
 
   /**
-   * How far the wall clock of another node is ahead of this node's, in milliseconds; {@link #UNKNOWN_CLOCK} if it is not
-   * connected, or does not say: nodes of release 0.1.0 do not.
+   * How far the wall clock of another node is ahead of this node's, in milliseconds; {@link
+   * #UNKNOWN_CLOCK} if it is not connected, or does not say: nodes of release 0.1.0 do not.
    */
   public long clockAheadMs(long id) {
     PeerLink link = link(id);
@@ -345,18 +380,24 @@ public final class NettyTransport implements Transport, AutoCloseable {
   }
 
   /**
-   * Whether another node's process appears to have ended: its connections closed, its port refused a new one, and it has not been
-   * reached since. A firewall or proxy can give the same impression of a live process.
+   * Whether another node's process appears to have ended: its connections closed, its port refused
+   * a new one, and it has not been reached since. A firewall or proxy can give the same impression
+   * of a live process.
    */
   public boolean isGone(long id) {
     PeerLink link = link(id);
     return link != null && link.isGone() && !isConnected(id);
   }
 
-  /** How many members this node has no connection to. An unresponsive member counts only after the idle timeout. */
+  /**
+   * How many members this node has no connection to. An unresponsive member counts only after the
+   * idle timeout.
+   */
   public int disconnectedPeers() {
     NodeContext node = running;
-    return node == null ? 0 : (int) node.links.values().stream().filter(link -> !link.ready).count();
+    return node == null
+        ? 0
+        : (int) node.links.values().stream().filter(link -> !link.ready).count();
   }
 
   /** What this transport has counted since it was made. */
@@ -370,8 +411,8 @@ public final class NettyTransport implements Transport, AutoCloseable {
   }
 
   /**
-   * Says good-bye to the peers, sends what is encoded already, and closes everything. Idempotent. Not to be called on an
-   * I/O thread, for which it waits.
+   * Says good-bye to the peers, sends what is encoded already, and closes everything. Idempotent.
+   * Not to be called on an I/O thread, for which it waits.
    */
   @Override
   public void close() {
@@ -390,7 +431,10 @@ public final class NettyTransport implements Transport, AutoCloseable {
     LOG.info("{}: transport closed", config.node());
   }
 
-  /** As if the process had died: connections are reset and nothing more is sent from now on. Idempotent. */
+  /**
+   * As if the process had died: connections are reset and nothing more is sent from now on.
+   * Idempotent.
+   */
   public void kill() {
     NodeContext node = end();
     if (node == null) {

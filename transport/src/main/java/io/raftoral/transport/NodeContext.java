@@ -25,22 +25,32 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the connections of one node share between start and close, and who is connected: bounds the connections that have not
- * introduced themselves and those of clients, and sees to it that each peer has one connection.
+ * What the connections of one node share between start and close, and who is connected: bounds the
+ * connections that have not introduced themselves and those of clients, and sees to it that each
+ * peer has one connection.
  *
  * <p>All connections of a node have one event loop. What is private here is touched on it alone.
  */
 final class NodeContext {
-  /** Lets a bounded number of log lines through each second, so that a stream of garbage cannot fill the disk. */
+  /**
+   * Lets a bounded number of log lines through each second, so that a stream of garbage cannot fill
+   * the disk.
+   */
   private static final int REFUSALS_PER_SECOND = 10;
 
   /** An impostor tries again every second; one that has not for so long is gone. */
   private static final long IMPOSTOR_NS = TimeUnit.SECONDS.toNanos(5);
 
-  /** A member needs one control connection; those of its earlier processes may linger until they time out. */
+  /**
+   * A member needs one control connection; those of its earlier processes may linger until they
+   * time out.
+   */
   private static final int CONTROL_CONNECTIONS_PER_MEMBER = 4;
 
-  /** Identifies a channel to a member: the one for control requests, or the one for forwarded client requests. */
+  /**
+   * Identifies a channel to a member: the one for control requests, or the one for forwarded client
+   * requests.
+   */
   record Lane(long node, boolean control) {}
 
   /** A process that claimed to be a node that runs elsewhere. */
@@ -59,7 +69,10 @@ final class NodeContext {
   /** What the others are told that it shows, in milliseconds since 1970. */
   final LongSupplier wallClock;
 
-  /** Bytes for the bodies of requests, while they arrive and while they are served. What does not fit is refused. */
+  /**
+   * Bytes for the bodies of requests, while they arrive and while they are served. What does not
+   * fit is refused.
+   */
   final Semaphore requestMemory;
 
   /** The same for control requests, which clients cannot exhaust. */
@@ -122,12 +135,17 @@ final class NodeContext {
       return null;
     }
     PeerLink link = links.get(id);
-    PeerAddressResolver resolver = link == null ? new PeerAddressResolver(peer.host(), peer.port()) : link.resolver;
+    PeerAddressResolver resolver =
+        link == null ? new PeerAddressResolver(peer.host(), peer.port()) : link.resolver;
     return requestChannels.computeIfAbsent(
         lane,
         any -> {
-          Hello hello = Handshake.clientHello(config.cluster(), config.node()).toBuilder().setControl(lane.control()).build();
-          return new NettyRequestChannel(loop, channels, () -> {}, resolver, hello, config.security(), config.limits());
+          Hello hello =
+              Handshake.clientHello(config.cluster(), config.node()).toBuilder()
+                  .setControl(lane.control())
+                  .build();
+          return new NettyRequestChannel(
+              loop, channels, () -> {}, resolver, hello, config.security(), config.limits());
         });
   }
 
@@ -136,7 +154,10 @@ final class NodeContext {
     return List.of(new Lane(id, true), new Lane(id, false));
   }
 
-  /** A connection was accepted. If too many have not said who they are, the one that was silent longest must go. */
+  /**
+   * A connection was accepted. If too many have not said who they are, the one that was silent
+   * longest must go.
+   */
   void arrived(InboundConnection connection) {
     int most = config.limits().admission().maxPendingHandshakes();
     strangers.add(connection);
@@ -146,7 +167,9 @@ final class NodeContext {
       loop.execute(
           () -> {
             if (!oldest.isAdmitted()) {
-              oldest.end(CloseCode.CLOSE_CODE_TOO_MANY, "more than " + most + " connections without a Hello");
+              oldest.end(
+                  CloseCode.CLOSE_CODE_TOO_MANY,
+                  "more than " + most + " connections without a Hello");
             }
           });
     }
@@ -155,14 +178,19 @@ final class NodeContext {
   /** Processes that claimed lately to be a node that runs elsewhere, in words for an operator. */
   List<String> impostors() {
     long nowNs = System.nanoTime();
-    return impostors.values().stream().filter(each -> nowNs - each.seenNs() < IMPOSTOR_NS).map(Impostor::text).toList();
+    return impostors.values().stream()
+        .filter(each -> nowNs - each.seenNs() < IMPOSTOR_NS)
+        .map(Impostor::text)
+        .toList();
   }
 
   /**
-   * Lets a peer in, in place of its last connection. It is alive, so it can be called back where it came from.
+   * Lets a peer in, in place of its last connection. It is alive, so it can be called back where it
+   * came from.
    *
-   * <p>If another process of the same node is there, and heard of, that one stays: a copy of its directory, started by mistake, would
-   * lock it out otherwise. A node whose machine was lost has to wait until nothing was heard of its last process for a while.
+   * <p>If another process of the same node is there, and heard of, that one stays: a copy of its
+   * directory, started by mistake, would lock it out otherwise. A node whose machine was lost has
+   * to wait until nothing was heard of its last process for a while.
    */
   void admitPeer(InboundConnection connection, Hello hello) throws ProtocolException {
     long id = hello.getNodeId();
@@ -170,13 +198,23 @@ final class NodeContext {
     if (previous != null && previous.incarnation() > hello.getIncarnation()) {
       throw new ProtocolException(
           CloseCode.CLOSE_CODE_DUPLICATE_NODE,
-          "a newer process of " + hello.getNodeName() + " is connected: is the same node running twice?");
+          "a newer process of "
+              + hello.getNodeName()
+              + " is connected: is the same node running twice?");
     }
-    if (previous != null && previous.incarnation() != hello.getIncarnation() && previous.isHeard()) {
+    if (previous != null
+        && previous.incarnation() != hello.getIncarnation()
+        && previous.isHeard()) {
       String who = hello.getNodeName();
       Impostor found =
           new Impostor(
-              who + " runs at " + previous.origin() + ", and a second process at " + connection.origin(hello) + " also claims to be " + who
+              who
+                  + " runs at "
+                  + previous.origin()
+                  + ", and a second process at "
+                  + connection.origin(hello)
+                  + " also claims to be "
+                  + who
                   + ": stop the second process; its data directory was probably copied",
               System.nanoTime());
       impostors.put(id, found);
@@ -209,7 +247,9 @@ final class NodeContext {
   private void compareAddresses(Hello hello) {
     for (Member member : hello.getMembersList()) {
       PeerLink link = links.get(member.getId());
-      if (link != null && member.getPort() != 0 && mayCall(PeerAddressResolver.isLoopback(member.getHost()))) {
+      if (link != null
+          && member.getPort() != 0
+          && mayCall(PeerAddressResolver.isLoopback(member.getHost()))) {
         link.resolver.toldAt(member.getHost(), member.getPort());
       }
     }
@@ -217,17 +257,23 @@ final class NodeContext {
 
   /** Whether peers may be called at an address that is not a configured one. */
   private boolean mayCall(boolean loopback) {
-    return !(config.security() instanceof Security.Plaintext(boolean beyondLoopback)) || beyondLoopback || loopback;
+    return !(config.security() instanceof Security.Plaintext(boolean beyondLoopback))
+        || beyondLoopback
+        || loopback;
   }
 
-  /** Admits a member's control connection. Returns false for any other connection, which then counts as a client. */
+  /**
+   * Admits a member's control connection. Returns false for any other connection, which then counts
+   * as a client.
+   */
   boolean admitControl(InboundConnection connection, Hello hello) {
     String name = hello.getNodeName();
     CertificateIdentity identity = connection.identity();
     boolean admitted =
         hello.getControl()
             && peers.values().stream().anyMatch(peer -> peer.name().equals(name))
-            && (identity == null || identity.equals(CertificateIdentity.node(config.cluster(), name)))
+            && (identity == null
+                || identity.equals(CertificateIdentity.node(config.cluster(), name)))
             && controlConnections.size() < CONTROL_CONNECTIONS_PER_MEMBER * peers.size();
     if (admitted) {
       strangers.remove(connection);
@@ -241,7 +287,10 @@ final class NodeContext {
     if (clients >= config.limits().admission().maxClients()) {
       throw new ProtocolException(
           CloseCode.CLOSE_CODE_TOO_MANY,
-          config.node() + " has " + clients + " clients, which is the limit: raise NodeBuilder.maxClients"
+          config.node()
+              + " has "
+              + clients
+              + " clients, which is the limit: raise NodeBuilder.maxClients"
               + " (raftoral.limits.clients), or let each process share one client");
     }
     strangers.remove(connection);
@@ -271,7 +320,8 @@ final class NodeContext {
     inboundPeers.forEach(
         (id, connection) -> {
           if (!peers.containsKey(id)) {
-            connection.end(CloseCode.CLOSE_CODE_UNKNOWN_NODE, "node " + id + " is no longer a member");
+            connection.end(
+                CloseCode.CLOSE_CODE_UNKNOWN_NODE, "node " + id + " is no longer a member");
           }
         });
   }
@@ -304,7 +354,9 @@ final class NodeContext {
         who,
         reason,
         cause,
-        refusalsSuppressed == 0 ? "" : " (and " + refusalsSuppressed + " more refusals that are not logged)");
+        refusalsSuppressed == 0
+            ? ""
+            : " (and " + refusalsSuppressed + " more refusals that are not logged)");
     refusalsSuppressed = 0;
   }
 }

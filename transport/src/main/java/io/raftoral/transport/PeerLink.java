@@ -339,7 +339,8 @@ final class PeerLink extends DialedLink {
     String correction = resolver.correction();
     if (!stays) {
       Connection opened = connection;
-      loop.execute(() -> abandon(opened, "the peer is running, so its configured address is retried"));
+      loop.execute(
+          () -> abandon(opened, "the peer is running, so its configured address is retried"));
     } else if (correction == null) {
       Connection.LOG.info("{}: connected to {}", node.config.node(), address);
     } else {

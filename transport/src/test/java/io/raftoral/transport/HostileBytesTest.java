@@ -25,8 +25,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * Bytes that no honest node or client sends: they end their own connection, and neither the node nor the other
- * connections notice. {@code -Draftoral.fuzz.rounds=N} makes the random part longer.
+ * Bytes that no honest node or client sends: they end their own connection, and neither the node
+ * nor the other connections notice. {@code -Draftoral.fuzz.rounds=N} makes the random part longer.
  */
 @ExtendWith(LeakWatch.class)
 class HostileBytesTest {
@@ -48,7 +48,8 @@ class HostileBytesTest {
       await().until(() -> nodes.get(0).received.size() > before);
       assertThat(nodes.get(0).transport.stats().outboundLinks()).isEqualTo(1);
       try (NettyRequestChannel client =
-          NettyRequestChannel.connect("127.0.0.1", nodes.get(0).port(), "", Security.loopbackOnly())) {
+          NettyRequestChannel.connect(
+              "127.0.0.1", nodes.get(0).port(), "", Security.loopbackOnly())) {
         assertThat(client.request(new byte[5], Duration.ofSeconds(10)).join()).hasSize(5);
       }
     } finally {
@@ -80,13 +81,16 @@ class HostileBytesTest {
 
   @Test
   void otherProtocolsAreRecognizedAtTheFirstByteThatDiffers() throws IOException {
-    assertMalformed("does not speak this protocol", "GET / HTTP/1.1\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
+    assertMalformed(
+        "does not speak this protocol",
+        "GET / HTTP/1.1\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
     assertMalformed("does not speak this protocol", "RAFTORAx".getBytes(StandardCharsets.US_ASCII));
   }
 
   @Test
   void lengthsOutOfRangeAreRefusedBeforeTheBytesCome() throws IOException {
-    assertMalformed("a frame of 2147483647 bytes", RawConnection.magic(), header(Integer.MAX_VALUE, 0));
+    assertMalformed(
+        "a frame of 2147483647 bytes", RawConnection.magic(), header(Integer.MAX_VALUE, 0));
     assertMalformed("a frame of 4294967295 bytes", RawConnection.magic(), header(-1, 0));
     assertMalformed("a frame of 0 bytes", RawConnection.magic(), header(0, 0));
     assertMalformed("a frame of 70000 bytes", RawConnection.magic(), header(70_000, 0));
@@ -102,7 +106,10 @@ class HostileBytesTest {
   @Test
   void namesThatWouldForgeTheLogAreRefused() throws IOException {
     Hello forging = client().toBuilder().setNodeName("n2\nERROR everything is lost").build();
-    assertMalformed("control characters", RawConnection.magic(), RawConnection.frame(FrameType.FRAME_TYPE_HELLO, forging));
+    assertMalformed(
+        "control characters",
+        RawConnection.magic(),
+        RawConnection.frame(FrameType.FRAME_TYPE_HELLO, forging));
   }
 
   @Test
@@ -126,7 +133,8 @@ class HostileBytesTest {
         }
       }
     }
-    assertThat(nodes.get(0).transport.stats().connectionsRefused()).containsEntry("handshake_timeout", 1L);
+    assertThat(nodes.get(0).transport.stats().connectionsRefused())
+        .containsEntry("handshake_timeout", 1L);
   }
 
   @Test
@@ -142,7 +150,8 @@ class HostileBytesTest {
   @Test
   void framesBeingReceivedStayWithinTheirBudget() throws IOException {
     TransportLimits limits =
-        TestNode.quickLimits().withRequests(new TransportLimits.Requests(4_000_000, 10, 10, 6_000_000, 1 << 20));
+        TestNode.quickLimits()
+            .withRequests(new TransportLimits.Requests(4_000_000, 10, 10, 6_000_000, 1 << 20));
     try (TestNode small = TestNode.start(9, config -> config.withLimits(limits));
         RawConnection first = new RawConnection(small.port());
         RawConnection second = new RawConnection(small.port())) {
@@ -154,14 +163,17 @@ class HostileBytesTest {
       second.send(header(3_500_000, 0), new byte[10]);
       // Whichever was looked at second is refused.
       await()
-          .until(() -> small.transport.stats().connectionsRefused().getOrDefault("overloaded", 0L) == 1);
+          .until(
+              () ->
+                  small.transport.stats().connectionsRefused().getOrDefault("overloaded", 0L) == 1);
     }
   }
 
   @Test
   void aClientThatDoesNotReadIsCutOff() throws IOException {
     TransportLimits limits =
-        TestNode.quickLimits().withRequests(new TransportLimits.Requests(1 << 20, 100, 100, 1 << 26, 2 << 20));
+        TestNode.quickLimits()
+            .withRequests(new TransportLimits.Requests(1 << 20, 100, 100, 1 << 26, 2 << 20));
     try (TestNode small =
             TestNode.start(
                 9,
@@ -172,7 +184,8 @@ class HostileBytesTest {
       connection.read();
       for (int id = 1; id <= 60; id++) {
         connection.send(
-            RawConnection.bytes(Frames.request(UnpooledByteBufAllocator.DEFAULT, id, 60_000, new byte[1])));
+            RawConnection.bytes(
+                Frames.request(UnpooledByteBufAllocator.DEFAULT, id, 60_000, new byte[1])));
       }
       await()
           .until(
@@ -184,7 +197,9 @@ class HostileBytesTest {
     }
   }
 
-  /** Valid conversations, damaged at random, and plain noise, from before and after the handshake. */
+  /**
+   * Valid conversations, damaged at random, and plain noise, from before and after the handshake.
+   */
   @Test
   void randomDamageNeverDisturbsTheNode() throws IOException {
     Random random = new Random(20_261_124);
@@ -212,9 +227,11 @@ class HostileBytesTest {
     List<byte[]> corpus = new ArrayList<>();
     corpus.add(RawConnection.frame(FrameType.FRAME_TYPE_HELLO, client()));
     corpus.add(
-        RawConnection.bytes(Frames.request(UnpooledByteBufAllocator.DEFAULT, 1, 1_000, new byte[100])));
+        RawConnection.bytes(
+            Frames.request(UnpooledByteBufAllocator.DEFAULT, 1, 1_000, new byte[100])));
     corpus.add(
-        RawConnection.bytes(Frames.request(UnpooledByteBufAllocator.DEFAULT, 2, 1_000, new byte[200_000])));
+        RawConnection.bytes(
+            Frames.request(UnpooledByteBufAllocator.DEFAULT, 2, 1_000, new byte[200_000])));
     corpus.add(new byte[0]);
     corpus.add(new byte[300]);
     byte[] frameOfFrames = new byte[1_000];

@@ -28,7 +28,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Requests of clients: answered, refused, or failed with a word on whether they may have been executed. */
+/**
+ * Requests of clients: answered, refused, or failed with a word on whether they may have been
+ * executed.
+ */
 @ExtendWith(LeakWatch.class)
 class RequestTest {
   private static final Duration LONG = Duration.ofSeconds(20);
@@ -84,7 +87,8 @@ class RequestTest {
     throw new AssertionError("no RequestFailedException", failure);
   }
 
-  private static void assertFailed(CompletableFuture<byte[]> answer, Reason reason, boolean maybeExecuted) {
+  private static void assertFailed(
+      CompletableFuture<byte[]> answer, Reason reason, boolean maybeExecuted) {
     RequestFailedException failure = failure(answer);
     assertThat(failure.reason()).as(failure.getMessage()).isEqualTo(reason);
     assertThat(failure.maybeExecuted()).as(failure.getMessage()).isEqualTo(maybeExecuted);
@@ -95,7 +99,8 @@ class RequestTest {
     NettyRequestChannel channel = channel(echo());
     List<CompletableFuture<byte[]>> answers = new ArrayList<>();
     try (ExecutorService threads = Executors.newFixedThreadPool(4)) {
-      List<java.util.concurrent.Callable<List<CompletableFuture<byte[]>>>> tasks = new ArrayList<>();
+      List<java.util.concurrent.Callable<List<CompletableFuture<byte[]>>>> tasks =
+          new ArrayList<>();
       for (int t = 0; t < 4; t++) {
         int thread = t;
         tasks.add(
@@ -195,7 +200,8 @@ class RequestTest {
       CompletableFuture<byte[]> answer = channel(web.getLocalPort()).request(new byte[1], LONG);
       try (Socket client = web.accept()) {
         client.getOutputStream().write("HTTP/1.1 400 Bad Request\r\n\r\n".getBytes(UTF_8));
-        assertThat(catchThrowableOfType(CompletionException.class, answer::join)).hasMessageContaining("speaks HTTP");
+        assertThat(catchThrowableOfType(CompletionException.class, answer::join))
+            .hasMessageContaining("speaks HTTP");
       }
     }
   }
@@ -211,7 +217,9 @@ class RequestTest {
     assertFailed(answer, Reason.CONNECTION_LOST, true);
     assertFailed(channel.request(new byte[1], LONG), Reason.UNREACHABLE, false);
 
-    TestNode again = new TestNode(TransportConfig.of("test", "n1", 1, "127.0.0.1", port, new java.util.TreeMap<>()));
+    TestNode again =
+        new TestNode(
+            TransportConfig.of("test", "n1", 1, "127.0.0.1", port, new java.util.TreeMap<>()));
     open.add(again);
     again.transport.start(again, (body, timeoutMs, reply) -> reply.send(body));
     assertThat(channel.request(new byte[7], LONG).join()).hasSize(7);
@@ -219,7 +227,8 @@ class RequestTest {
 
   @Test
   void tooManyOutstandingRequestsOfAConnectionAreRefusedRetryably() {
-    TestNode node = node(requests(new TransportLimits.Requests(1 << 20, 3, 100, 1 << 20, 1 << 20)), silent);
+    TestNode node =
+        node(requests(new TransportLimits.Requests(1 << 20, 3, 100, 1 << 20, 1 << 20)), silent);
     NettyRequestChannel channel = channel(node);
     List<CompletableFuture<byte[]>> served = new ArrayList<>();
     for (int i = 0; i < 3; i++) {
@@ -240,7 +249,8 @@ class RequestTest {
 
   @Test
   void tooManyOutstandingRequestsOfAllConnectionsAreRefusedRetryably() {
-    TestNode node = node(requests(new TransportLimits.Requests(1 << 20, 3, 4, 1 << 20, 1 << 20)), silent);
+    TestNode node =
+        node(requests(new TransportLimits.Requests(1 << 20, 3, 4, 1 << 20, 1 << 20)), silent);
     NettyRequestChannel one = channel(node);
     NettyRequestChannel two = channel(node);
     for (int i = 0; i < 2; i++) {
@@ -253,7 +263,8 @@ class RequestTest {
 
   @Test
   void bodiesBeyondTheMemoryOfAllRequestsAreRefusedRetryably() {
-    TestNode node = node(requests(new TransportLimits.Requests(1 << 20, 100, 100, 100_000, 1 << 20)), silent);
+    TestNode node =
+        node(requests(new TransportLimits.Requests(1 << 20, 100, 100, 100_000, 1 << 20)), silent);
     NettyRequestChannel channel = channel(node);
     CompletableFuture<byte[]> served = channel.request(new byte[60_000], LONG);
     assertFailed(channel.request(new byte[50_000], LONG), Reason.OVERLOADED, false);
@@ -266,7 +277,8 @@ class RequestTest {
   void aChannelBoundsItsOwnRequests() {
     TestNode node = node(UnaryOperator.identity(), silent);
     TransportLimits limits =
-        TransportLimits.defaults().withRequests(new TransportLimits.Requests(1 << 20, 2, 100, 1 << 20, 1 << 20));
+        TransportLimits.defaults()
+            .withRequests(new TransportLimits.Requests(1 << 20, 2, 100, 1 << 20, 1 << 20));
     NettyRequestChannel channel = channel(node.port(), "", limits);
     assertThat(channel.request(new byte[1], LONG)).isNotNull();
     assertThat(channel.request(new byte[1], LONG)).isNotNull();
@@ -303,7 +315,8 @@ class RequestTest {
 
   @Test
   void aHandlerThatForgetsARequestDoesNotHoldItsPlaceForEver() {
-    TestNode node = node(requests(new TransportLimits.Requests(1 << 20, 1, 1, 1 << 20, 1 << 20)), silent);
+    TestNode node =
+        node(requests(new TransportLimits.Requests(1 << 20, 1, 1, 1 << 20, 1 << 20)), silent);
     NettyRequestChannel channel = channel(node);
     assertFailed(channel.request(new byte[1], Duration.ofMillis(100)), Reason.TIMED_OUT, true);
     await().until(() -> node.transport.stats().requestsOutstanding() == 0);
@@ -323,7 +336,8 @@ class RequestTest {
     }
     CompletableFuture<byte[]> refused = channel(node).request(new byte[1], LONG);
     assertFailed(refused, Reason.REFUSED, false);
-    assertThat(refused.exceptionNow()).hasMessageContaining("which is the limit: raise NodeBuilder.maxClients");
+    assertThat(refused.exceptionNow())
+        .hasMessageContaining("which is the limit: raise NodeBuilder.maxClients");
   }
 
   @Test
@@ -340,7 +354,8 @@ class RequestTest {
   void nodesAskEachOtherOverTheSameKindOfChannel() {
     List<TestNode> nodes = TestNode.cluster(2, UnaryOperator.identity());
     open.addAll(nodes);
-    assertThat(nodes.get(0).transport.requestChannel(2).request(new byte[9], LONG).join()).hasSize(9);
+    assertThat(nodes.get(0).transport.requestChannel(2).request(new byte[9], LONG).join())
+        .hasSize(9);
     nodes.get(0).transport.kill();
     assertFailed(failing(nodes.get(0)), Reason.CLOSED, false);
   }
@@ -383,9 +398,16 @@ class RequestTest {
   @Test
   void controlRequestsPassWhenForwardedRequestsHaveReachedEveryLimit() {
     List<TestNode> nodes =
-        membersWith(config -> config.withLimits(config.limits().withMaxClients(1).withRequests(new TransportLimits.Requests(64, 2, 2, 1 << 20, 1 << 20))));
+        membersWith(
+            config ->
+                config.withLimits(
+                    config
+                        .limits()
+                        .withMaxClients(1)
+                        .withRequests(new TransportLimits.Requests(64, 2, 2, 1 << 20, 1 << 20))));
     NettyTransport member = nodes.getFirst().transport;
-    List<CompletableFuture<byte[]>> stuck = List.of(failing(nodes.getFirst()), failing(nodes.getFirst()));
+    List<CompletableFuture<byte[]>> stuck =
+        List.of(failing(nodes.getFirst()), failing(nodes.getFirst()));
     await().until(() -> unanswered.size() == stuck.size());
 
     assertFailed(member.requestChannel(2).request(new byte[9], LONG), Reason.OVERLOADED, false);

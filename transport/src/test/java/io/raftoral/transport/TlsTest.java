@@ -87,13 +87,15 @@ class TlsTest {
   /** Asks a node, and returns what it answers. */
   private static byte[] ask(TestNode node, Security security) {
     try (NettyRequestChannel channel =
-        NettyRequestChannel.connect("127.0.0.1", node.port(), "", security, TestNode.quickLimits())) {
+        NettyRequestChannel.connect(
+            "127.0.0.1", node.port(), "", security, TestNode.quickLimits())) {
       return channel.request(new byte[3], PATIENCE).join();
     }
   }
 
   private static RequestFailedException failure(TestNode node, Security security) {
-    CompletionException failed = catchThrowableOfType(CompletionException.class, () -> ask(node, security));
+    CompletionException failed =
+        catchThrowableOfType(CompletionException.class, () -> ask(node, security));
     if (failed.getCause() instanceof RequestFailedException failure) {
       return failure;
     }
@@ -104,8 +106,12 @@ class TlsTest {
     assertRefused(node, security, toldClient, logged, "certificate");
   }
 
-  /** @param cause under which it is counted: an operator is to make new certificates only where that helps */
-  private void assertRefused(TestNode node, Security security, String toldClient, String logged, String cause) {
+  /**
+   * @param cause under which it is counted: an operator is to make new certificates only where that
+   *     helps
+   */
+  private void assertRefused(
+      TestNode node, Security security, String toldClient, String logged, String cause) {
     RequestFailedException failed = failure(node, security);
     assertThat(failed).hasMessageContaining(toldClient);
     assertThat(failed.reason()).isEqualTo(RequestFailedException.Reason.REFUSED);
@@ -126,8 +132,7 @@ class TlsTest {
     await().until(() -> three.get(1).received.size() == 2);
 
     assertThat(ask(three.get(2), clientCertificate("ops"))).hasSize(3);
-    assertThat(
-            three.get(0).transport.requestChannel(3).request(new byte[200_000], PATIENCE).join())
+    assertThat(three.get(0).transport.requestChannel(3).request(new byte[200_000], PATIENCE).join())
         .hasSize(200_000);
     assertThat(three.get(0).transport.stats().connectionsRefused()).isEmpty();
   }
@@ -146,7 +151,8 @@ class TlsTest {
         "the other side does not accept our certificate");
 
     // One that trusts everybody learns that it is not trusted itself.
-    TlsFiles gullible = new TlsFiles(directory.resolve("both.pem"), files.certificate(), files.key());
+    TlsFiles gullible =
+        new TlsFiles(directory.resolve("both.pem"), files.certificate(), files.key());
     concatenate(gullible.authority(), directory.resolve("ca.pem"), elsewhere.resolve("ca.pem"));
     assertRefused(
         node,
@@ -172,13 +178,19 @@ class TlsTest {
     Instant now = Instant.now();
     TlsFiles files =
         authority.issue(
-                CertificateIdentity.client(TestNode.CLUSTER, "ops"), now.minus(DAY), now.plusSeconds(2));
+            CertificateIdentity.client(TestNode.CLUSTER, "ops"),
+            now.minus(DAY),
+            now.plusSeconds(2));
     Security expiring = tls(files);
     TestNode node = secureNode(1);
     assertThat(ask(node, expiring)).hasSize(3);
 
     await().until(() -> Instant.now().isAfter(now.plusSeconds(3)));
-    assertRefused(node, expiring, "does not accept our certificate: it has expired", "its certificate has expired");
+    assertRefused(
+        node,
+        expiring,
+        "does not accept our certificate: it has expired",
+        "its certificate has expired");
     assertThatThrownBy(() -> tls(files))
         .isInstanceOf(CertificateProblemException.class)
         .hasMessageContaining("ops.pem has expired")
@@ -211,14 +223,17 @@ class TlsTest {
     TestNode first = secureNode(1);
     TestNode second = secureNode(2);
     // The address of n3 leads to n2.
-    first.transport.updatePeers(new TreeMap<>(Map.of(3L, new PeerAddress("n3", "127.0.0.1", second.port()))));
-    String reason = "the certificate belongs to node n2 of cluster 'test', want node n3 of cluster 'test'";
+    first.transport.updatePeers(
+        new TreeMap<>(Map.of(3L, new PeerAddress("n3", "127.0.0.1", second.port()))));
+    String reason =
+        "the certificate belongs to node n2 of cluster 'test', want node n3 of cluster 'test'";
     await()
         .untilAsserted(
             () ->
                 assertThat(log.text())
                     .contains("n1: cannot use n3=127.0.0.1:" + second.port() + ": " + reason)
-                    .containsPattern("n2: was refused by node n1 of cluster 'test' at [0-9.:]+: " + reason));
+                    .containsPattern(
+                        "n2: was refused by node n1 of cluster 'test' at [0-9.:]+: " + reason));
   }
 
   @Test
@@ -226,7 +241,11 @@ class TlsTest {
     TestNode node = secureNode(1);
     node.transport.updatePeers(
         new TreeMap<>(
-            Map.of(2L, new PeerAddress("n2", "127.0.0.1", 1), 3L, new PeerAddress("n3", "127.0.0.1", 1))));
+            Map.of(
+                2L,
+                new PeerAddress("n2", "127.0.0.1", 1),
+                3L,
+                new PeerAddress("n3", "127.0.0.1", 1))));
     for (CertificateIdentity holder :
         List.of(
             CertificateIdentity.client(TestNode.CLUSTER, "mallory"),
@@ -238,7 +257,10 @@ class TlsTest {
         Close close = connection.readClose();
         assertThat(close.getCode()).isEqualTo(CloseCode.CLOSE_CODE_CERTIFICATE);
         assertThat(close.getReason())
-            .contains("belongs to " + holder + " and does not authorize connecting as node n2 of cluster 'test'");
+            .contains(
+                "belongs to "
+                    + holder
+                    + " and does not authorize connecting as node n2 of cluster 'test'");
         await().untilAsserted(() -> assertThat(log.text()).contains(close.getReason()));
       }
     }
@@ -247,7 +269,8 @@ class TlsTest {
     try (RawConnection connection =
         new RawConnection(
             TlsSockets.connect(
-                node.port(), authority.issue(CertificateIdentity.node(TestNode.CLUSTER, "n2"), DAY)))) {
+                node.port(),
+                authority.issue(CertificateIdentity.node(TestNode.CLUSTER, "n2"), DAY)))) {
       connection.hello(HandshakeTest.peer().build());
       await().until(() -> node.transport.stats().inboundPeers() == 1);
     }
@@ -258,7 +281,8 @@ class TlsTest {
     TestNode node = secureNode(1);
     SSLContext anonymous = SSLContext.getInstance("TLSv1.3");
     anonymous.init(null, InsecureTrustManagerFactory.INSTANCE.getTrustManagers(), null);
-    try (SSLSocket socket = (SSLSocket) anonymous.getSocketFactory().createSocket("127.0.0.1", node.port())) {
+    try (SSLSocket socket =
+        (SSLSocket) anonymous.getSocketFactory().createSocket("127.0.0.1", node.port())) {
       // The client's side of the handshake is done before the server has looked at its certificate.
       assertThatThrownBy(
               () -> {
@@ -277,7 +301,8 @@ class TlsTest {
     TestNode node = secureNode(1);
     SSLContext context = SSLContext.getInstance("TLSv1.2");
     context.init(null, InsecureTrustManagerFactory.INSTANCE.getTrustManagers(), null);
-    try (SSLSocket socket = (SSLSocket) context.getSocketFactory().createSocket("127.0.0.1", node.port())) {
+    try (SSLSocket socket =
+        (SSLSocket) context.getSocketFactory().createSocket("127.0.0.1", node.port())) {
       assertThatThrownBy(socket::startHandshake)
           .isInstanceOf(SSLException.class)
           .hasMessageContaining("protocol_version");
@@ -289,7 +314,10 @@ class TlsTest {
   @Test
   void plaintextIsRefusedInPlaintext() throws Exception {
     assertRefused(
-        secureNode(1), Security.loopbackOnly(), "n1 speaks TLS only: connect with a certificate", "it does not speak TLS",
+        secureNode(1),
+        Security.loopbackOnly(),
+        "n1 speaks TLS only: connect with a certificate",
+        "it does not speak TLS",
         "plaintext");
   }
 
@@ -318,29 +346,39 @@ class TlsTest {
       }
     }
     assertThat(ask(node, clientCertificate("ops"))).hasSize(3);
-    assertThat(node.transport.stats().connectionsRefused()).doesNotContainKey("certificate").containsKey("tls_handshake");
+    assertThat(node.transport.stats().connectionsRefused())
+        .doesNotContainKey("certificate")
+        .containsKey("tls_handshake");
   }
 
   @Test
-  void newCertificatesAreUsedForNewConnectionsAndOldConnectionsStay(@TempDir Path next) throws Exception {
+  void newCertificatesAreUsedForNewConnectionsAndOldConnectionsStay(@TempDir Path next)
+      throws Exception {
     TestNode node = secureNode(1);
     Security oldClient = clientCertificate("ops");
-    try (NettyRequestChannel standing = NettyRequestChannel.connect("127.0.0.1", node.port(), "", oldClient)) {
+    try (NettyRequestChannel standing =
+        NettyRequestChannel.connect("127.0.0.1", node.port(), "", oldClient)) {
       assertThat(standing.request(new byte[1], PATIENCE).join()).hasSize(1);
 
-      // Another authority takes over; the node's files are replaced one by one, as an operator would.
+      // Another authority takes over; the node's files are replaced one by one, as an operator
+      // would.
       TestAuthority successor = new TestAuthority(next);
       successor.issue(CertificateIdentity.node(TestNode.CLUSTER, "n1"), DAY);
-      Security newClient = tls(successor.issue(CertificateIdentity.client(TestNode.CLUSTER, "ops"), DAY));
+      Security newClient =
+          tls(successor.issue(CertificateIdentity.client(TestNode.CLUSTER, "ops"), DAY));
       for (String file : List.of("n1.key", "n1.pem", "ca.pem")) {
         Files.copy(
-            next.resolve(file), directory.resolve(file), java.nio.file.StandardCopyOption.REPLACE_EXISTING);
+            next.resolve(file),
+            directory.resolve(file),
+            java.nio.file.StandardCopyOption.REPLACE_EXISTING);
       }
-      await().untilAsserted(() -> assertThat(log.text()).contains("the reloaded certificates apply"));
+      await()
+          .untilAsserted(() -> assertThat(log.text()).contains("the reloaded certificates apply"));
 
       assertThat(ask(node, newClient)).hasSize(3);
       assertThat(standing.request(new byte[2], PATIENCE).join()).hasSize(2);
-      assertThat(failure(node, oldClient).reason()).isEqualTo(RequestFailedException.Reason.REFUSED);
+      assertThat(failure(node, oldClient).reason())
+          .isEqualTo(RequestFailedException.Reason.REFUSED);
     }
   }
 
@@ -363,6 +401,7 @@ class TlsTest {
     TestNode node = start(1, Security.insecure());
     assertThat(log.text()).doesNotContain("neither encrypted");
     node.transport.updatePeers(new TreeMap<>(Map.of(2L, new PeerAddress("n2", "192.0.2.1", 7101))));
-    assertThat(log.text()).contains("connections are neither encrypted nor authenticated (insecure)");
+    assertThat(log.text())
+        .contains("connections are neither encrypted nor authenticated (insecure)");
   }
 }

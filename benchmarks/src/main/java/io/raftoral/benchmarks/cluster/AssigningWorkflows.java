@@ -17,10 +17,12 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Workflows that stay open and assign a replicated variable over and over, on three synced nodes in this JVM. {@code set}
- * returns before its value is replicated, so assignments count when {@code commit} has returned after them.
+ * Workflows that stay open and assign a replicated variable over and over, on three synced nodes in
+ * this JVM. {@code set} returns before its value is replicated, so assignments count when {@code
+ * commit} has returned after them.
  *
- * <p>Each caller has a workflow that assigns only while {@link #assign} waits for it. The other workflows never pause.
+ * <p>Each caller has a workflow that assigns only while {@link #assign} waits for it. The other
+ * workflows never pause.
  */
 public final class AssigningWorkflows implements AutoCloseable {
   private static final int NODES = 3;
@@ -29,7 +31,9 @@ public final class AssigningWorkflows implements AutoCloseable {
   /** So long that a machine which is busy to the last does not elect in between. */
   private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(2);
 
-  /** A workflow without end begins a new journal now and then, and a service removes the old ones. */
+  /**
+   * A workflow without end begins a new journal now and then, and a service removes the old ones.
+   */
   private static final int JOURNAL = 10_000;
 
   private static final Duration RETENTION = Duration.ofSeconds(2);
@@ -64,15 +68,20 @@ public final class AssigningWorkflows implements AutoCloseable {
     }
     if (callers > workflows) {
       throw new IllegalArgumentException(
-          callers + " threads need a workflow each, but concurrency is " + workflows + ": raise it, or lower -t");
+          callers
+              + " threads need a workflow each, but concurrency is "
+              + workflows
+              + ": raise it, or lower -t");
     }
     if (valueBytes < 2 || valueBytes > 1 << 20) {
-      throw new IllegalArgumentException("valueBytes must be 2 (the quotes of a JSON string) to 1048576, but is " + valueBytes);
+      throw new IllegalArgumentException(
+          "valueBytes must be 2 (the quotes of a JSON string) to 1048576, but is " + valueBytes);
     }
     AssigningWorkflows started = new AssigningWorkflows(directory, log, callers, valueBytes, batch);
     boolean complete = false;
     try {
-      new Crowd<>(started.cluster.client(), started.type(() -> false), count -> {}).start(ID, workflows, 0);
+      new Crowd<>(started.cluster.client(), started.type(() -> false), count -> {})
+          .start(ID, workflows, 0);
       complete = true;
       return started;
     } finally {
@@ -82,13 +91,16 @@ public final class AssigningWorkflows implements AutoCloseable {
     }
   }
 
-  private AssigningWorkflows(Path directory, LogStoreType log, int callers, int valueBytes, int batch) {
+  private AssigningWorkflows(
+      Path directory, LogStoreType log, int callers, int valueBytes, int batch) {
     this.batch = batch;
     value = "x".repeat(valueBytes - 2);
     turns =
         IntStream.range(0, callers)
             .mapToObj(AssigningWorkflows::id)
-            .collect(Collectors.toMap(Function.identity(), id -> new Turn(new Semaphore(0), new Semaphore(0))));
+            .collect(
+                Collectors.toMap(
+                    Function.identity(), id -> new Turn(new Semaphore(0), new Semaphore(0))));
     cluster =
         EngineCluster.start(
             NODES,
@@ -104,10 +116,17 @@ public final class AssigningWorkflows implements AutoCloseable {
 
   private WorkflowType<Integer, Integer> type(BooleanSupplier active) {
     return WorkflowType.of(
-        "assigning", 1, Integer.class, Integer.class, (context, input) -> run(context, input, active));
+        "assigning",
+        1,
+        Integer.class,
+        Integer.class,
+        (context, input) -> run(context, input, active));
   }
 
-  /** The same operations on every replica. Only the active one waits for callers; the others wait for the journal. */
+  /**
+   * The same operations on every replica. Only the active one waits for callers; the others wait
+   * for the journal.
+   */
   private int run(WorkflowContext context, int input, BooleanSupplier active) {
     ReplicatedVar<String> variable = context.replicated("v", String.class, "");
     Turn turn = turns.get(context.workflowId());
@@ -128,7 +147,10 @@ public final class AssigningWorkflows implements AutoCloseable {
     return context.continueAsNew(input);
   }
 
-  /** Returns when one more batch of the workflows without caller has been committed since {@link #forget}. */
+  /**
+   * Returns when one more batch of the workflows without caller has been committed since {@link
+   * #forget}.
+   */
   public void awaitBatch() throws InterruptedException {
     await(batches);
   }
@@ -138,11 +160,15 @@ public final class AssigningWorkflows implements AutoCloseable {
     batches.drainPermits();
   }
 
-  /** Has the workflow of {@code caller}, counted from 0, assign a batch; returns when that is committed. */
+  /**
+   * Has the workflow of {@code caller}, counted from 0, assign a batch; returns when that is
+   * committed.
+   */
   public void assign(int caller) throws InterruptedException {
     @Nullable Turn turn = turns.get(id(caller));
     if (turn == null) {
-      throw new IllegalArgumentException("there are " + turns.size() + " callers, none of them number " + caller);
+      throw new IllegalArgumentException(
+          "there are " + turns.size() + " callers, none of them number " + caller);
     }
     turn.asked().release();
     await(turn.answered());
@@ -150,7 +176,8 @@ public final class AssigningWorkflows implements AutoCloseable {
 
   private static void await(Semaphore commit) throws InterruptedException {
     if (!commit.tryAcquire(STUCK_SECONDS, TimeUnit.SECONDS)) {
-      throw new IllegalStateException("nothing was committed for " + STUCK_SECONDS + " s, so there is no result");
+      throw new IllegalStateException(
+          "nothing was committed for " + STUCK_SECONDS + " s, so there is no result");
     }
   }
 

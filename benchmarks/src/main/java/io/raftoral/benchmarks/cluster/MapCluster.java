@@ -19,7 +19,9 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** A replicated map on several nodes in this JVM, and its client. Each group has a part of the keys. */
+/**
+ * A replicated map on several nodes in this JVM, and its client. Each group has a part of the keys.
+ */
 public final class MapCluster implements AutoCloseable {
   /** Without the end of an assignment for so long, something is broken. */
   private static final long STUCK_SECONDS = 30;
@@ -39,11 +41,18 @@ public final class MapCluster implements AutoCloseable {
    * @param tick of all nodes; fifty are an election timeout
    */
   public record Options(
-      int nodes, int groups, boolean durable, boolean stored, int valueBytes, LogLayout log, Duration tick) {
+      int nodes,
+      int groups,
+      boolean durable,
+      boolean stored,
+      int valueBytes,
+      LogLayout log,
+      Duration tick) {
     private static final Duration TICK = Duration.ofMillis(10);
 
     /** With the usual ticks. */
-    public Options(int nodes, int groups, boolean durable, boolean stored, int valueBytes, LogLayout log) {
+    public Options(
+        int nodes, int groups, boolean durable, boolean stored, int valueBytes, LogLayout log) {
       this(nodes, groups, durable, stored, valueBytes, log, TICK);
     }
 
@@ -63,7 +72,8 @@ public final class MapCluster implements AutoCloseable {
    * @param frames that nodes have sent each other
    * @param sentBytes in these
    */
-  public record Work(long commands, long entries, long syncs, long logBytes, long frames, long sentBytes) {
+  public record Work(
+      long commands, long entries, long syncs, long logBytes, long frames, long sentBytes) {
     /** What was done between {@code earlier} and this. */
     public Work since(Work earlier) {
       return new Work(
@@ -125,35 +135,47 @@ public final class MapCluster implements AutoCloseable {
             if (leader != null && leader != nodes.getFirst()) {
               leader.group(number).transferLeadership(1);
             }
-            return nodes.stream().allMatch(node -> node.machine(number).leads() == (node == nodes.getFirst()));
+            return nodes.stream()
+                .allMatch(node -> node.machine(number).leads() == (node == nodes.getFirst()));
           });
     }
   }
 
   /** Assigns values as fast as they are taken, and measures. */
-  public ClosedLoop.Outcome run(int outstanding, double warmSeconds, double seconds) throws InterruptedException {
+  public ClosedLoop.Outcome run(int outstanding, double warmSeconds, double seconds)
+      throws InterruptedException {
     return measure(loop(outstanding), warmSeconds, seconds);
   }
 
-  /** Begins {@code perSecond} assignments, as long as no more than {@code outstanding} are under way, and measures. */
-  public ClosedLoop.Outcome runPaced(int outstanding, double perSecond, double seconds) throws InterruptedException {
+  /**
+   * Begins {@code perSecond} assignments, as long as no more than {@code outstanding} are under
+   * way, and measures.
+   */
+  public ClosedLoop.Outcome runPaced(int outstanding, double perSecond, double seconds)
+      throws InterruptedException {
     return measure(loop(outstanding).pace(perSecond), 0, seconds);
   }
 
-  /** Makes {@code count} assignments of values of that size, each so long after the one before has ended. */
+  /**
+   * Makes {@code count} assignments of values of that size, each so long after the one before has
+   * ended.
+   */
   public void assign(int count, int valueBytes, Duration pause) throws InterruptedException {
     Semaphore ended = new Semaphore(0);
     report((numbers, some) -> ended.release(some));
     Group leading = leading()[0];
-    ProposalListener refusals = new Refusals(() -> {
-      throw new IllegalStateException("a single assignment was rejected");
-    });
+    ProposalListener refusals =
+        new Refusals(
+            () -> {
+              throw new IllegalStateException("a single assignment was rejected");
+            });
     try {
       for (int i = 0; i < count; i++) {
         Thread.sleep(pause);
         leading.propose(Assignments.command(i, valueBytes), refusals);
         if (!ended.tryAcquire(STUCK_SECONDS, TimeUnit.SECONDS)) {
-          throw new IllegalStateException("an assignment did not complete within " + STUCK_SECONDS + " s");
+          throw new IllegalStateException(
+              "an assignment did not complete within " + STUCK_SECONDS + " s");
         }
       }
     } finally {
@@ -179,11 +201,13 @@ public final class MapCluster implements AutoCloseable {
         outstanding,
         (number, self) -> {
           byte[] command = Assignments.command(number, options.valueBytes());
-          leading[Assignments.key(command) % options.groups()].propose(command, new Refusals(self::refused));
+          leading[Assignments.key(command) % options.groups()].propose(
+              command, new Refusals(self::refused));
         });
   }
 
-  private ClosedLoop.Outcome measure(ClosedLoop loop, double warmSeconds, double seconds) throws InterruptedException {
+  private ClosedLoop.Outcome measure(ClosedLoop loop, double warmSeconds, double seconds)
+      throws InterruptedException {
     report(loop::completed);
     try {
       return loop.run(warmSeconds, seconds);
@@ -232,7 +256,10 @@ public final class MapCluster implements AutoCloseable {
     @Override
     public void refused(ProposalResult.Reason reason, long leader) {
       if (reason != ProposalResult.Reason.OVERLOADED) {
-        throw new IllegalStateException("the leader rejected a proposal with " + reason + "; the benchmark needs a stable leader");
+        throw new IllegalStateException(
+            "the leader rejected a proposal with "
+                + reason
+                + "; the benchmark needs a stable leader");
       }
       overloaded.run();
     }

@@ -17,7 +17,10 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** Three {@link SteppingNode}s, what may happen to one of them, and when their workflows took a step. */
+/**
+ * Three {@link SteppingNode}s, what may happen to one of them, and when their workflows took a
+ * step.
+ */
 public final class SteppingCluster implements AutoCloseable {
   /** How many nodes there are, numbered from 1. */
   public static final int NODES = 3;
@@ -44,14 +47,22 @@ public final class SteppingCluster implements AutoCloseable {
    *
    * @param network where they are; null for loopback, where none can be cut off
    */
-  public SteppingCluster(Path directory, Owners policy, @Nullable PrivateNetwork network) throws IOException {
+  public SteppingCluster(Path directory, Owners policy, @Nullable PrivateNetwork network)
+      throws IOException {
     this.directory = directory;
     this.policy = policy;
     this.network = network;
     List<Integer> ports = FreePorts.find(NODES);
     peers =
         IntStream.rangeClosed(1, NODES)
-            .mapToObj(node -> "n" + node + "=" + (network == null ? "127.0.0.1" : network.address(node)) + ":" + ports.get(node - 1))
+            .mapToObj(
+                node ->
+                    "n"
+                        + node
+                        + "="
+                        + (network == null ? "127.0.0.1" : network.address(node))
+                        + ":"
+                        + ports.get(node - 1))
             .collect(Collectors.joining(","));
     for (int node = 1; node <= NODES; node++) {
       start(node, node == 1 ? WORKFLOWS : 0);
@@ -66,13 +77,20 @@ public final class SteppingCluster implements AutoCloseable {
 
   private void start(int node, int workflows) throws IOException {
     List<String> command =
-        OtherJvm.command(HEAP_MIB, SteppingNode.class, List.of("n" + node, peers, directory.toString(), policy.toString(), "" + workflows));
+        OtherJvm.command(
+            HEAP_MIB,
+            SteppingNode.class,
+            List.of("n" + node, peers, directory.toString(), policy.toString(), "" + workflows));
     Process process =
         new ProcessBuilder(network == null ? command : network.around(node, command))
-            .redirectError(ProcessBuilder.Redirect.appendTo(directory.resolve("n" + node + ".log").toFile()))
+            .redirectError(
+                ProcessBuilder.Redirect.appendTo(directory.resolve("n" + node + ".log").toFile()))
             .start();
     processes.put(node, process);
-    Thread.ofPlatform().daemon().name("reads-n" + node).start(() -> read(node, process)); // Pipes block carriers.
+    Thread.ofPlatform()
+        .daemon()
+        .name("reads-n" + node)
+        .start(() -> read(node, process)); // Pipes block carriers.
   }
 
   private void read(int node, Process process) {
@@ -83,7 +101,9 @@ public final class SteppingCluster implements AutoCloseable {
           leader = node;
         } else if (words[0].equals(SteppingNode.STEP)) {
           synchronized (steps) {
-            steps.computeIfAbsent(words[2], each -> new ArrayList<>()).add(new Step(Long.parseLong(words[1]), node));
+            steps
+                .computeIfAbsent(words[2], each -> new ArrayList<>())
+                .add(new Step(Long.parseLong(words[1]), node));
           }
         }
       }
@@ -105,7 +125,10 @@ public final class SteppingCluster implements AutoCloseable {
           (workflow, all) ->
               recent.put(
                   workflow,
-                  all.stream().filter(step -> step.nanos() - nanos >= 0).sorted((a, b) -> Long.compare(a.nanos(), b.nanos())).toList()));
+                  all.stream()
+                      .filter(step -> step.nanos() - nanos >= 0)
+                      .sorted((a, b) -> Long.compare(a.nanos(), b.nanos()))
+                      .toList()));
     }
     return recent;
   }
@@ -122,7 +145,8 @@ public final class SteppingCluster implements AutoCloseable {
     try {
       Await.until("work on every node", this::isShared);
     } catch (IllegalStateException vain) {
-      throw new IllegalStateException(vain.getMessage() + "; workflows by node: " + workflowsByNode(), vain);
+      throw new IllegalStateException(
+          vain.getMessage() + "; workflows by node: " + workflowsByNode(), vain);
     }
   }
 
@@ -146,7 +170,9 @@ public final class SteppingCluster implements AutoCloseable {
 
   /** Stops a node's process in its tracks, or has it go on. */
   public void freeze(int node, boolean frozen) throws IOException, InterruptedException {
-    new ProcessBuilder("kill", frozen ? "-STOP" : "-CONT", "" + process(node).pid()).start().waitFor();
+    new ProcessBuilder("kill", frozen ? "-STOP" : "-CONT", "" + process(node).pid())
+        .start()
+        .waitFor();
   }
 
   /** What this node sends is lost, and what is sent to it. */

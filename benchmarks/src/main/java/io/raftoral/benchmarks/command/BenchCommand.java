@@ -11,7 +11,8 @@ import picocli.CommandLine.Spec;
     name = "bench",
     mixinStandardHelpOptions = true,
     synopsisSubcommandLabel = "BENCHMARK",
-    description = "Benchmark complete clusters in this JVM, with production components, loopback TCP, RocksDB and fsync.",
+    description =
+        "Benchmark complete clusters in this JVM, with production components, loopback TCP, RocksDB and fsync.",
     footer = {
       "",
       "Results depend on the machine, its disk and other load; compare only results from the same run.",

@@ -28,7 +28,9 @@ import picocli.CommandLine.Option;
 @Command(
     name = "checkpoints",
     mixinStandardHelpOptions = true,
-    description = "Measure throughput and latency of replicated assignments to 100 000 keys, from proposal on the" + " leader until applied.")
+    description =
+        "Measure throughput and latency of replicated assignments to 100 000 keys, from proposal on the"
+            + " leader until applied.")
 final class CheckpointsCommand implements Callable<Integer> {
   @Mixin private ClusterOptions common = new ClusterOptions();
 
@@ -39,13 +41,22 @@ final class CheckpointsCommand implements Callable<Integer> {
       description = "Assignments in flight; one run per value (default: ${DEFAULT-VALUE}).")
   private List<Integer> outstanding = List.of();
 
-  @Option(names = "--value-bytes", defaultValue = "256", description = "Value size in bytes (default: ${DEFAULT-VALUE}).")
+  @Option(
+      names = "--value-bytes",
+      defaultValue = "256",
+      description = "Value size in bytes (default: ${DEFAULT-VALUE}).")
   private int valueBytes;
 
-  @Option(names = "--seconds", defaultValue = "10", description = "Measurement time per run, in seconds (default: ${DEFAULT-VALUE}).")
+  @Option(
+      names = "--seconds",
+      defaultValue = "10",
+      description = "Measurement time per run, in seconds (default: ${DEFAULT-VALUE}).")
   private int seconds;
 
-  @Option(names = "--warm", defaultValue = "5", description = "Warm-up before each run, in seconds (default: ${DEFAULT-VALUE}).")
+  @Option(
+      names = "--warm",
+      defaultValue = "5",
+      description = "Warm-up before each run, in seconds (default: ${DEFAULT-VALUE}).")
   private int warmSeconds;
 
   @Option(
@@ -58,13 +69,16 @@ final class CheckpointsCommand implements Callable<Integer> {
       names = "--durable",
       arity = "1",
       defaultValue = "true",
-      description = "false disables fsync of the log, so acknowledged writes can be lost (default: ${DEFAULT-VALUE}).")
+      description =
+          "false disables fsync of the log, so acknowledged writes can be lost (default: ${DEFAULT-VALUE}).")
   private boolean durable;
 
   @Option(
       names = "--state",
       defaultValue = "heap",
-      description = "Where each node keeps the map: heap (written to disk periodically) or rocksdb (the state store)" + " (default: ${DEFAULT-VALUE}).")
+      description =
+          "Where each node keeps the map: heap (written to disk periodically) or rocksdb (the state store)"
+              + " (default: ${DEFAULT-VALUE}).")
   private String state = "heap";
 
   @Option(
@@ -72,17 +86,21 @@ final class CheckpointsCommand implements Callable<Integer> {
       split = ",",
       paramLabel = "TYPE",
       defaultValue = "segments",
-      description = "Raft log storage: segments, rocksdb, or both to compare them (default: ${DEFAULT-VALUE}).")
+      description =
+          "Raft log storage: segments, rocksdb, or both to compare them (default: ${DEFAULT-VALUE}).")
   private List<String> logs = List.of();
 
   @Option(
       names = "--groups",
       split = ",",
       defaultValue = "1",
-      description = "Number of Raft groups that share the load; give several values to compare them (default: ${DEFAULT-VALUE}).")
+      description =
+          "Number of Raft groups that share the load; give several values to compare them (default: ${DEFAULT-VALUE}).")
   private List<Integer> groups = List.of();
 
-  @Option(names = "--one-leader", description = "Make one node the leader of all groups, instead of using the elected leaders.")
+  @Option(
+      names = "--one-leader",
+      description = "Make one node the leader of all groups, instead of using the elected leaders.")
   private boolean oneLeader;
 
   /** A cluster that is measured. */
@@ -98,19 +116,45 @@ final class CheckpointsCommand implements Callable<Integer> {
       throw common.usage("--state must be heap or rocksdb, but is " + state);
     }
     outstanding.forEach(each -> common.checked("--outstanding", each, 1, 32_768));
-    List<Setup> setups = logTypes().stream().flatMap(log -> groups.stream().distinct().map(count -> new Setup(log, count))).toList();
+    List<Setup> setups =
+        logTypes().stream()
+            .flatMap(log -> groups.stream().distinct().map(count -> new Setup(log, count)))
+            .toList();
     StatusLine progress = common.progress();
     common.introduce(
-        "Assignments of " + valueBytes + " bytes, " + nodes + " nodes and their client in one JVM, "
-            + (durable ? "synced" : "NOT synced") + ", map: " + state + ", groups: "
+        "Assignments of "
+            + valueBytes
+            + " bytes, "
+            + nodes
+            + " nodes and their client in one JVM, "
+            + (durable ? "synced" : "NOT synced")
+            + ", map: "
+            + state
+            + ", groups: "
             + groups.stream().map(String::valueOf).collect(Collectors.joining(", ")));
     TextTable table =
-        new TextTable(8, "log", "outst.", "ops/s", "p50 us", "p99 us", "p99.9 us", "max ms", "pause ms", "CPU us/op", "cores", "alloc B/op",
-            "ops/entry", "ops/fsync", "log B/op", "refused");
+        new TextTable(
+            8,
+            "log",
+            "outst.",
+            "ops/s",
+            "p50 us",
+            "p99 us",
+            "p99.9 us",
+            "max ms",
+            "pause ms",
+            "CPU us/op",
+            "cores",
+            "alloc B/op",
+            "ops/entry",
+            "ops/fsync",
+            "log B/op",
+            "refused");
     common.print(table.header());
     Map<Setup, List<Double>> rates = new LinkedHashMap<>();
     Path directory = common.newDirectory();
-    // All are open all the while, and take turns: whatever else the machine does meanwhile hits each alike.
+    // All are open all the while, and take turns: whatever else the machine does meanwhile hits
+    // each alike.
     try (Clusters clusters = new Clusters()) {
       for (Setup setup : setups) {
         clusters.start(setup, directory.resolve(name(setup)));
@@ -122,7 +166,8 @@ final class CheckpointsCommand implements Callable<Integer> {
       }
       for (int each : outstanding) {
         for (Setup setup : setups) {
-          progress.now(name(setup) + ": " + each + " outstanding: " + (warmSeconds + seconds) + " s");
+          progress.now(
+              name(setup) + ": " + each + " outstanding: " + (warmSeconds + seconds) + " s");
           MapCluster cluster = clusters.of(setup);
           MapCluster.Work before = cluster.work();
           ClosedLoop.Outcome outcome = cluster.run(each, warmSeconds, seconds);
@@ -138,7 +183,8 @@ final class CheckpointsCommand implements Callable<Integer> {
     compare(rates);
     common.print("");
     common.print("pause: the longest interval in which no assignment was applied.");
-    common.print("ops/entry: assignments per log entry; ops/fsync: assignments per fsync of one node's log.");
+    common.print(
+        "ops/entry: assignments per log entry; ops/fsync: assignments per fsync of one node's log.");
     return 0;
   }
 
@@ -161,7 +207,16 @@ final class CheckpointsCommand implements Callable<Integer> {
     void start(Setup setup, Path directory) {
       LogLayout log = LogLayout.valueOf(setup.log().name());
       open.put(
-          setup, MapCluster.start(new MapCluster.Options(common.nodes(), setup.groups(), durable, state.equals("rocksdb"), valueBytes, log), directory));
+          setup,
+          MapCluster.start(
+              new MapCluster.Options(
+                  common.nodes(),
+                  setup.groups(),
+                  durable,
+                  state.equals("rocksdb"),
+                  valueBytes,
+                  log),
+              directory));
       if (oneLeader) {
         of(setup).leadOnOneNode();
       }
@@ -184,7 +239,11 @@ final class CheckpointsCommand implements Callable<Integer> {
 
   /** With the usual log, if there is one, and the fewest groups. */
   private void compare(Map<Setup, List<Double>> rates) {
-    Setup base = Collections.min(rates.keySet(), Comparator.comparing((Setup each) -> each.log() != LogStoreType.SEGMENTS).thenComparingInt(Setup::groups));
+    Setup base =
+        Collections.min(
+            rates.keySet(),
+            Comparator.comparing((Setup each) -> each.log() != LogStoreType.SEGMENTS)
+                .thenComparingInt(Setup::groups));
     List<Double> usual = Objects.requireNonNull(rates.remove(base));
     rates.forEach(
         (setup, own) -> {
@@ -193,11 +252,19 @@ final class CheckpointsCommand implements Callable<Integer> {
             ratios.add(String.format("%.2f at %d", own.get(i) / usual.get(i), outstanding.get(i)));
           }
           common.print("");
-          common.print(name(setup) + " against " + name(base) + ", ops/s: " + String.join(", ", ratios) + " outstanding.");
+          common.print(
+              name(setup)
+                  + " against "
+                  + name(base)
+                  + ", ops/s: "
+                  + String.join(", ", ratios)
+                  + " outstanding.");
         });
   }
 
-  private void report(TextTable table, Setup setup, int each, ClosedLoop.Outcome outcome, MapCluster.Work work) throws IOException {
+  private void report(
+      TextTable table, Setup setup, int each, ClosedLoop.Outcome outcome, MapCluster.Work work)
+      throws IOException {
     long ops = outcome.operations();
     double perEntry = (double) work.commands() / Math.max(1, work.entries());
     double perSync = (double) work.commands() * common.nodes() / Math.max(1, work.syncs());

@@ -26,10 +26,15 @@ class CommonOptions {
   @Option(
       names = "--dir",
       paramLabel = "DIR",
-      description = "Parent of the nodes' temporary data directory; determines which disk is measured (default: the" + " system's temporary directory).")
+      description =
+          "Parent of the nodes' temporary data directory; determines which disk is measured (default: the"
+              + " system's temporary directory).")
   private Path directory = Path.of(System.getProperty("java.io.tmpdir"));
 
-  @Option(names = "--json", paramLabel = "FILE", description = "Append the results to FILE, one JSON object per line.")
+  @Option(
+      names = "--json",
+      paramLabel = "FILE",
+      description = "Append the results to FILE, one JSON object per line.")
   private @Nullable Path json;
 
   /** {@code value}, if it is within bounds. */
@@ -85,10 +90,15 @@ class CommonOptions {
 
   /** An object to be filled and given to {@link #record}. */
   static ObjectNode figures(String benchmark) {
-    return JsonMapper.shared().createObjectNode().put("system", "raftoral").put("benchmark", benchmark);
+    return JsonMapper.shared()
+        .createObjectNode()
+        .put("system", "raftoral")
+        .put("benchmark", benchmark);
   }
 
-  /** Appends figures, with the machine they come from, to the file that was asked for, if one was. */
+  /**
+   * Appends figures, with the machine they come from, to the file that was asked for, if one was.
+   */
   void record(ObjectNode figures) throws IOException {
     if (json != null) {
       figures.set("machine", JsonMapper.shared().valueToTree(Machine.here()));

@@ -23,7 +23,8 @@ import picocli.CommandLine.Option;
     mixinStandardHelpOptions = true,
     description = {
       "Measure failover time: repeatedly kill the leader under load, and time until another node applies a checkpoint.",
-      "The nodes share one JVM, and the leader owns all workflows. For separate processes with distributed" + " owners, see bench outages."
+      "The nodes share one JVM, and the leader owns all workflows. For separate processes with distributed"
+          + " owners, see bench outages."
     })
 final class FailoverCommand implements Callable<Integer> {
   private static final int VALUE_BYTES = 256;
@@ -36,29 +37,38 @@ final class FailoverCommand implements Callable<Integer> {
       names = "--history",
       split = ",",
       defaultValue = "10,1000,100000",
-      description = "Journal length of the measured workflow, in checkpoints; one series per value (default: ${DEFAULT-VALUE}).")
+      description =
+          "Journal length of the measured workflow, in checkpoints; one series per value (default: ${DEFAULT-VALUE}).")
   private List<Integer> histories = List.of();
 
   @Option(
       names = "--open",
       split = ",",
       defaultValue = "1,1000,100000",
-      description = "Number of additional sleeping workflows; one series per value (default: ${DEFAULT-VALUE}).")
+      description =
+          "Number of additional sleeping workflows; one series per value (default: ${DEFAULT-VALUE}).")
   private List<Integer> open = List.of();
 
-  @Option(names = "--kills", defaultValue = "20", description = "Kills per series (default: ${DEFAULT-VALUE}).")
+  @Option(
+      names = "--kills",
+      defaultValue = "20",
+      description = "Kills per series (default: ${DEFAULT-VALUE}).")
   private int kills;
 
   @Option(
       names = "--election-timeout-ms",
       defaultValue = "500",
-      description = "Election timeout. Followers campaign by rank: the first after 1.04 timeouts, each further one 0.08" + " timeouts later (default: ${DEFAULT-VALUE}).")
+      description =
+          "Election timeout. Followers campaign by rank: the first after 1.04 timeouts, each further one 0.08"
+              + " timeouts later (default: ${DEFAULT-VALUE}).")
   private int electionTimeoutMs;
 
   @Option(
       names = "--settle-ms",
       defaultValue = "1000",
-      description = "Delay between a node's restart and the next kill, during which it replays its journals (default:" + " ${DEFAULT-VALUE}).")
+      description =
+          "Delay between a node's restart and the next kill, during which it replays its journals (default:"
+              + " ${DEFAULT-VALUE}).")
   private int settleMs;
 
   @Override
@@ -70,9 +80,23 @@ final class FailoverCommand implements Callable<Integer> {
     histories.forEach(each -> common.checked("--history", each, 1, 900_000));
     open.forEach(each -> common.checked("--open", each, 0, 900_000));
     common.introduce(
-        "Time from killing the leader to the next checkpoint, " + common.nodes() + " nodes in one JVM, election timeout "
-            + electionTimeoutMs + " ms, kills per series: " + kills);
-    TextTable table = new TextTable(8, "history", "open", "min ms", "p50 ms", "p99 ms", "max ms", "resume p50 ms", "resume max ms");
+        "Time from killing the leader to the next checkpoint, "
+            + common.nodes()
+            + " nodes in one JVM, election timeout "
+            + electionTimeoutMs
+            + " ms, kills per series: "
+            + kills);
+    TextTable table =
+        new TextTable(
+            8,
+            "history",
+            "open",
+            "min ms",
+            "p50 ms",
+            "p99 ms",
+            "max ms",
+            "resume p50 ms",
+            "resume max ms");
     common.print(table.header());
     for (int each : histories) {
       series(table, each, open.getFirst());
@@ -81,24 +105,28 @@ final class FailoverCommand implements Callable<Integer> {
       series(table, histories.getFirst(), each);
     }
     common.print("");
-    common.print("The first follower by rank campaigns after 1.04 election timeouts without a heartbeat; resume: from the"
-        + " new leader being active to its first checkpoint.");
+    common.print(
+        "The first follower by rank campaigns after 1.04 election timeouts without a heartbeat; resume: from the"
+            + " new leader being active to its first checkpoint.");
     return 0;
   }
 
-  private void series(TextTable table, int history, int sleepers) throws IOException, InterruptedException {
+  private void series(TextTable table, int history, int sleepers)
+      throws IOException, InterruptedException {
     StatusLine progress = common.progress();
     StepWorkflows workflows = new StepWorkflows(VALUE_BYTES);
     Path directory = common.newDirectory();
     Histogram millis = new Histogram(TimeUnit.MINUTES.toMillis(5), 3);
     Histogram resuming = new Histogram(TimeUnit.MINUTES.toMicros(5), 3);
     try (EngineCluster cluster =
-        EngineCluster.start(common.nodes(), Duration.ofMillis(electionTimeoutMs), directory, workflows.all())) {
+        EngineCluster.start(
+            common.nodes(), Duration.ofMillis(electionTimeoutMs), directory, workflows.all())) {
       progress.now("history " + history + ", open " + sleepers + ": preparing");
       new Crowd<>(
               cluster.client(),
               workflows.sleeper(),
-              started -> progress.now("history " + history + ": opened " + started + " of " + sleepers))
+              started ->
+                  progress.now("history " + history + ": opened " + started + " of " + sleepers))
           .start("sleeper", sleepers, SLEEP_HOURS);
       cluster.client().start(workflows.ticker(), RUN, history);
       cluster.awaitLength(RUN, history);
@@ -106,9 +134,13 @@ final class FailoverCommand implements Callable<Integer> {
         progress.now("history " + history + ", open " + sleepers + ": kill " + i + " of " + kills);
         EngineCluster.Kill kill = cluster.killActive();
         EngineCluster.Resumption resumption = cluster.awaitCheckpoint();
-        millis.recordValue(TimeUnit.NANOSECONDS.toMillis(resumption.checkpointNanos() - kill.nanos()));
+        millis.recordValue(
+            TimeUnit.NANOSECONDS.toMillis(resumption.checkpointNanos() - kill.nanos()));
         resuming.recordValue(
-            Math.max(0, TimeUnit.NANOSECONDS.toMicros(resumption.checkpointNanos() - resumption.activeNanos())));
+            Math.max(
+                0,
+                TimeUnit.NANOSECONDS.toMicros(
+                    resumption.checkpointNanos() - resumption.activeNanos())));
         cluster.startNode(kill.node());
         cluster.awaitCaughtUp(kill.node());
         Thread.sleep(settleMs);
@@ -121,7 +153,8 @@ final class FailoverCommand implements Callable<Integer> {
     report(table, history, sleepers, millis, resuming);
   }
 
-  private void report(TextTable table, int history, int sleepers, Histogram millis, Histogram resuming)
+  private void report(
+      TextTable table, int history, int sleepers, Histogram millis, Histogram resuming)
       throws IOException {
     common.print(
         table.row(

@@ -19,30 +19,44 @@ import picocli.CommandLine.Option;
 @Command(
     name = "latency",
     mixinStandardHelpOptions = true,
-    description = "Measure workflow latency from start to result at the client, both sequentially and at a fixed arrival rate.")
+    description =
+        "Measure workflow latency from start to result at the client, both sequentially and at a fixed arrival rate.")
 final class LatencyCommand implements Callable<Integer> {
   /** Far more than are open unless the nodes cannot keep up. */
   private static final int MAX_OPEN = 10_000;
 
   @Mixin private ClusterOptions common = new ClusterOptions();
 
-  @Option(names = "--effects", defaultValue = "10", description = "Side effects per workflow (default: ${DEFAULT-VALUE}).")
+  @Option(
+      names = "--effects",
+      defaultValue = "10",
+      description = "Side effects per workflow (default: ${DEFAULT-VALUE}).")
   private int effects;
 
   @Option(
       names = "--rate",
       split = ",",
       defaultValue = "100,500",
-      description = "Open-loop arrival rate in workflows per second; one run per value (default: ${DEFAULT-VALUE}).")
+      description =
+          "Open-loop arrival rate in workflows per second; one run per value (default: ${DEFAULT-VALUE}).")
   private List<Integer> rates = List.of();
 
-  @Option(names = "--value-bytes", defaultValue = "256", description = "Size of a side effect's result in bytes (default: ${DEFAULT-VALUE}).")
+  @Option(
+      names = "--value-bytes",
+      defaultValue = "256",
+      description = "Size of a side effect's result in bytes (default: ${DEFAULT-VALUE}).")
   private int valueBytes;
 
-  @Option(names = "--seconds", defaultValue = "10", description = "Measurement time per run, in seconds (default: ${DEFAULT-VALUE}).")
+  @Option(
+      names = "--seconds",
+      defaultValue = "10",
+      description = "Measurement time per run, in seconds (default: ${DEFAULT-VALUE}).")
   private int seconds;
 
-  @Option(names = "--warm", defaultValue = "30", description = "Initial warm-up, in seconds (default: ${DEFAULT-VALUE}).")
+  @Option(
+      names = "--warm",
+      defaultValue = "30",
+      description = "Initial warm-up, in seconds (default: ${DEFAULT-VALUE}).")
   private int warmSeconds;
 
   @Override
@@ -52,14 +66,30 @@ final class LatencyCommand implements Callable<Integer> {
     common.checked("--seconds", seconds, 1, 86_400);
     rates.forEach(rate -> common.checked("--rate", rate, 1, 100_000));
     common.introduce(
-        "Workflows of " + effects + " side effects, each with an outcome of " + valueBytes + " bytes; " + common.nodes()
+        "Workflows of "
+            + effects
+            + " side effects, each with an outcome of "
+            + valueBytes
+            + " bytes; "
+            + common.nodes()
             + " nodes and their client in one JVM, synced");
-    TextTable table = new TextTable(8, "workflows", "per second", "p50 ms", "p99 ms", "p99.9 ms", "max ms", "p50 in units", "unit us");
+    TextTable table =
+        new TextTable(
+            8,
+            "workflows",
+            "per second",
+            "p50 ms",
+            "p99 ms",
+            "p99.9 ms",
+            "max ms",
+            "p50 in units",
+            "unit us");
     common.print(table.header());
     StatusLine progress = common.progress();
     Path directory = common.newDirectory();
     try (WorkflowLoad load =
-        new WorkflowLoad(common.nodes(), directory, StepWorkflows.Kind.EFFECT, effects, valueBytes, false)) {
+        new WorkflowLoad(
+            common.nodes(), directory, StepWorkflows.Kind.EFFECT, effects, valueBytes, false)) {
       progress.now("warming up for " + warmSeconds + " s");
       var _ = load.run(16, 0, warmSeconds);
       Yardstick before = Yardstick.measure(directory);
@@ -78,12 +108,15 @@ final class LatencyCommand implements Callable<Integer> {
       ScratchDirectories.delete(directory);
     }
     common.print("");
-    common.print("paced: latency is measured from the scheduled start, which avoids coordinated omission.");
-    common.print("unit: one page fsync plus one loopback round trip, measured in this run without Raftoral.");
+    common.print(
+        "paced: latency is measured from the scheduled start, which avoids coordinated omission.");
+    common.print(
+        "unit: one page fsync plus one loopback round trip, measured in this run without Raftoral.");
     return 0;
   }
 
-  private void report(TextTable table, String how, ClosedLoop.Outcome outcome, Yardstick unit) throws IOException {
+  private void report(TextTable table, String how, ClosedLoop.Outcome outcome, Yardstick unit)
+      throws IOException {
     double units = outcome.micros(50) * 1e3 / unit.nanos();
     common.print(
         table.row(

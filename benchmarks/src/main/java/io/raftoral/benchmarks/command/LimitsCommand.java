@@ -28,10 +28,12 @@ import picocli.CommandLine.Option;
 @Command(
     name = "limits",
     mixinStandardHelpOptions = true,
-    description = "Measure the CPU time of side effects with each kind of limit, compared with no limit.",
+    description =
+        "Measure the CPU time of side effects with each kind of limit, compared with no limit.",
     footer = {
       "",
-      "Limits: running (concurrency 100), rate (a rate limit that is never reached), key (concurrency 1" + " per key), both (running and key).",
+      "Limits: running (concurrency 100), rate (a rate limit that is never reached), key (concurrency 1"
+          + " per key), both (running and key).",
     })
 final class LimitsCommand implements Callable<Integer> {
   /** Until those that have asked under the limit before are through, and places are passed on. */
@@ -41,16 +43,29 @@ final class LimitsCommand implements Callable<Integer> {
 
   @Mixin private ClusterOptions common = new ClusterOptions();
 
-  @Option(names = "--concurrent", defaultValue = "256", description = "Number of concurrent workflows (default: ${DEFAULT-VALUE}).")
+  @Option(
+      names = "--concurrent",
+      defaultValue = "256",
+      description = "Number of concurrent workflows (default: ${DEFAULT-VALUE}).")
   private int concurrent;
 
-  @Option(names = "--http", description = "Side effects call an HTTP service in another process, whose CPU time is not counted.")
+  @Option(
+      names = "--http",
+      description =
+          "Side effects call an HTTP service in another process, whose CPU time is not counted.")
   private boolean http;
 
-  @Option(names = "--value-bytes", defaultValue = "256", description = "Size of a side effect's result in bytes (default: ${DEFAULT-VALUE}).")
+  @Option(
+      names = "--value-bytes",
+      defaultValue = "256",
+      description = "Size of a side effect's result in bytes (default: ${DEFAULT-VALUE}).")
   private int valueBytes;
 
-  @Option(names = "--rounds", defaultValue = "40", description = "Number of 3 s rounds, each of which measures every limit (default: ${DEFAULT-VALUE}).")
+  @Option(
+      names = "--rounds",
+      defaultValue = "40",
+      description =
+          "Number of 3 s rounds, each of which measures every limit (default: ${DEFAULT-VALUE}).")
   private int rounds;
 
   @Option(
@@ -66,11 +81,16 @@ final class LimitsCommand implements Callable<Integer> {
     common.checked("--rounds", rounds, 1, 1_000);
     common.checked("--warm-rounds", warmRounds, 0, 1_000);
     common.introduce(
-        concurrent + " workflows whose side effects " + (http ? "call an HTTP service" : "do nothing") + ", " + common.nodes()
+        concurrent
+            + " workflows whose side effects "
+            + (http ? "call an HTTP service" : "do nothing")
+            + ", "
+            + common.nodes()
             + " nodes and their client in one JVM, synced");
     Path directory = common.newDirectory();
     try (EchoService service = http ? EchoService.start() : null;
-        LimitedLoad load = new LimitedLoad(common.nodes(), directory, concurrent, valueBytes, service)) {
+        LimitedLoad load =
+            new LimitedLoad(common.nodes(), directory, concurrent, valueBytes, service)) {
       takeTurns(load, "warming up, round ", warmRounds);
       report(takeTurns(load, "round ", rounds));
     } finally {
@@ -79,8 +99,12 @@ final class LimitsCommand implements Callable<Integer> {
     return 0;
   }
 
-  /** In another order each time: what the nodes do every few seconds must not always meet the same limit. */
-  private Map<Limit, List<Turn>> takeTurns(LimitedLoad load, String what, int count) throws InterruptedException {
+  /**
+   * In another order each time: what the nodes do every few seconds must not always meet the same
+   * limit.
+   */
+  private Map<Limit, List<Turn>> takeTurns(LimitedLoad load, String what, int count)
+      throws InterruptedException {
     Map<Limit, List<Turn>> turns = new EnumMap<>(Limit.class);
     List<Limit> order = new ArrayList<>(List.of(Limit.values()));
     Random random = new Random(1);
@@ -96,13 +120,19 @@ final class LimitsCommand implements Callable<Integer> {
   }
 
   private void report(Map<Limit, List<Turn>> turns) throws IOException {
-    TextTable table = new TextTable(8, "limit", "effects/s", "CPU us/op", "alloc B/op", "ratio", "interquartile range");
+    TextTable table =
+        new TextTable(
+            8, "limit", "effects/s", "CPU us/op", "alloc B/op", "ratio", "interquartile range");
     common.print(table.header());
     List<Turn> free = Objects.requireNonNull(turns.get(Limit.NONE));
     for (Map.Entry<Limit, List<Turn>> each : turns.entrySet()) {
       List<Turn> own = each.getValue();
       double[] ratios =
-          IntStream.range(0, rounds).mapToDouble(round -> cpuMicros(List.of(own.get(round))) / cpuMicros(List.of(free.get(round)))).sorted().toArray();
+          IntStream.range(0, rounds)
+              .mapToDouble(
+                  round -> cpuMicros(List.of(own.get(round))) / cpuMicros(List.of(free.get(round))))
+              .sorted()
+              .toArray();
       double perSecond = 1e9 / perEffect(own, turn -> turn.usage().nanos());
       double bytes = perEffect(own, turn -> turn.usage().allocatedBytes());
       double times = cpuMicros(own) / cpuMicros(free);
@@ -113,7 +143,11 @@ final class LimitsCommand implements Callable<Integer> {
               CommonOptions.tenths(cpuMicros(own)),
               CommonOptions.count(bytes),
               String.format(Locale.ROOT, "%.2f", times),
-              String.format(Locale.ROOT, "%.2f to %.2f", ratios[rounds / 4], ratios[rounds - 1 - rounds / 4])));
+              String.format(
+                  Locale.ROOT,
+                  "%.2f to %.2f",
+                  ratios[rounds / 4],
+                  ratios[rounds - 1 - rounds / 4])));
       common.record(
           CommonOptions.figures("limits")
               .put("nodes", common.nodes())
@@ -132,6 +166,7 @@ final class LimitsCommand implements Callable<Integer> {
   }
 
   private static double perEffect(List<Turn> turns, ToLongFunction<Turn> used) {
-    return (double) turns.stream().mapToLong(used).sum() / Math.max(1, turns.stream().mapToLong(Turn::effects).sum());
+    return (double) turns.stream().mapToLong(used).sum()
+        / Math.max(1, turns.stream().mapToLong(Turn::effects).sum());
   }
 }

@@ -18,7 +18,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** What open workflows cost in heap, what checkpoints cost on disk, and what starting again with them costs in time. */
+/**
+ * What open workflows cost in heap, what checkpoints cost on disk, and what starting again with
+ * them costs in time.
+ */
 @Command(
     name = "memory",
     mixinStandardHelpOptions = true,
@@ -49,7 +52,10 @@ final class MemoryCommand implements Callable<Integer> {
   @Option(
       names = "--ended",
       defaultValue = "2000",
-      description = "Number of workflows of " + STEPS + " checkpoints to run for the disk measurement (default: ${DEFAULT-VALUE}).")
+      description =
+          "Number of workflows of "
+              + STEPS
+              + " checkpoints to run for the disk measurement (default: ${DEFAULT-VALUE}).")
   private int ended;
 
   @Option(
@@ -63,29 +69,47 @@ final class MemoryCommand implements Callable<Integer> {
     open.forEach(each -> common.checked("--open", each, 1, 900_000));
     common.checked("--ended", ended, 1, 1_000_000);
     common.checked("--rehearse", rehearsed, 1, 900_000);
-    common.introduce("Open workflows that sleep for a month, " + common.nodes() + " nodes in one JVM");
-    TextTable table = new TextTable(9, "open", "hot B each", "at rest MiB/node", "disk B each", "starts/s", "cold start ms", "node start ms");
+    common.introduce(
+        "Open workflows that sleep for a month, " + common.nodes() + " nodes in one JVM");
+    TextTable table =
+        new TextTable(
+            9,
+            "open",
+            "hot B each",
+            "at rest MiB/node",
+            "disk B each",
+            "starts/s",
+            "cold start ms",
+            "node start ms");
     common.print(table.header());
     rehearse();
     for (int each : open) {
       sleeping(table, each);
     }
     common.print("");
-    common.print("hot and disk: per workflow per node. at rest: total heap retained, which is caches of at most about" + " 70 MiB. cold start: until a node is active after all were restarted, including an election timeout of "
-        + ELECTION_TIMEOUT.toSeconds() + " s. node start: until a killed node has caught up.");
+    common.print(
+        "hot and disk: per workflow per node. at rest: total heap retained, which is caches of at most about"
+            + " 70 MiB. cold start: until a node is active after all were restarted, including an election timeout of "
+            + ELECTION_TIMEOUT.toSeconds()
+            + " s. node start: until a killed node has caught up.");
     common.print("");
     checkpoints();
     return 0;
   }
 
-  /** A thread that stopped in code which was not compiled yet has a larger stack for as long as it waits. */
+  /**
+   * A thread that stopped in code which was not compiled yet has a larger stack for as long as it
+   * waits.
+   */
   private void rehearse() throws IOException, InterruptedException {
     StatusLine progress = common.progress();
     progress.now("warming up with " + rehearsed + " workflows");
     StepWorkflows workflows = new StepWorkflows(VALUE_BYTES);
     Path directory = common.newDirectory();
-    try (EngineCluster cluster = EngineCluster.start(common.nodes(), ELECTION_TIMEOUT, directory, workflows.all())) {
-      new Crowd<>(cluster.client(), workflows.sleeper(), started -> {}).start("rehearsal", rehearsed, SLEEP_HOURS);
+    try (EngineCluster cluster =
+        EngineCluster.start(common.nodes(), ELECTION_TIMEOUT, directory, workflows.all())) {
+      new Crowd<>(cluster.client(), workflows.sleeper(), started -> {})
+          .start("rehearsal", rehearsed, SLEEP_HOURS);
       cluster.kill();
     } finally {
       ScratchDirectories.delete(directory);
@@ -100,8 +124,13 @@ final class MemoryCommand implements Callable<Integer> {
       double hotEach;
       double restingMib;
       double startsPerSecond;
-      try (EngineCluster cluster = EngineCluster.start(common.nodes(), ELECTION_TIMEOUT, directory, workflows.all())) {
-        Crowd<Integer, Integer> crowd = new Crowd<>(cluster.client(), workflows.sleeper(), done -> progress.now("started " + done + " of " + count));
+      try (EngineCluster cluster =
+          EngineCluster.start(common.nodes(), ELECTION_TIMEOUT, directory, workflows.all())) {
+        Crowd<Integer, Integer> crowd =
+            new Crowd<>(
+                cluster.client(),
+                workflows.sleeper(),
+                done -> progress.now("started " + done + " of " + count));
         crowd.start("first", 1, SLEEP_HOURS);
         long before = Footprint.settledHeapBytes();
         long begun = System.nanoTime();
@@ -117,12 +146,14 @@ final class MemoryCommand implements Callable<Integer> {
         hotEach = (double) (hot - resting) / Math.max(1, awake);
         restingMib = Math.max(0, (double) (resting - before) / common.nodes() / (1 << 20));
       }
-      double diskEach = (double) ScratchDirectories.bytes(directory) / ((long) common.nodes() * count);
+      double diskEach =
+          (double) ScratchDirectories.bytes(directory) / ((long) common.nodes() * count);
       progress.now("open " + count + ": cold start");
       long stopped = System.nanoTime();
       long coldStartMs;
       long nodeStartMs;
-      try (EngineCluster cluster = EngineCluster.start(common.nodes(), ELECTION_TIMEOUT, directory, workflows.all())) {
+      try (EngineCluster cluster =
+          EngineCluster.start(common.nodes(), ELECTION_TIMEOUT, directory, workflows.all())) {
         coldStartMs = (System.nanoTime() - stopped) / 1_000_000;
         nodeStartMs = startOneAgain(cluster);
         cluster.kill();
@@ -174,7 +205,8 @@ final class MemoryCommand implements Callable<Integer> {
     double stateEach;
     long count = (long) ended * STEPS;
     try {
-      try (EngineCluster cluster = EngineCluster.start(common.nodes(), ELECTION_TIMEOUT, directory, workflows.all())) {
+      try (EngineCluster cluster =
+          EngineCluster.start(common.nodes(), ELECTION_TIMEOUT, directory, workflows.all())) {
         new Crowd<>(
                 cluster.client(),
                 workflows.type(StepWorkflows.Kind.ASSIGN),
@@ -185,7 +217,8 @@ final class MemoryCommand implements Callable<Integer> {
         logEach = (double) node.log().bytes() / count;
       }
       // Closed in order, so that everything has gone from memory to disk.
-      stateEach = (double) ScratchDirectories.bytes(directory.resolve("n1").resolve("state")) / count;
+      stateEach =
+          (double) ScratchDirectories.bytes(directory.resolve("n1").resolve("state")) / count;
     } finally {
       ScratchDirectories.delete(directory);
     }

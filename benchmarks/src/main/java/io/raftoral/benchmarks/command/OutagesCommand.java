@@ -26,7 +26,8 @@ import picocli.CommandLine.TypeConversionException;
     name = "outages",
     mixinStandardHelpOptions = true,
     description = {
-      "Kill, freeze or partition one of three processes, and measure the time until its workflows and the" + " other nodes' workflows resume.",
+      "Kill, freeze or partition one of three processes, and measure the time until its workflows and the"
+          + " other nodes' workflows resume.",
       "Partitions require Linux and permission to create network namespaces."
     })
 final class OutagesCommand implements Callable<Integer> {
@@ -69,7 +70,10 @@ final class OutagesCommand implements Callable<Integer> {
 
   @Mixin private CommonOptions common = new CommonOptions();
 
-  @Option(names = "--times", defaultValue = "5", description = "Repetitions of each outage per node (default: ${DEFAULT-VALUE}).")
+  @Option(
+      names = "--times",
+      defaultValue = "5",
+      description = "Repetitions of each outage per node (default: ${DEFAULT-VALUE}).")
   private int times;
 
   @Option(
@@ -77,23 +81,30 @@ final class OutagesCommand implements Callable<Integer> {
       split = ",",
       defaultValue = "killed,frozen,cut-off,deaf,mute",
       converter = OutageConverter.class,
-      description = "Outage types (default: ${DEFAULT-VALUE}). A deaf node cannot receive; a mute node cannot send.")
+      description =
+          "Outage types (default: ${DEFAULT-VALUE}). A deaf node cannot receive; a mute node cannot send.")
   private List<Outage> outages = List.of();
 
   @Option(
       names = "--owners",
       defaultValue = "every-node",
-      description = "Which nodes own and execute workflows: every-node or leader (default: ${DEFAULT-VALUE}).")
+      description =
+          "Which nodes own and execute workflows: every-node or leader (default: ${DEFAULT-VALUE}).")
   private String owners = "";
 
   @Override
   public Integer call() throws IOException, InterruptedException {
     common.checked("--times", times, 1, 1_000);
-    common.introduce("Milliseconds until workflows take their next step, three processes, " + times + " outages of each kind");
+    common.introduce(
+        "Milliseconds until workflows take their next step, three processes, "
+            + times
+            + " outages of each kind");
     Path directory = common.newDirectory();
     try (PrivateNetwork network = network()) {
       try (SteppingCluster cluster = new SteppingCluster(directory, Owners.of(owners), network)) {
-        TextTable table = new TextTable(8, "outage  ", "of      ", "its p50", "its max", "others' p50", "others' max");
+        TextTable table =
+            new TextTable(
+                8, "outage  ", "of      ", "its p50", "its max", "others' p50", "others' max");
         common.print(table.header());
         for (Outage outage : outages) {
           if (network != null || outage.compareTo(Outage.CUT_OFF) < 0) {
@@ -112,18 +123,27 @@ final class OutagesCommand implements Callable<Integer> {
     try {
       return PrivateNetwork.of(SteppingCluster.NODES);
     } catch (IOException missing) {
-      common.print("Partitions are skipped: cannot create a network namespace (" + missing.getMessage() + ").");
+      common.print(
+          "Partitions are skipped: cannot create a network namespace ("
+              + missing.getMessage()
+              + ").");
       return null;
     }
   }
 
-  private void series(SteppingCluster cluster, TextTable table, Outage outage, boolean leads) throws IOException, InterruptedException {
+  private void series(SteppingCluster cluster, TextTable table, Outage outage, boolean leads)
+      throws IOException, InterruptedException {
     Histogram own = new Histogram(TimeUnit.MINUTES.toMillis(5), 3);
     Histogram others = new Histogram(TimeUnit.MINUTES.toMillis(5), 3);
     String who = leads ? "leader" : "another";
     for (int i = 1; i <= times; i++) {
       common.progress().now(outage + ", " + who + ": " + i + " of " + times);
-      once(cluster, outage, leads ? cluster.leader() : 1 + cluster.leader() % SteppingCluster.NODES, own, others);
+      once(
+          cluster,
+          outage,
+          leads ? cluster.leader() : 1 + cluster.leader() % SteppingCluster.NODES,
+          own,
+          others);
     }
     common.progress().clear();
     common.print(
@@ -145,7 +165,8 @@ final class OutagesCommand implements Callable<Integer> {
             .put("others_max_ms", others.getMaxValue()));
   }
 
-  private static void once(SteppingCluster cluster, Outage outage, int victim, Histogram own, Histogram others)
+  private static void once(
+      SteppingCluster cluster, Outage outage, int victim, Histogram own, Histogram others)
       throws IOException, InterruptedException {
     cluster.awaitShares();
     Thread.sleep(TimeUnit.SECONDS.toMillis(1)); // Slots may still move.
@@ -156,7 +177,8 @@ final class OutagesCommand implements Callable<Integer> {
     Map<String, List<Step>> steps = cluster.since(at);
     while (System.nanoTime() - at < PATIENCE_MS * NANOS_PER_MS
         && (System.nanoTime() - at < WATCH_MS * NANOS_PER_MS
-            || steps.values().stream().anyMatch(all -> all.stream().noneMatch(step -> step.node() != victim)))) {
+            || steps.values().stream()
+                .anyMatch(all -> all.stream().noneMatch(step -> step.node() != victim)))) {
       Thread.sleep(50);
       steps = cluster.since(at);
     }
@@ -165,9 +187,13 @@ final class OutagesCommand implements Callable<Integer> {
         .forEach(
             (workflow, all) -> {
               List<Step> before = all.stream().filter(step -> step.nanos() - at < 0).toList();
-              List<Step> after = all.stream().filter(step -> step.nanos() - at >= 0 && step.node() != victim).toList();
+              List<Step> after =
+                  all.stream()
+                      .filter(step -> step.nanos() - at >= 0 && step.node() != victim)
+                      .toList();
               if (!before.isEmpty() && before.getLast().node() == victim) {
-                own.recordValue(after.isEmpty() ? PATIENCE_MS : (after.getFirst().nanos() - at) / NANOS_PER_MS);
+                own.recordValue(
+                    after.isEmpty() ? PATIENCE_MS : (after.getFirst().nanos() - at) / NANOS_PER_MS);
               } else {
                 others.recordValue(longestPause(at, after) / NANOS_PER_MS);
               }

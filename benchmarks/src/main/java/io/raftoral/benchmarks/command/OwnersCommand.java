@@ -26,24 +26,38 @@ import picocli.CommandLine.Option;
     name = "owners",
     mixinStandardHelpOptions = true,
     description = {
-      "Compare side effect throughput with the leader as the only owner and with every node as an owner," + " on three processes with equal CPU quotas.",
-      "Then measure the latency of sequential side effects without a quota: leader only, owned by a" + " follower, and owned by the leader.",
+      "Compare side effect throughput with the leader as the only owner and with every node as an owner,"
+          + " on three processes with equal CPU quotas.",
+      "Then measure the latency of sequential side effects without a quota: leader only, owned by a"
+          + " follower, and owned by the leader.",
       "Requires Linux and permission to create cgroups."
     })
 final class OwnersCommand implements Callable<Integer> {
   /** How many a workflow has; another one begins when it has ended. */
   private static final int EFFECTS = 100;
 
-  /** So many workflows are few: their commands have rounds of their own, as those of effects that take long. */
+  /**
+   * So many workflows are few: their commands have rounds of their own, as those of effects that
+   * take long.
+   */
   private static final int FEW = 3;
 
-  /** Enough that each node has some to compute for. More would only wait behind each other's effects. */
+  /**
+   * Enough that each node has some to compute for. More would only wait behind each other's
+   * effects.
+   */
   private static final int COMPUTING_WORKFLOWS = 60;
 
-  /** Enough that the nodes' processors limit the rate, and not the waiting, which allows for 24 000 effects a second. */
+  /**
+   * Enough that the nodes' processors limit the rate, and not the waiting, which allows for 24 000
+   * effects a second.
+   */
   private static final int WAITING_WORKFLOWS = 240;
 
-  /** Lone workflows of each cluster, at least: ids decide who owns them, and the leader has to get some. */
+  /**
+   * Lone workflows of each cluster, at least: ids decide who owns them, and the leader has to get
+   * some.
+   */
   private static final int MIN_TURNS = 30;
 
   @Mixin private CommonOptions common = new CommonOptions();
@@ -57,13 +71,25 @@ final class OwnersCommand implements Callable<Integer> {
   @Option(
       names = "--workflows",
       defaultValue = "1200",
-      description = "Number of concurrent workflows (default: ${DEFAULT-VALUE}). At most " + COMPUTING_WORKFLOWS + " for side effects that compute for 10 ms, and " + WAITING_WORKFLOWS + " for side effects that wait.")
+      description =
+          "Number of concurrent workflows (default: ${DEFAULT-VALUE}). At most "
+              + COMPUTING_WORKFLOWS
+              + " for side effects that compute for 10 ms, and "
+              + WAITING_WORKFLOWS
+              + " for side effects that wait.")
   private int workflows;
 
-  @Option(names = "--seconds", defaultValue = "5", description = "Measurement time per series, in seconds (default: ${DEFAULT-VALUE}).")
+  @Option(
+      names = "--seconds",
+      defaultValue = "5",
+      description = "Measurement time per series, in seconds (default: ${DEFAULT-VALUE}).")
   private int seconds;
 
-  @Option(names = "--rounds", defaultValue = "2", description = "Number of rounds, each of which measures both clusters (default: ${DEFAULT-VALUE}).")
+  @Option(
+      names = "--rounds",
+      defaultValue = "2",
+      description =
+          "Number of rounds, each of which measures both clusters (default: ${DEFAULT-VALUE}).")
   private int rounds;
 
   @Option(
@@ -72,7 +98,10 @@ final class OwnersCommand implements Callable<Integer> {
       description = "JIT warm-up per cluster, in seconds (default: ${DEFAULT-VALUE}).")
   private int prewarm;
 
-  /** One kind of effect, which computes for so many microseconds, and waits for so many milliseconds. */
+  /**
+   * One kind of effect, which computes for so many microseconds, and waits for so many
+   * milliseconds.
+   */
   private record Body(String what, int micros, long sleepMs, int maxWorkflows) {}
 
   private static final List<Body> BODIES =
@@ -111,14 +140,23 @@ final class OwnersCommand implements Callable<Integer> {
       common.print("Benchmark skipped: cannot set CPU quotas (" + missing + ").");
       return 1;
     }
-    common.introduce("Side effects per second on three processes with " + cores + " of a core each");
+    common.introduce(
+        "Side effects per second on three processes with " + cores + " of a core each");
     double ceiling = (double) bare(BurningCluster.NAMES.size()) / bare(1);
     try (BurningCluster leader = BurningCluster.start(Owners.LEADER, common.newDirectory());
         BurningCluster everyNode = BurningCluster.start(Owners.EVERY_NODE, common.newDirectory())) {
       common.progress().now("warming up");
       warm(leader);
       warm(everyNode);
-      TextTable table = new TextTable(10, "         effect", "workflows", "leader only", "every node", "speedup", "per second by node");
+      TextTable table =
+          new TextTable(
+              10,
+              "         effect",
+              "workflows",
+              "leader only",
+              "every node",
+              "speedup",
+              "per second by node");
       common.progress().clear();
       common.print(table.header());
       for (Body body : BODIES) {
@@ -133,9 +171,12 @@ final class OwnersCommand implements Callable<Integer> {
         report(table, body, before, after, ceiling);
       }
       common.print(
-          String.format("Without Raftoral, three such processes compute %.2f times as much as one, which is the maximum speedup here.", ceiling));
+          String.format(
+              "Without Raftoral, three such processes compute %.2f times as much as one, which is the maximum speedup here.",
+              ceiling));
       common.progress().now("sequential side effects");
-      lone(leader, everyNode, BurningCluster.SETTLING_SECONDS, 1); // Warms up their workflow's code.
+      lone(
+          leader, everyNode, BurningCluster.SETTLING_SECONDS, 1); // Warms up their workflow's code.
       report(lone(leader, everyNode, rounds * seconds, MIN_TURNS));
     }
     return 0;
@@ -145,31 +186,44 @@ final class OwnersCommand implements Callable<Integer> {
     return Math.min(workflows, body.maxWorkflows());
   }
 
-  /** The clusters take turns, a workflow each, so that both meet the same moods of disk and machine. */
-  private static LoneTimes lone(BurningCluster leader, BurningCluster everyNode, int forSeconds, int minTurns) {
+  /**
+   * The clusters take turns, a workflow each, so that both meet the same moods of disk and machine.
+   */
+  private static LoneTimes lone(
+      BurningCluster leader, BurningCluster everyNode, int forSeconds, int minTurns) {
     LoneTimes times = new LoneTimes(new Histogram(3), new Histogram(3), new Histogram(3));
     long endNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(forSeconds);
     for (int turn = 0; turn < minTurns || System.nanoTime() - endNanos < 0; turn++) {
-      leader.lone(EFFECTS).ifPresent(run -> run.effectNanos().forEach(times.leaderOnly()::recordValue));
+      leader
+          .lone(EFFECTS)
+          .ifPresent(run -> run.effectNanos().forEach(times.leaderOnly()::recordValue));
       everyNode
           .lone(EFFECTS)
-          .ifPresent(run -> run.effectNanos().forEach((run.onLeader() ? times.leaderOwns() : times.followerOwns())::recordValue));
+          .ifPresent(
+              run ->
+                  run.effectNanos()
+                      .forEach(
+                          (run.onLeader() ? times.leaderOwns() : times.followerOwns())
+                              ::recordValue));
     }
     return times;
   }
 
   private void report(LoneTimes times) throws IOException {
-    TextTable table = new TextTable(8, "                  run by", "effects", "p50 ms", "p99 ms", "p50 later ms");
+    TextTable table =
+        new TextTable(8, "                  run by", "effects", "p50 ms", "p99 ms", "p50 later ms");
     common.progress().clear();
     common.print("");
-    common.print("Latency of an empty side effect, from its start to the start of the next: one workflow, no CPU quota");
+    common.print(
+        "Latency of an empty side effect, from its start to the start of the next: one workflow, no CPU quota");
     common.print(table.header());
     report(table, "leader only", times.leaderOnly(), times.leaderOnly());
     report(table, "a follower as its owner", times.followerOwns(), times.leaderOnly());
     report(table, "the leader as its owner", times.leaderOwns(), times.leaderOnly());
   }
 
-  private void report(TextTable table, String who, Histogram nanos, Histogram leaderOnly) throws IOException {
+  private void report(TextTable table, String who, Histogram nanos, Histogram leaderOnly)
+      throws IOException {
     if (nanos.getTotalCount() == 0 || leaderOnly.getTotalCount() == 0) {
       common.print(table.row(who, CommonOptions.count(nanos.getTotalCount()), "-", "-", "-"));
       return;
@@ -193,16 +247,23 @@ final class OwnersCommand implements Callable<Integer> {
             .put("p50_later_ms", later));
   }
 
-  /** Effects that take long would never make the engine's code hot, as it is in a service: here all run without their computing. */
+  /**
+   * Effects that take long would never make the engine's code hot, as it is in a service: here all
+   * run without their computing.
+   */
   private void warm(BurningCluster cluster) throws IOException, InterruptedException {
     long endNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(prewarm);
     for (int i = 0; System.nanoTime() - endNanos < 0; i++) {
       Body body = BODIES.get(i % BODIES.size());
-      cluster.warm(new Work(EFFECTS, Math.min(1, body.micros()), body.sleepMs()), i % 2 == 0 ? workflowsOf(body) : FEW, 2);
+      cluster.warm(
+          new Work(EFFECTS, Math.min(1, body.micros()), body.sleepMs()),
+          i % 2 == 0 ? workflowsOf(body) : FEW,
+          2);
     }
   }
 
-  private void report(TextTable table, Body body, Series before, Series after, double ceiling) throws IOException {
+  private void report(TextTable table, Body body, Series before, Series after, double ceiling)
+      throws IOException {
     double times = after.perSecond() / before.perSecond();
     common.progress().clear();
     common.print(
@@ -224,14 +285,19 @@ final class OwnersCommand implements Callable<Integer> {
             .put("times_without_raftoral", ceiling));
   }
 
-  /** How much so many capped processes compute together that do nothing else: they get in each other's way on few processors. */
+  /**
+   * How much so many capped processes compute together that do nothing else: they get in each
+   * other's way on few processors.
+   */
   private long bare(int count) throws IOException {
     common.progress().now(count + " without Raftoral");
-    List<String> arguments = List.of(String.valueOf(rounds * seconds), String.valueOf(BurningCluster.SETTLING_SECONDS));
+    List<String> arguments =
+        List.of(String.valueOf(rounds * seconds), String.valueOf(BurningCluster.SETTLING_SECONDS));
     List<CappedProcess> processes = new ArrayList<>();
     try {
       for (int i = 0; i < count; i++) {
-        processes.add(CappedProcess.start("bare-" + i, BareBurning.class, arguments, Redirect.PIPE));
+        processes.add(
+            CappedProcess.start("bare-" + i, BareBurning.class, arguments, Redirect.PIPE));
         processes.getLast().cap(cores);
       }
       long done = 0;

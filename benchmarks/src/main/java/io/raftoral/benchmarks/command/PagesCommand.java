@@ -37,12 +37,16 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** The console over very many runs: how quickly it finds them, and what pages that are open cost workflows. */
+/**
+ * The console over very many runs: how quickly it finds them, and what pages that are open cost
+ * workflows.
+ */
 @Command(
     name = "pages",
     mixinStandardHelpOptions = true,
     description = {
-      "Fill a cluster with healthy and failing runs, then measure console list latency, and workflow" + " throughput with and without open console pages.",
+      "Fill a cluster with healthy and failing runs, then measure console list latency, and workflow"
+          + " throughput with and without open console pages.",
       "",
       "With --stay, the consoles remain available afterwards, until Ctrl-C."
     })
@@ -51,35 +55,60 @@ final class PagesCommand implements Callable<Integer> {
   private static final int CONCURRENT = 64;
   private static final int STEPS = 100;
   private static final int ASKED = 5;
+
   /** Until each round is under way. */
   private static final double SETTLE_SECONDS = 0.5;
 
-  private static final Fate[] TROUBLES = {Fate.DECLINED, Fate.UNANSWERED, Fate.UNDECIDED, Fate.DECLINED, Fate.UNANSWERED};
+  private static final Fate[] TROUBLES = {
+    Fate.DECLINED, Fate.UNANSWERED, Fate.UNDECIDED, Fate.DECLINED, Fate.UNANSWERED
+  };
 
   @Mixin private ClusterOptions common = new ClusterOptions();
 
-  @Option(names = "--runs", defaultValue = "100000", description = "Number of completed runs (default: ${DEFAULT-VALUE}).")
+  @Option(
+      names = "--runs",
+      defaultValue = "100000",
+      description = "Number of completed runs (default: ${DEFAULT-VALUE}).")
   private int runs;
 
-  @Option(names = "--troubled", defaultValue = "50", description = "Number of runs with problems (default: ${DEFAULT-VALUE}).")
+  @Option(
+      names = "--troubled",
+      defaultValue = "50",
+      description = "Number of runs with problems (default: ${DEFAULT-VALUE}).")
   private int troubled;
 
-  @Option(names = "--pages", defaultValue = "5", description = "Number of open console pages (default: ${DEFAULT-VALUE}).")
+  @Option(
+      names = "--pages",
+      defaultValue = "5",
+      description = "Number of open console pages (default: ${DEFAULT-VALUE}).")
   private int pages;
 
-  @Option(names = "--rounds", defaultValue = "12", description = "Number of rounds, each with and without open pages; 0 for none (default: ${DEFAULT-VALUE}).")
+  @Option(
+      names = "--rounds",
+      defaultValue = "12",
+      description =
+          "Number of rounds, each with and without open pages; 0 for none (default: ${DEFAULT-VALUE}).")
   private int rounds;
 
-  @Option(names = "--seconds", defaultValue = "3", description = "Duration of each measurement, in seconds (default: ${DEFAULT-VALUE}).")
+  @Option(
+      names = "--seconds",
+      defaultValue = "3",
+      description = "Duration of each measurement, in seconds (default: ${DEFAULT-VALUE}).")
   private int seconds;
 
-  @Option(names = "--warm", defaultValue = "15", description = "Initial warm-up, in seconds (default: ${DEFAULT-VALUE}).")
+  @Option(
+      names = "--warm",
+      defaultValue = "15",
+      description = "Initial warm-up, in seconds (default: ${DEFAULT-VALUE}).")
   private int warmSeconds;
 
   @Option(
       names = "--pace",
       defaultValue = "0",
-      description = "Target rate, in workflows of " + STEPS + " steps per second; 0 for unlimited (default: ${DEFAULT-VALUE}).")
+      description =
+          "Target rate, in workflows of "
+              + STEPS
+              + " steps per second; 0 for unlimited (default: ${DEFAULT-VALUE}).")
   private int pace;
 
   @Option(names = "--stay", description = "Keep the cluster running after the measurements.")
@@ -96,7 +125,11 @@ final class PagesCommand implements Callable<Integer> {
     common.checked("--pages", pages, 1, 50);
     common.checked("--rounds", rounds, 0, 100);
     common.introduce(
-        "The console of " + common.nodes() + " nodes in one JVM, with " + CommonOptions.count((long) runs + troubled) + " runs");
+        "The console of "
+            + common.nodes()
+            + " nodes in one JVM, with "
+            + CommonOptions.count((long) runs + troubled)
+            + " runs");
     Path directory = common.newDirectory();
     try (EngineCluster cluster =
         EngineCluster.start(
@@ -111,7 +144,10 @@ final class PagesCommand implements Callable<Integer> {
             node -> node.console("127.0.0.1:" + FreePorts.next()))) {
       fill(cluster);
       List<String> consoles =
-          cluster.client().clusterStatus(false).nodes().stream().map(NodeStatus::console).filter(Objects::nonNull).toList();
+          cluster.client().clusterStatus(false).nodes().stream()
+              .map(NodeStatus::console)
+              .filter(Objects::nonNull)
+              .toList();
       lists(consoles.getFirst());
       if (rounds > 0) {
         compare(cluster, consoles);
@@ -132,11 +168,18 @@ final class PagesCommand implements Callable<Integer> {
     RaftoralClient client = cluster.client();
     WorkflowType<Order, String> type = orders.type(() -> false);
     long begun = System.nanoTime();
-    new Crowd<>(client, type, done -> {
-          if (done % 50_000 == 0) {
-            progress.now("ran " + CommonOptions.count((long) done) + " of " + CommonOptions.count((long) runs));
-          }
-        })
+    new Crowd<>(
+            client,
+            type,
+            done -> {
+              if (done % 50_000 == 0) {
+                progress.now(
+                    "ran "
+                        + CommonOptions.count((long) done)
+                        + " of "
+                        + CommonOptions.count((long) runs));
+              }
+            })
         .runEach("order", runs, i -> new Order(i % 100_000, Fate.FINE));
     double perSecond = runs / ((System.nanoTime() - begun) / 1e9);
     for (int i = 0; i < troubled; i++) {
@@ -144,7 +187,14 @@ final class PagesCommand implements Callable<Integer> {
       Fate fate = i % 10 == 9 && common.nodes() > 1 ? Fate.MISREAD : TROUBLES[i % TROUBLES.length];
       var _ = client.start(type, "trouble-" + i, new Order(1_000 + i, fate));
     }
-    client.schedules().create("nightly", ScheduleTiming.every(Duration.ofHours(24)), type.name(), "{\"cents\": 5, \"fate\": \"FINE\"}", ScheduleOptions.DEFAULT);
+    client
+        .schedules()
+        .create(
+            "nightly",
+            ScheduleTiming.every(Duration.ofHours(24)),
+            type.name(),
+            "{\"cents\": 5, \"fate\": \"FINE\"}",
+            ScheduleOptions.DEFAULT);
     progress.clear();
     if (runs > 0) {
       common.print("Filled with " + CommonOptions.count(perSecond) + " runs per second.");
@@ -153,7 +203,8 @@ final class PagesCommand implements Callable<Integer> {
   }
 
   private void lists(String console) throws IOException {
-    TextTable table = new TextTable(8, "                                      list", "first ms", "then ms");
+    TextTable table =
+        new TextTable(8, "                                      list", "first ms", "then ms");
     common.print(table.header());
     for (String query :
         List.of(
@@ -167,16 +218,27 @@ final class PagesCommand implements Callable<Integer> {
       double[] ms = new double[ASKED];
       for (int i = 0; i < ASKED; i++) {
         long begun = System.nanoTime();
-        try (var answer = URI.create(console + "/api/v1/runs?limit=100&" + query.replace(">", "%3E")).toURL().openStream()) {
+        try (var answer =
+            URI.create(console + "/api/v1/runs?limit=100&" + query.replace(">", "%3E"))
+                .toURL()
+                .openStream()) {
           var _ = answer.transferTo(OutputStream.nullOutputStream());
         }
         ms[i] = (System.nanoTime() - begun) / 1e6;
       }
       double first = ms[0];
       Arrays.sort(ms);
-      common.print(table.row(query.isEmpty() ? "all" : query, CommonOptions.tenths(first), CommonOptions.tenths(ms[ASKED / 2])));
+      common.print(
+          table.row(
+              query.isEmpty() ? "all" : query,
+              CommonOptions.tenths(first),
+              CommonOptions.tenths(ms[ASKED / 2])));
       common.record(
-          CommonOptions.figures("list").put("runs", runs).put("query", query).put("first_ms", first).put("median_ms", ms[ASKED / 2]));
+          CommonOptions.figures("list")
+              .put("runs", runs)
+              .put("query", query)
+              .put("first_ms", first)
+              .put("median_ms", ms[ASKED / 2]));
     }
     common.print("");
   }
@@ -218,7 +280,8 @@ final class PagesCommand implements Callable<Integer> {
   }
 
   /** Workflows with and without pages, in turn, so that both see the same machine. */
-  private void compare(EngineCluster cluster, List<String> consoles) throws IOException, InterruptedException {
+  private void compare(EngineCluster cluster, List<String> consoles)
+      throws IOException, InterruptedException {
     StatusLine progress = common.progress();
     progress.now("warming up");
     // With pages, so that no compiler works for them later.
@@ -250,7 +313,10 @@ final class PagesCommand implements Callable<Integer> {
     common.print(
         String.format(
             "Throughput with open pages is %.3f times that without; the interquartile range of %d rounds is %.3f to %.3f.",
-            with.perSecond() / without.perSecond(), rounds, ratios[rounds / 4], ratios[rounds - 1 - rounds / 4]));
+            with.perSecond() / without.perSecond(),
+            rounds,
+            ratios[rounds / 4],
+            ratios[rounds - 1 - rounds / 4]));
     common.record(
         CommonOptions.figures("pages")
             .put("runs", runs)
@@ -262,7 +328,8 @@ final class PagesCommand implements Callable<Integer> {
             .put("ratio", with.perSecond() / without.perSecond()));
   }
 
-  private ClosedLoop.Outcome load(EngineCluster cluster, double measured) throws InterruptedException {
+  private ClosedLoop.Outcome load(EngineCluster cluster, double measured)
+      throws InterruptedException {
     RaftoralClient client = cluster.client();
     WorkflowType<Integer, Integer> type = steps.type(StepWorkflows.Kind.MIXED);
     try (ExecutorService clients = Executors.newVirtualThreadPerTaskExecutor()) {
@@ -273,13 +340,18 @@ final class PagesCommand implements Callable<Integer> {
                   clients.execute(
                       () -> {
                         try {
-                          var _ = client.start(type, "steps-" + numbers.incrementAndGet(), STEPS).result();
+                          var _ =
+                              client
+                                  .start(type, "steps-" + numbers.incrementAndGet(), STEPS)
+                                  .result();
                           self.completed(number);
                         } catch (RuntimeException e) {
                           self.failed(e);
                         }
                       }));
-      return (pace == 0 ? loop : loop.pace(pace)).counting(cluster::activeCheckpoints).run(SETTLE_SECONDS, measured);
+      return (pace == 0 ? loop : loop.pace(pace))
+          .counting(cluster::activeCheckpoints)
+          .run(SETTLE_SECONDS, measured);
     }
   }
 
@@ -291,10 +363,21 @@ final class PagesCommand implements Callable<Integer> {
       String console = consoles.get(i % consoles.size());
       open.add(
           switch (i % 5) {
-            case 0 -> new OpenPage(console, "topic=cluster&topic=statistics&topic=activity&topic=batches", List.of());
-            case 1 -> new OpenPage(console, "topic=statistics&topic=batches", List.of(new Load("runs?limit=100", 2_000)));
+            case 0 ->
+                new OpenPage(
+                    console,
+                    "topic=cluster&topic=statistics&topic=activity&topic=batches",
+                    List.of());
+            case 1 ->
+                new OpenPage(
+                    console,
+                    "topic=statistics&topic=batches",
+                    List.of(new Load("runs?limit=100", 2_000)));
             case 2 ->
-                new OpenPage(console, "topic=statistics&topic=batches", List.of(new Load("runs?limit=100&status=FAILED&sort=-ended", 2_000)));
+                new OpenPage(
+                    console,
+                    "topic=statistics&topic=batches",
+                    List.of(new Load("runs?limit=100&status=FAILED&sort=-ended", 2_000)));
             case 3 ->
                 new OpenPage(
                     console,
@@ -303,7 +386,11 @@ final class PagesCommand implements Callable<Integer> {
                         new Load("runs/" + run + "?values=text&valueChars=20000", 500),
                         new Load("runs/" + run + "/replicas", 500),
                         new Load("runs/" + run + "/timeline", 500)));
-            default -> new OpenPage(console, "topic=statistics&topic=batches", List.of(new Load("schedules?upcoming=1", 500)));
+            default ->
+                new OpenPage(
+                    console,
+                    "topic=statistics&topic=batches",
+                    List.of(new Load("schedules?upcoming=1", 500)));
           });
     }
     return open;

@@ -21,14 +21,19 @@ import picocli.CommandLine.Spec;
 import picocli.CommandLine.Unmatched;
 
 /**
- * JMH: checkpoints, and the parts by themselves. What it is given goes to JMH as it is, unless steps are to be counted instead.
+ * JMH: checkpoints, and the parts by themselves. What it is given goes to JMH as it is, unless
+ * steps are to be counted instead.
  */
 @Command(
     name = "parts",
     aliases = "jmh",
     mixinStandardHelpOptions = true,
-    description = "Run the JMH benchmarks of checkpoints and individual components. Accepts JMH arguments.",
-    customSynopsis = {"raftoral bench parts [PATTERN...] [JMH OPTIONS]", "raftoral bench parts --check [--accept]"},
+    description =
+        "Run the JMH benchmarks of checkpoints and individual components. Accepts JMH arguments.",
+    customSynopsis = {
+      "raftoral bench parts [PATTERN...] [JMH OPTIONS]",
+      "raftoral bench parts --check [--accept]"
+    },
     footer = {
       "",
       "  raftoral bench jmh -l                            lists the benchmarks",
@@ -40,7 +45,10 @@ final class PartsCommand implements Callable<Integer> {
 
   @Option(
       names = "--check",
-      description = "Count allocations, syncs, wake-ups, writes and sends per step, and compare them with the committed" + " baseline. Exit code 1 if any has grown by more than 10 percent (wake-ups: 30 percent). Takes about" + " 30 s, and is insensitive to other load.")
+      description =
+          "Count allocations, syncs, wake-ups, writes and sends per step, and compare them with the committed"
+              + " baseline. Exit code 1 if any has grown by more than 10 percent (wake-ups: 30 percent). Takes about"
+              + " 30 s, and is insensitive to other load.")
   private boolean check;
 
   @Option(names = "--accept", description = "With --check: save the results as the new baseline.")
@@ -52,7 +60,8 @@ final class PartsCommand implements Callable<Integer> {
   public Integer call() throws IOException, InterruptedException {
     if (check || accept) {
       if (!check || !arguments.isEmpty()) {
-        throw new ParameterException(spec.commandLine(), "--check can be combined only with --accept");
+        throw new ParameterException(
+            spec.commandLine(), "--check can be combined only with --accept");
       }
       return check();
     }
@@ -75,11 +84,16 @@ final class PartsCommand implements Callable<Integer> {
     }
     print(counts, out);
     if (accept) {
-      out.println("written to " + CommittedCounts.write(Path.of(System.getProperty("raftoral.root", ".")), counts));
+      out.println(
+          "written to "
+              + CommittedCounts.write(Path.of(System.getProperty("raftoral.root", ".")), counts));
       return 0;
     }
     List<String> grown = counts.grownSince(committed);
-    out.println(grown.isEmpty() ? "Nothing has grown by more than a tenth." : "Grown by more than a tenth:");
+    out.println(
+        grown.isEmpty()
+            ? "Nothing has grown by more than a tenth."
+            : "Grown by more than a tenth:");
     grown.forEach(each -> out.println("  " + each));
     out.flush();
     return grown.isEmpty() ? 0 : 1;
@@ -102,6 +116,8 @@ final class PartsCommand implements Callable<Integer> {
   }
 
   private static String rounded(double count) {
-    return count < 1 ? String.format("%.2f", count) : count < 100 ? CommonOptions.tenths(count) : CommonOptions.count(count);
+    return count < 1
+        ? String.format("%.2f", count)
+        : count < 100 ? CommonOptions.tenths(count) : CommonOptions.count(count);
   }
 }

@@ -21,9 +21,11 @@ import picocli.CommandLine.Option;
     name = "recovery",
     mixinStandardHelpOptions = true,
     description = {
-      "Measure recovery time: of a killed node, of a node that missed the whole log, and of a cluster" + " whose nodes were all killed.",
+      "Measure recovery time: of a killed node, of a node that missed the whole log, and of a cluster"
+          + " whose nodes were all killed.",
       "",
-      "Entries applied since the last state flush (at most 32 MiB) are replayed from the log. The log is" + " compacted beyond 64 MiB, and a node that is further behind receives a snapshot.",
+      "Entries applied since the last state flush (at most 32 MiB) are replayed from the log. The log is"
+          + " compacted beyond 64 MiB, and a node that is further behind receives a snapshot.",
     })
 final class RecoveryCommand implements Callable<Integer> {
   private static final int VALUE_BYTES = 1_024;
@@ -38,13 +40,15 @@ final class RecoveryCommand implements Callable<Integer> {
       names = "--mib",
       split = ",",
       defaultValue = "1,16,64,256,1024",
-      description = "MiB of checkpoints to replicate first; one run per value (default: ${DEFAULT-VALUE}).")
+      description =
+          "MiB of checkpoints to replicate first; one run per value (default: ${DEFAULT-VALUE}).")
   private List<Integer> sizes = List.of();
 
   @Option(
       names = "--election-timeout-ms",
       defaultValue = "500",
-      description = "Election timeout. A starting cluster elects a leader after one to two timeouts (default: ${DEFAULT-VALUE}).")
+      description =
+          "Election timeout. A starting cluster elects a leader after one to two timeouts (default: ${DEFAULT-VALUE}).")
   private int electionTimeoutMs;
 
   @Override
@@ -54,14 +58,25 @@ final class RecoveryCommand implements Callable<Integer> {
     sizes.forEach(each -> common.checked("--mib", each, 1, 1 << 16));
     common.introduce("Recovery time, " + common.nodes() + " nodes in one JVM");
     TextTable table =
-        new TextTable(9, "replicated MiB", "log MiB", "state MiB", "killed node ms", "missed all ms", "all killed ms");
+        new TextTable(
+            9,
+            "replicated MiB",
+            "log MiB",
+            "state MiB",
+            "killed node ms",
+            "missed all ms",
+            "all killed ms");
     common.print(table.header());
     for (int each : sizes) {
       measure(table, each);
     }
     common.print("");
-    common.print("log and state: on one node's disk. all killed: " + electionTimeoutMs + " to " + 2 * electionTimeoutMs
-        + " ms of it are the election.");
+    common.print(
+        "log and state: on one node's disk. all killed: "
+            + electionTimeoutMs
+            + " to "
+            + 2 * electionTimeoutMs
+            + " ms of it are the election.");
     return 0;
   }
 
@@ -113,7 +128,8 @@ final class RecoveryCommand implements Callable<Integer> {
     return (System.nanoTime() - begun) / 1_000_000;
   }
 
-  private void report(TextTable table, int mib, Measurements full, long killedMs, long missedMs, long allMs)
+  private void report(
+      TextTable table, int mib, Measurements full, long killedMs, long missedMs, long allMs)
       throws IOException {
     common.print(
         table.row(

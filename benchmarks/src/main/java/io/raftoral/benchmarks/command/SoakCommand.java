@@ -22,7 +22,8 @@ import picocli.CommandLine.Option;
     name = "soak",
     mixinStandardHelpOptions = true,
     description = {
-      "Run a soak test: measure peak throughput, sustain a fraction of it, and report stalls and growth in" + " heap, native memory, threads, open files and disk.",
+      "Run a soak test: measure peak throughput, sustain a fraction of it, and report stalls and growth in"
+          + " heap, native memory, threads, open files and disk.",
       "",
       "Latency is measured from each operation's scheduled start, which avoids coordinated omission.",
     })
@@ -33,33 +34,45 @@ final class SoakCommand implements Callable<Integer> {
 
   @Mixin private ClusterOptions common = new ClusterOptions();
 
-  @Option(names = "--minutes", defaultValue = "10", description = "Duration in minutes (default: ${DEFAULT-VALUE}).")
+  @Option(
+      names = "--minutes",
+      defaultValue = "10",
+      description = "Duration in minutes (default: ${DEFAULT-VALUE}).")
   private double minutes;
 
-  @Option(names = "--percent", defaultValue = "70", description = "Load as a percentage of peak throughput (default: ${DEFAULT-VALUE}).")
+  @Option(
+      names = "--percent",
+      defaultValue = "70",
+      description = "Load as a percentage of peak throughput (default: ${DEFAULT-VALUE}).")
   private int percent;
 
   @Option(
       names = "--workflows",
-      description = "Run workflows of " + STEPS + " steps, a quarter of them side effects, instead of plain assignments. Finished runs are deleted.")
+      description =
+          "Run workflows of "
+              + STEPS
+              + " steps, a quarter of them side effects, instead of plain assignments. Finished runs are deleted.")
   private boolean workflows;
 
   @Option(
       names = "--outstanding",
       defaultValue = "1024",
-      description = "Maximum number of assignments or workflows in flight (default: ${DEFAULT-VALUE}).")
+      description =
+          "Maximum number of assignments or workflows in flight (default: ${DEFAULT-VALUE}).")
   private int outstanding;
 
   @Option(
       names = "--slice",
       defaultValue = "30",
-      description = "Reporting interval in seconds; the load pauses briefly for each report (default: ${DEFAULT-VALUE}).")
+      description =
+          "Reporting interval in seconds; the load pauses briefly for each report (default: ${DEFAULT-VALUE}).")
   private int sliceSeconds;
 
   @Option(
       names = "--warm",
       defaultValue = "20",
-      description = "Warm-up at full load before the peak is measured, in seconds (default: ${DEFAULT-VALUE}).")
+      description =
+          "Warm-up at full load before the peak is measured, in seconds (default: ${DEFAULT-VALUE}).")
   private int warmSeconds;
 
   /** The cluster under load. */
@@ -81,8 +94,14 @@ final class SoakCommand implements Callable<Integer> {
       throw common.usage("--minutes must be positive, but is " + minutes);
     }
     common.introduce(
-        percent + " % of the peak of " + (workflows ? "workflows" : "assignments") + " for " + minutes + " minutes, "
-            + common.nodes() + " nodes in one JVM, synced");
+        percent
+            + " % of the peak of "
+            + (workflows ? "workflows" : "assignments")
+            + " for "
+            + minutes
+            + " minutes, "
+            + common.nodes()
+            + " nodes in one JVM, synced");
     Path directory = common.newDirectory();
     try (Soaked cluster = start(directory)) {
       soak(cluster, directory);
@@ -95,7 +114,8 @@ final class SoakCommand implements Callable<Integer> {
   private Soaked start(Path directory) {
     if (workflows) {
       WorkflowLoad load =
-          new WorkflowLoad(common.nodes(), directory, StepWorkflows.Kind.MIXED, STEPS, VALUE_BYTES, false);
+          new WorkflowLoad(
+              common.nodes(), directory, StepWorkflows.Kind.MIXED, STEPS, VALUE_BYTES, false);
       return new Soaked() {
         @Override
         public ClosedLoop.Outcome run(double warm, double seconds) throws InterruptedException {
@@ -103,7 +123,8 @@ final class SoakCommand implements Callable<Integer> {
         }
 
         @Override
-        public ClosedLoop.Outcome runPaced(double perSecond, double seconds) throws InterruptedException {
+        public ClosedLoop.Outcome runPaced(double perSecond, double seconds)
+            throws InterruptedException {
           return load.runPaced(outstanding, perSecond, seconds);
         }
 
@@ -113,7 +134,9 @@ final class SoakCommand implements Callable<Integer> {
         }
       };
     }
-    MapCluster map = MapCluster.start(new MapCluster.Options(common.nodes(), 1, true, false, VALUE_BYTES), directory);
+    MapCluster map =
+        MapCluster.start(
+            new MapCluster.Options(common.nodes(), 1, true, false, VALUE_BYTES), directory);
     return new Soaked() {
       @Override
       public ClosedLoop.Outcome run(double warm, double seconds) throws InterruptedException {
@@ -121,7 +144,8 @@ final class SoakCommand implements Callable<Integer> {
       }
 
       @Override
-      public ClosedLoop.Outcome runPaced(double perSecond, double seconds) throws InterruptedException {
+      public ClosedLoop.Outcome runPaced(double perSecond, double seconds)
+          throws InterruptedException {
         return map.runPaced(outstanding, perSecond, seconds);
       }
 
@@ -139,14 +163,27 @@ final class SoakCommand implements Callable<Integer> {
     // Workflows are long, so their steps tell more exactly how many there are in a second.
     double peak = workflows ? fastest.stepsPerSecond() / STEPS : fastest.perSecond();
     if (peak == 0) {
-      throw new IllegalStateException("no operation completed within " + sliceSeconds + " s; try a longer --slice");
+      throw new IllegalStateException(
+          "no operation completed within " + sliceSeconds + " s; try a longer --slice");
     }
     double pace = peak * percent / 100;
     progress.clear();
-    common.print("peak " + CommonOptions.tenths(peak) + "/s, load " + CommonOptions.tenths(pace) + "/s");
+    common.print(
+        "peak " + CommonOptions.tenths(peak) + "/s, load " + CommonOptions.tenths(pace) + "/s");
     TextTable table =
-        new TextTable(7, "min", "ops/s", "p50 ms", "p99 ms", "pause ms", "stalls", "heap MiB", "RSS MiB", "threads",
-            "files", "disk MiB");
+        new TextTable(
+            7,
+            "min",
+            "ops/s",
+            "p50 ms",
+            "p99 ms",
+            "pause ms",
+            "stalls",
+            "heap MiB",
+            "RSS MiB",
+            "threads",
+            "files",
+            "disk MiB");
     common.print(table.header());
     // The first slice fills caches, and starts threads that stay.
     cluster.runPaced(pace, sliceSeconds);
@@ -165,7 +202,12 @@ final class SoakCommand implements Callable<Integer> {
       report(table, slice * sliceSeconds / 60.0, outcome, last);
     }
     common.print("");
-    common.print("stalls of over 50 ms: " + stalls + ", the longest " + CommonOptions.tenths(longestMs) + " ms");
+    common.print(
+        "stalls of over 50 ms: "
+            + stalls
+            + ", the longest "
+            + CommonOptions.tenths(longestMs)
+            + " ms");
     grown("heap MiB", first, last, each -> each.heapBytes() / MIB);
     grown("resident MiB", first, last, each -> each.residentBytes() / MIB);
     grown("threads", first, last, Footprint::threads);
@@ -173,13 +215,19 @@ final class SoakCommand implements Callable<Integer> {
     grown("disk MiB", first, last, each -> each.diskBytes() / MIB);
   }
 
-  private void grown(String what, Footprint first, Footprint last, ToDoubleFunction<Footprint> figure) {
+  private void grown(
+      String what, Footprint first, Footprint last, ToDoubleFunction<Footprint> figure) {
     common.print(
-        what + ": " + CommonOptions.count(figure.applyAsDouble(first)) + " at the beginning, "
-            + CommonOptions.count(figure.applyAsDouble(last)) + " at the end");
+        what
+            + ": "
+            + CommonOptions.count(figure.applyAsDouble(first))
+            + " at the beginning, "
+            + CommonOptions.count(figure.applyAsDouble(last))
+            + " at the end");
   }
 
-  private void report(TextTable table, double minute, ClosedLoop.Outcome outcome, Footprint footprint)
+  private void report(
+      TextTable table, double minute, ClosedLoop.Outcome outcome, Footprint footprint)
       throws IOException {
     common.print(
         table.row(

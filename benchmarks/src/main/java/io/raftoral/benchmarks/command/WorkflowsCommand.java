@@ -21,7 +21,9 @@ import picocli.CommandLine.Option;
 @Command(
     name = "workflows",
     mixinStandardHelpOptions = true,
-    description = "Measure throughput and latency of workflows (100 checkpoints each by default), started and awaited" + " by the embedded client.")
+    description =
+        "Measure throughput and latency of workflows (100 checkpoints each by default), started and awaited"
+            + " by the embedded client.")
 final class WorkflowsCommand implements Callable<Integer> {
   @Mixin private ClusterOptions common = new ClusterOptions();
 
@@ -29,26 +31,41 @@ final class WorkflowsCommand implements Callable<Integer> {
       names = "--concurrent",
       split = ",",
       defaultValue = "1,16,256,1024,10000",
-      description = "Number of concurrent workflows; one run per value (default: ${DEFAULT-VALUE}).")
+      description =
+          "Number of concurrent workflows; one run per value (default: ${DEFAULT-VALUE}).")
   private List<Integer> concurrent = List.of();
 
   @Option(
       names = "--kind",
       split = ",",
       defaultValue = "assign,effect,mixed",
-      description = "Step type: assign (a replicated variable), effect (a side effect), mixed (3 assignments, 1 side" + " effect) (default: ${DEFAULT-VALUE}).")
+      description =
+          "Step type: assign (a replicated variable), effect (a side effect), mixed (3 assignments, 1 side"
+              + " effect) (default: ${DEFAULT-VALUE}).")
   private List<String> kinds = List.of();
 
-  @Option(names = "--steps", defaultValue = "100", description = "Steps per workflow (default: ${DEFAULT-VALUE}).")
+  @Option(
+      names = "--steps",
+      defaultValue = "100",
+      description = "Steps per workflow (default: ${DEFAULT-VALUE}).")
   private int steps;
 
-  @Option(names = "--value-bytes", defaultValue = "256", description = "Value size in bytes (default: ${DEFAULT-VALUE}).")
+  @Option(
+      names = "--value-bytes",
+      defaultValue = "256",
+      description = "Value size in bytes (default: ${DEFAULT-VALUE}).")
   private int valueBytes;
 
-  @Option(names = "--seconds", defaultValue = "10", description = "Measurement time per run, in seconds (default: ${DEFAULT-VALUE}).")
+  @Option(
+      names = "--seconds",
+      defaultValue = "10",
+      description = "Measurement time per run, in seconds (default: ${DEFAULT-VALUE}).")
   private int seconds;
 
-  @Option(names = "--warm", defaultValue = "8", description = "Warm-up before each run, in seconds (default: ${DEFAULT-VALUE}).")
+  @Option(
+      names = "--warm",
+      defaultValue = "8",
+      description = "Warm-up before each run, in seconds (default: ${DEFAULT-VALUE}).")
   private int warmSeconds;
 
   @Option(
@@ -64,16 +81,34 @@ final class WorkflowsCommand implements Callable<Integer> {
     concurrent.forEach(each -> common.checked("--concurrent", each, 1, 10_000));
     List<StepWorkflows.Kind> chosen = kinds.stream().map(this::kind).toList();
     common.introduce(
-        "Workflows of " + steps + " steps that checkpoint " + valueBytes + " bytes each, " + common.nodes()
+        "Workflows of "
+            + steps
+            + " steps that checkpoint "
+            + valueBytes
+            + " bytes each, "
+            + common.nodes()
             + " nodes and their client in one JVM, synced");
     TextTable table =
-        new TextTable(8, "kind", "workflows", "steps/s", "p50 ms", "p99 ms", "step p50 us", "CPU us/step", "cores",
+        new TextTable(
+            8,
+            "kind",
+            "workflows",
+            "steps/s",
+            "p50 ms",
+            "p99 ms",
+            "step p50 us",
+            "CPU us/step",
+            "cores",
             "alloc B/step");
     common.print(table.header());
     StatusLine progress = common.progress();
     if (prewarmSeconds > 0) {
       progress.now("warming up for " + prewarmSeconds + " s");
-      measure(StepWorkflows.Kind.MIXED, Math.min(256, Collections.max(concurrent)), prewarmSeconds, 0.1);
+      measure(
+          StepWorkflows.Kind.MIXED,
+          Math.min(256, Collections.max(concurrent)),
+          prewarmSeconds,
+          0.1);
     }
     for (StepWorkflows.Kind kind : chosen) {
       for (int each : concurrent) {
@@ -102,17 +137,20 @@ final class WorkflowsCommand implements Callable<Integer> {
   }
 
   /** In a cluster of its own: the workflows that are open at the end may be ten thousand. */
-  private ClosedLoop.Outcome measure(StepWorkflows.Kind kind, int each, double warm, double measured)
+  private ClosedLoop.Outcome measure(
+      StepWorkflows.Kind kind, int each, double warm, double measured)
       throws IOException, InterruptedException {
     Path directory = common.newDirectory();
-    try (WorkflowLoad load = new WorkflowLoad(common.nodes(), directory, kind, steps, valueBytes, true)) {
+    try (WorkflowLoad load =
+        new WorkflowLoad(common.nodes(), directory, kind, steps, valueBytes, true)) {
       return load.runLast(each, warm, measured);
     } finally {
       ScratchDirectories.delete(directory);
     }
   }
 
-  private void report(TextTable table, StepWorkflows.Kind kind, int each, ClosedLoop.Outcome outcome)
+  private void report(
+      TextTable table, StepWorkflows.Kind kind, int each, ClosedLoop.Outcome outcome)
       throws IOException {
     long done = outcome.steps();
     double perSecond = outcome.stepsPerSecond();

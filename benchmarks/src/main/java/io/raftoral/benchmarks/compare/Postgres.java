@@ -42,7 +42,8 @@ public final class Postgres implements AutoCloseable {
    *
    * @param durable whether each commit is synced before it is answered
    */
-  public static Postgres start(Path directory, boolean durable) throws IOException, InterruptedException, UnavailableException {
+  public static Postgres start(Path directory, boolean durable)
+      throws IOException, InterruptedException, UnavailableException {
     List<String> as = new ArrayList<>();
     if ("root".equals(System.getProperty("user.name"))) {
       // The server refuses to run as root.
@@ -52,20 +53,43 @@ public final class Postgres implements AutoCloseable {
     Path data = directory.resolve("data");
     File log = directory.resolve("log").toFile();
     Process creation =
-        launch(as, log, program("initdb"), "-D", data.toString(), "-U", USER, "-A", "trust", "-E", "UTF8");
+        launch(
+            as,
+            log,
+            program("initdb"),
+            "-D",
+            data.toString(),
+            "-U",
+            USER,
+            "-A",
+            "trust",
+            "-E",
+            "UTF8");
     if (creation.waitFor() != 0) {
       throw new IllegalStateException("initdb has failed: " + Files.readString(log.toPath()));
     }
     int port = FreePorts.next();
     Process server =
         launch(
-            as, log, program("postgres"), "-D", data.toString(), "-p", String.valueOf(port),
-            "-c", "listen_addresses=127.0.0.1",
-            "-c", "unix_socket_directories=",
-            "-c", "max_connections=200",
-            "-c", "shared_buffers=256MB",
-            "-c", "max_wal_size=4GB",
-            "-c", "synchronous_commit=" + (durable ? "on" : "off"));
+            as,
+            log,
+            program("postgres"),
+            "-D",
+            data.toString(),
+            "-p",
+            String.valueOf(port),
+            "-c",
+            "listen_addresses=127.0.0.1",
+            "-c",
+            "unix_socket_directories=",
+            "-c",
+            "max_connections=200",
+            "-c",
+            "shared_buffers=256MB",
+            "-c",
+            "max_wal_size=4GB",
+            "-c",
+            "synchronous_commit=" + (durable ? "on" : "off"));
     Postgres postgres = new Postgres(server, "jdbc:postgresql://127.0.0.1:" + port + "/postgres");
     Await.until("PostgreSQL", postgres::answers);
     return postgres;
@@ -97,7 +121,10 @@ public final class Postgres implements AutoCloseable {
         .orElseThrow(
             () ->
                 new UnavailableException(
-                    "PostgreSQL's " + name + " was not found on the PATH or under " + DEBIAN
+                    "PostgreSQL's "
+                        + name
+                        + " was not found on the PATH or under "
+                        + DEBIAN
                         + "; install it, on Debian with: apt install postgresql"))
         .toString();
   }

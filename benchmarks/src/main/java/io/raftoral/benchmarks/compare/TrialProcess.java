@@ -73,8 +73,7 @@ public final class TrialProcess {
       double load =
           plan.prewarmSeconds() + plan.outstanding().size() * (plan.warmSeconds() + plan.seconds());
       if (!process.waitFor(PATIENCE_SECONDS + (long) load, TimeUnit.SECONDS)) {
-        throw new IllegalStateException(
-            entrant.title() + " timed out; its log: " + tail(errors));
+        throw new IllegalStateException(entrant.title() + " timed out; its log: " + tail(errors));
       }
       List<String> lines = output.join();
       return switch (process.exitValue()) {

@@ -25,12 +25,16 @@ public final class Await {
     until(what, PATIENCE, condition);
   }
 
-  /** Returns when {@code condition} holds; throws {@link IllegalStateException} after {@code patience}. */
+  /**
+   * Returns when {@code condition} holds; throws {@link IllegalStateException} after {@code
+   * patience}.
+   */
   public static void until(String what, Duration patience, BooleanSupplier condition) {
     long deadline = System.nanoTime() + patience.toNanos();
     while (!condition.getAsBoolean()) {
       if (System.nanoTime() - deadline > 0) {
-        throw new IllegalStateException("timed out after " + patience.toSeconds() + " s waiting for " + what);
+        throw new IllegalStateException(
+            "timed out after " + patience.toSeconds() + " s waiting for " + what);
       }
       LockSupport.parkNanos(POLL_NANOS);
     }

@@ -8,8 +8,9 @@ import java.lang.foreign.ValueLayout;
 import java.lang.invoke.MethodHandle;
 
 /**
- * Work that takes a stated time of a processor, on Linux. A fixed number of steps would take up to twice as long while the other
- * processor of the same core is busy, which says nothing about separate machines. Java tells no such time for virtual threads.
+ * Work that takes a stated time of a processor, on Linux. A fixed number of steps would take up to
+ * twice as long while the other processor of the same core is busy, which says nothing about
+ * separate machines. Java tells no such time for virtual threads.
  */
 @SuppressWarnings("restricted") // processes that compute so are started with native access
 public final class Computing {
@@ -19,7 +20,8 @@ public final class Computing {
       Linker.nativeLinker()
           .downcallHandle(
               Linker.nativeLinker().defaultLookup().findOrThrow("clock_gettime"),
-              FunctionDescriptor.of(ValueLayout.JAVA_INT, ValueLayout.JAVA_INT, ValueLayout.ADDRESS));
+              FunctionDescriptor.of(
+                  ValueLayout.JAVA_INT, ValueLayout.JAVA_INT, ValueLayout.ADDRESS));
 
   private Computing() {}
 
@@ -45,8 +47,10 @@ public final class Computing {
       throw new IllegalStateException("clock_gettime cannot be called", failed);
     }
     if (result != 0) {
-      throw new IllegalStateException("per-thread CPU time is not available on this system; Linux is required");
+      throw new IllegalStateException(
+          "per-thread CPU time is not available on this system; Linux is required");
     }
-    return time.getAtIndex(ValueLayout.JAVA_LONG, 0) * 1_000_000_000 + time.getAtIndex(ValueLayout.JAVA_LONG, 1);
+    return time.getAtIndex(ValueLayout.JAVA_LONG, 0) * 1_000_000_000
+        + time.getAtIndex(ValueLayout.JAVA_LONG, 1);
   }
 }

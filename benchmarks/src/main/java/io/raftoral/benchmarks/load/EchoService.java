@@ -15,7 +15,10 @@ import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.List;
 
-/** Something for side effects to call: an HTTP service in another process that answers with what it is sent, and Java's client for it. */
+/**
+ * Something for side effects to call: an HTTP service in another process that answers with what it
+ * is sent, and Java's client for it.
+ */
 public final class EchoService implements AutoCloseable {
   private static final int HEAP_MIB = 128;
 
@@ -26,7 +29,8 @@ public final class EchoService implements AutoCloseable {
 
   private final Process process;
   private final URI address;
-  private final HttpClient client = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+  private final HttpClient client =
+      HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
   private EchoService(Process process, URI address) {
     this.process = process;
@@ -35,17 +39,25 @@ public final class EchoService implements AutoCloseable {
 
   /** Starts it on a free port of this machine. It ends with this process at the latest. */
   public static EchoService start() throws IOException {
-    Process process = new ProcessBuilder(OtherJvm.command(HEAP_MIB, EchoService.class, List.of())).redirectError(Redirect.INHERIT).start();
+    Process process =
+        new ProcessBuilder(OtherJvm.command(HEAP_MIB, EchoService.class, List.of()))
+            .redirectError(Redirect.INHERIT)
+            .start();
     String port = process.inputReader().readLine();
     if (port == null) {
-      throw new IOException("the HTTP service for side effects did not start; see its output above");
+      throw new IOException(
+          "the HTTP service for side effects did not start; see its output above");
     }
     return new EchoService(process, URI.create("http://127.0.0.1:" + port + "/"));
   }
 
   /** Posts a text, and returns the answer. */
   public String call(String text) throws IOException, InterruptedException {
-    HttpRequest request = HttpRequest.newBuilder(address).timeout(PATIENCE).POST(HttpRequest.BodyPublishers.ofString(text)).build();
+    HttpRequest request =
+        HttpRequest.newBuilder(address)
+            .timeout(PATIENCE)
+            .POST(HttpRequest.BodyPublishers.ofString(text))
+            .build();
     return client.send(request, HttpResponse.BodyHandlers.ofString()).body();
   }
 
@@ -59,7 +71,12 @@ public final class EchoService implements AutoCloseable {
   public static void main(String[] arguments) throws IOException {
     System.setProperty("sun.net.httpserver.nodelay", "true");
     System.setProperty("sun.net.httpserver.maxIdleConnections", String.valueOf(MAX_CONNECTIONS));
-    HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0), MAX_CONNECTIONS, "/", EchoService::echo);
+    HttpServer server =
+        HttpServer.create(
+            new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0),
+            MAX_CONNECTIONS,
+            "/",
+            EchoService::echo);
     server.start();
     System.out.println(server.getAddress().getPort());
     System.in.transferTo(OutputStream.nullOutputStream());

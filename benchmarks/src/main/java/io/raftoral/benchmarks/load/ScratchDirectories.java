@@ -13,7 +13,10 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 
-/** Directories for the data of one run. Where they are decides which disk is measured; one in memory would prove nothing. */
+/**
+ * Directories for the data of one run. Where they are decides which disk is measured; one in memory
+ * would prove nothing.
+ */
 public final class ScratchDirectories {
   private static final String PREFIX = "raftoral-bench-";
   private static final Path MEMORY = Path.of("/dev/shm");
@@ -23,7 +26,8 @@ public final class ScratchDirectories {
 
   /** A new one below {@code -Draftoral.bench.dir}, or where the system has temporary files. */
   public static Path create() throws IOException {
-    return create(Path.of(System.getProperty("raftoral.bench.dir", System.getProperty("java.io.tmpdir"))));
+    return create(
+        Path.of(System.getProperty("raftoral.bench.dir", System.getProperty("java.io.tmpdir"))));
   }
 
   /** A new one in memory, to see what a disk costs. Linux has a file system for that. */
@@ -74,7 +78,8 @@ public final class ScratchDirectories {
 
           // A file that was there a moment ago.
           @Override
-          public FileVisitResult visitFileFailed(Path file, IOException problem) throws IOException {
+          public FileVisitResult visitFileFailed(Path file, IOException problem)
+              throws IOException {
             if (problem instanceof NoSuchFileException) {
               return FileVisitResult.CONTINUE;
             }

@@ -13,8 +13,8 @@ import java.nio.file.StandardOpenOption;
 import java.util.Arrays;
 
 /**
- * What every replicated step has to wait for on this machine and at this hour, whoever makes it. Latencies in these units can be
- * compared where those in milliseconds cannot.
+ * What every replicated step has to wait for on this machine and at this hour, whoever makes it.
+ * Latencies in these units can be compared where those in milliseconds cannot.
  *
  * @param syncNanos to overwrite a page of a file and make that durable; the median
  * @param tripNanos to send a byte to another thread over loopback TCP and have it back; the median
@@ -60,7 +60,9 @@ public record Yardstick(long syncNanos, long tripNanos) {
   }
 
   private static long trip() throws IOException, InterruptedException {
-    try (ServerSocketChannel server = ServerSocketChannel.open().bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+    try (ServerSocketChannel server =
+            ServerSocketChannel.open()
+                .bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
         SocketChannel client = SocketChannel.open(server.getLocalAddress());
         SocketChannel accepted = server.accept()) {
       client.socket().setTcpNoDelay(true);

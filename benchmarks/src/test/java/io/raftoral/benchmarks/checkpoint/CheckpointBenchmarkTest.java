@@ -62,12 +62,19 @@ class CheckpointBenchmarkTest {
         .hasEntrySatisfying(
             "entries",
             entries ->
-                assertThat(entries.getScore()).isPositive().isLessThan(result.getPrimaryResult().getScore()));
+                assertThat(entries.getScore())
+                    .isPositive()
+                    .isLessThan(result.getPrimaryResult().getScore()));
   }
 
   @Test
   void eachThreadTimesCommitsOfItsOwnWorkflow() throws RunnerException {
-    RunResult result = run(shortly("assignAndCommit").param("concurrency", "3").param("store", "rocksdb").threads(2));
+    RunResult result =
+        run(
+            shortly("assignAndCommit")
+                .param("concurrency", "3")
+                .param("store", "rocksdb")
+                .threads(2));
     assertThat(result.getPrimaryResult().getSampleCount()).isGreaterThan(2);
     assertThat(result.getPrimaryResult().getStatistics().getMin()).isPositive();
   }

@@ -16,7 +16,10 @@ class StepCountsTest {
   private final StringWriter out = new StringWriter();
 
   private int bench(String... args) {
-    return new CommandLine(new BenchCommand()).setOut(new PrintWriter(out)).setErr(new PrintWriter(out)).execute(args);
+    return new CommandLine(new BenchCommand())
+        .setOut(new PrintWriter(out))
+        .setErr(new PrintWriter(out))
+        .execute(args);
   }
 
   @Test
@@ -30,16 +33,24 @@ class StepCountsTest {
 
   @Test
   void whatHasGrownByMoreThanATenthIsNamed() {
-    Counts before = Counts.parse(List.of("signal\tsyncs\t6.00", "raw-entry\tcopies\t7.00", "raw-entry\tsyncs\t3.00"));
-    Counts after = Counts.parse(List.of("signal\tsyncs\t9.00", "raw-entry\tcopies\t7.60", "raw-entry\tsyncs\t1.00"));
+    Counts before =
+        Counts.parse(
+            List.of("signal\tsyncs\t6.00", "raw-entry\tcopies\t7.00", "raw-entry\tsyncs\t3.00"));
+    Counts after =
+        Counts.parse(
+            List.of("signal\tsyncs\t9.00", "raw-entry\tcopies\t7.60", "raw-entry\tsyncs\t1.00"));
     assertThat(after.grownSince(before)).containsExactly("signal: syncs 9.0 instead of 6.0");
     assertThat(before.grownSince(after)).containsExactly("raw-entry: syncs 3.0 instead of 1.0");
   }
 
   @Test
   void whatDependsOnWhenStepsComeIsNotCompared() {
-    Counts counts = Counts.parse(List.of("many-effects\tcopies\t22.00", "many-effects\tsyncs\t0.27", "signal\tsyncs\t6.00"));
-    assertThat(counts.steady().lines()).containsExactly("many-effects\tcopies\t22.00", "signal\tsyncs\t6.00");
+    Counts counts =
+        Counts.parse(
+            List.of(
+                "many-effects\tcopies\t22.00", "many-effects\tsyncs\t0.27", "signal\tsyncs\t6.00"));
+    assertThat(counts.steady().lines())
+        .containsExactly("many-effects\tcopies\t22.00", "signal\tsyncs\t6.00");
   }
 
   @Test

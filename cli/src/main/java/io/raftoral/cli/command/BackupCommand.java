@@ -20,13 +20,20 @@ import tools.jackson.databind.node.ObjectNode;
       "The backup contains every write acknowledged before it started. The cluster stays available."
     },
     mixinStandardHelpOptions = true,
-    footer = {"", "Restore it with 'raftoral restore'; verify it with 'raftoral inspect --backup'."})
+    footer = {
+      "",
+      "Restore it with 'raftoral restore'; verify it with 'raftoral inspect --backup'."
+    })
 public final class BackupCommand implements Callable<Integer> {
   private final Screen screen;
 
   @Mixin private final ConnectionOptions options;
 
-  @Option(names = "--out", required = true, paramLabel = "FILE", description = "The backup file to write; must not exist.")
+  @Option(
+      names = "--out",
+      required = true,
+      paramLabel = "FILE",
+      description = "The backup file to write; must not exist.")
   private Path file = Path.of("");
 
   @Option(
@@ -59,7 +66,10 @@ public final class BackupCommand implements Callable<Integer> {
 
   static void print(Screen screen, Backup backup) {
     screen.line("backup     " + backup.id());
-    screen.line("cluster    " + backup.cluster() + (backup.origin().isEmpty() ? "" : ", restored from " + backup.origin()));
+    screen.line(
+        "cluster    "
+            + backup.cluster()
+            + (backup.origin().isEmpty() ? "" : ", restored from " + backup.origin()));
     screen.line("taken      " + backup.takenAt() + " by " + backup.node());
     screen.line("contains   the log up to " + backup.index() + ", in term " + backup.term());
     screen.line("size       " + backup.bytes() + " bytes");

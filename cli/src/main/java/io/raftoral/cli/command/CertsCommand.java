@@ -19,13 +19,18 @@ import picocli.CommandLine.Option;
     name = "certs",
     description = {
       "Generate development certificates: a certificate authority (CA), and node and client certificates.",
-      "An existing CA in DIR is reused. The named certificates are regenerated, and running nodes reload" + " them within about two seconds."
+      "An existing CA in DIR is reused. The named certificates are regenerated, and running nodes reload"
+          + " them within about two seconds."
     },
     mixinStandardHelpOptions = true)
 public final class CertsCommand implements Callable<Integer> {
   private final Screen screen;
 
-  @Option(names = "--out", required = true, paramLabel = "DIR", description = "Output directory; created if missing.")
+  @Option(
+      names = "--out",
+      required = true,
+      paramLabel = "DIR",
+      description = "Output directory; created if missing.")
   private Path out = Path.of("");
 
   @Option(
@@ -45,16 +50,21 @@ public final class CertsCommand implements Callable<Integer> {
       names = "--console",
       paramLabel = "HOSTS",
       split = ",",
-      description = "Host names and addresses that browsers use for the console. Generates console.pem and its key.")
+      description =
+          "Host names and addresses that browsers use for the console. Generates console.pem and its key.")
   private List<String> consoleHosts = new ArrayList<>();
 
-  @Option(names = "--cluster", paramLabel = "NAME", description = "The cluster's name (default: ${DEFAULT-VALUE}).")
+  @Option(
+      names = "--cluster",
+      paramLabel = "NAME",
+      description = "The cluster's name (default: ${DEFAULT-VALUE}).")
   private String cluster = "raftoral";
 
   @Option(
       names = "--days",
       paramLabel = "N",
-      description = "Certificate validity in days (default: ${DEFAULT-VALUE}). The CA is valid ten times as long.")
+      description =
+          "Certificate validity in days (default: ${DEFAULT-VALUE}). The CA is valid ten times as long.")
   private int days = 365;
 
   /** The command, writing to {@code screen}. */
@@ -69,8 +79,10 @@ public final class CertsCommand implements Callable<Integer> {
     }
     List<CertificateIdentity> holders =
         Stream.concat(
-                nodes.stream().map(name -> identity("--nodes", CertificateIdentity.Role.NODE, name)),
-                clientNames().map(name -> identity("--client", CertificateIdentity.Role.CLIENT, name)))
+                nodes.stream()
+                    .map(name -> identity("--nodes", CertificateIdentity.Role.NODE, name)),
+                clientNames()
+                    .map(name -> identity("--client", CertificateIdentity.Role.CLIENT, name)))
             .toList();
     long names = holders.stream().map(CertificateIdentity::name).distinct().count();
     if (names < holders.size()) {
@@ -88,14 +100,26 @@ public final class CertsCommand implements Callable<Integer> {
       screen.line((known ? "using the existing CA " : "created the CA ") + out.resolve("ca.pem"));
       for (CertificateIdentity holder : holders) {
         TlsFiles files = authority.issue(holder, lifetime);
-        screen.line("created " + files.certificate() + " and its key for " + role(holder) + " '" + holder.name() + "'");
+        screen.line(
+            "created "
+                + files.certificate()
+                + " and its key for "
+                + role(holder)
+                + " '"
+                + holder.name()
+                + "'");
       }
       if (!consoleHosts.isEmpty()) {
         TlsFiles files = authority.issueServer(ConsoleFlags.CERTIFICATE, consoleHosts, lifetime);
-        screen.line("created " + files.certificate() + " and its key for a console at " + String.join(", ", consoleHosts));
+        screen.line(
+            "created "
+                + files.certificate()
+                + " and its key for a console at "
+                + String.join(", ", consoleHosts));
       }
       screen.line(
-          "Give each node ca.pem and its own certificate and key. Store ca.key separately: it can issue a" + " certificate for any identity.");
+          "Give each node ca.pem and its own certificate and key. Store ca.key separately: it can issue a"
+              + " certificate for any identity.");
       return ExitCode.OK;
     } catch (CertificateProblemException e) {
       throw new UsageException(String.valueOf(e.getMessage()));
@@ -107,9 +131,14 @@ public final class CertsCommand implements Callable<Integer> {
     Instant now = Instant.now();
     if (now.plus(Duration.ofDays(days)).isAfter(end)) {
       long left = Duration.between(now, end).toDays();
-      String authority = "the CA " + out.resolve("ca.pem") + (left < 1 ? " expired at " : " expires at ") + Times.seconds(end);
+      String authority =
+          "the CA "
+              + out.resolve("ca.pem")
+              + (left < 1 ? " expired at " : " expires at ")
+              + Times.seconds(end);
       throw new UsageException(
-          authority + ", which limits the validity of its certificates: "
+          authority
+              + ", which limits the validity of its certificates: "
               + (left < 1 ? "" : "use --days " + left + " or less, or ")
               + "create a new CA in another directory. Nothing was written");
     }

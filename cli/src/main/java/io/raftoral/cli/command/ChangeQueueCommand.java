@@ -24,7 +24,9 @@ abstract class ChangeQueueCommand implements Callable<Integer> {
 
   @Command(
       name = "pause",
-      description = "Pause a queue: stop dispatching runs until it is resumed. Started runs continue, and new runs are" + " still accepted.",
+      description =
+          "Pause a queue: stop dispatching runs until it is resumed. Started runs continue, and new runs are"
+              + " still accepted.",
       mixinStandardHelpOptions = true)
   static final class Pause extends ChangeQueueCommand {
     Pause(Screen screen, ConnectionOptions client) {
@@ -38,7 +40,10 @@ abstract class ChangeQueueCommand implements Callable<Integer> {
     }
   }
 
-  @Command(name = "resume", description = "Resume a paused or draining queue.", mixinStandardHelpOptions = true)
+  @Command(
+      name = "resume",
+      description = "Resume a paused or draining queue.",
+      mixinStandardHelpOptions = true)
   static final class Resume extends ChangeQueueCommand {
     Resume(Screen screen, ConnectionOptions client) {
       super(screen, client);
@@ -53,7 +58,8 @@ abstract class ChangeQueueCommand implements Callable<Integer> {
 
   @Command(
       name = "drain",
-      description = "Drain a queue: reject new runs until it is resumed. Queued runs still start as permits become available.",
+      description =
+          "Drain a queue: reject new runs until it is resumed. Queued runs still start as permits become available.",
       mixinStandardHelpOptions = true)
   static final class Drain extends ChangeQueueCommand {
     Drain(Screen screen, ConnectionOptions client) {
@@ -108,7 +114,10 @@ abstract class ChangeQueueCommand implements Callable<Integer> {
     try (RaftoralClient cluster = client.connect()) {
       what = change(seen.of(cluster.queues()), name);
     }
-    screen.line(client.json() ? Json.text(Json.object().put("queue", name).put("accepted", true)) : name + " " + what);
+    screen.line(
+        client.json()
+            ? Json.text(Json.object().put("queue", name).put("accepted", true))
+            : name + " " + what);
     return ExitCode.OK;
   }
 }

@@ -44,7 +44,8 @@ abstract class ChangeScheduleCommand implements Callable<Integer> {
 
   @Command(
       name = "resume",
-      description = "Resume a paused schedule. Occurrences missed while it was paused are skipped; see backfill.",
+      description =
+          "Resume a paused schedule. Occurrences missed while it was paused are skipped; see backfill.",
       mixinStandardHelpOptions = true)
   static final class Resume extends ChangeScheduleCommand {
     Resume(Screen screen, ConnectionOptions client) {
@@ -92,7 +93,10 @@ abstract class ChangeScheduleCommand implements Callable<Integer> {
         description = "Start of the time range, inclusive: " + Times.SYNTAX + ".")
     private String from = "";
 
-    @Option(names = "--to", paramLabel = "TIME", description = "End of the time range, exclusive, in the same format (default: now).")
+    @Option(
+        names = "--to",
+        paramLabel = "TIME",
+        description = "End of the time range, exclusive, in the same format (default: now).")
     private @Nullable String to;
 
     Backfill(Screen screen, ConnectionOptions client) {
@@ -104,7 +108,8 @@ abstract class ChangeScheduleCommand implements Callable<Integer> {
       Instant first = Times.argument("--from", from);
       Instant end = to == null ? Instant.now() : Times.argument("--to", to);
       if (!first.isBefore(end)) {
-        throw new UsageException("--from must be before --to, but " + first + " is not before " + end);
+        throw new UsageException(
+            "--from must be before --to, but " + first + " is not before " + end);
       }
       schedules.backfill(id, first, end);
       return "is backfilling from " + Times.seconds(first) + " until " + Times.seconds(end);
@@ -137,7 +142,9 @@ abstract class ChangeScheduleCommand implements Callable<Integer> {
       what = change(seen.of(cluster.schedules()), id);
     }
     screen.line(
-        client.json() ? Json.text(Json.object().put("schedule", id).put("accepted", true)) : id + " " + what);
+        client.json()
+            ? Json.text(Json.object().put("schedule", id).put("accepted", true))
+            : id + " " + what);
     return ExitCode.OK;
   }
 }

@@ -18,13 +18,16 @@ import io.raftoral.workflow.WorkflowFailedException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import picocli.CommandLine;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.UnmatchedArgumentException;
-import picocli.CommandLine;
 import tools.jackson.databind.node.ObjectNode;
 
-/** Turns what went wrong into one line, an exit code and, if asked for, JSON. No stack traces are shown. */
+/**
+ * Turns what went wrong into one line, an exit code and, if asked for, JSON. No stack traces are
+ * shown.
+ */
 public final class CommandFailures {
   private final Screen screen;
 
@@ -52,15 +55,20 @@ public final class CommandFailures {
             && !unmatched.isUnknownOption()
             && !e.getCommandLine().getSubcommands().isEmpty();
     return unknownCommand
-        ? "unknown command " + oneLine(String.join(" ", ((UnmatchedArgumentException) e).getUnmatched()))
+        ? "unknown command "
+            + oneLine(String.join(" ", ((UnmatchedArgumentException) e).getUnmatched()))
         : oneLine(e.getMessage());
   }
 
   /** A command could not do what it should. */
   public int onExecution(Exception e, CommandLine command, ParseResult parsed) {
     int exitCode = exitCode(e);
-    String message = e instanceof RaftoralException || e instanceof UsageException ? e.getMessage() + root(e) : e.toString();
-    if (e instanceof RefusedException refused && refused.code() == RefusedException.Code.NO_LEADER) {
+    String message =
+        e instanceof RaftoralException || e instanceof UsageException
+            ? e.getMessage() + root(e)
+            : e.toString();
+    if (e instanceof RefusedException refused
+        && refused.code() == RefusedException.Code.NO_LEADER) {
       message += "; raftoral cluster status shows which nodes are unreachable";
     }
     if (exitCode == ExitCode.FAILED && !(e instanceof RaftoralException)) {
@@ -78,7 +86,8 @@ public final class CommandFailures {
 
   /** What it all began with, if a workflow has failed for something that failed before. */
   private static String root(Exception e) {
-    Throwable root = e.getCause() instanceof RecordedException recorded ? recorded.getCause() : null;
+    Throwable root =
+        e.getCause() instanceof RecordedException recorded ? recorded.getCause() : null;
     while (root != null && root.getCause() != null) {
       root = root.getCause();
     }

@@ -43,7 +43,8 @@ final class ConnectionOptions {
   @Option(
       names = "--timeout",
       paramLabel = "TIME",
-      description = "Request timeout, including retries, for example 500ms, 10s or 2m (default: 10s).")
+      description =
+          "Request timeout, including retries, for example 500ms, 10s or 2m (default: 10s).")
   private Duration timeout = Duration.ofSeconds(10);
 
   @Option(
@@ -58,7 +59,8 @@ final class ConnectionOptions {
   @Option(
       names = "--tls-name",
       paramLabel = "NAME",
-      description = "Name of the client certificate: NAME.pem and NAME.key (default: ${DEFAULT-VALUE}).")
+      description =
+          "Name of the client certificate: NAME.pem and NAME.key (default: ${DEFAULT-VALUE}).")
   private String certificate = DEFAULT_CERTIFICATE;
 
   @Option(names = "--insecure", description = "Allow unencrypted connections to other hosts.")
@@ -69,7 +71,9 @@ final class ConnectionOptions {
       paramLabel = "FILE",
       description = {
         "Key file for encrypting and decrypting values, if the cluster uses payload encryption.",
-        "Default: $" + KEYS_VARIABLE + ". Without keys, encrypted values are only marked as encrypted."
+        "Default: $"
+            + KEYS_VARIABLE
+            + ". Without keys, encrypted values are only marked as encrypted."
       })
   private @Nullable Path keys;
 
@@ -83,13 +87,14 @@ final class ConnectionOptions {
   RaftoralClient connect() {
     Logging.quiet();
     String fromEnvironment = environment.getOrDefault(PEERS_VARIABLE, "");
-    String list = peers != null ? peers : fromEnvironment.isBlank() ? DEFAULT_PEERS : fromEnvironment;
+    String list =
+        peers != null ? peers : fromEnvironment.isBlank() ? DEFAULT_PEERS : fromEnvironment;
     return RaftoralClient.connect(
-        io.raftoral.workflow.ClientOptions.of(addresses(list))
-            .withTimeout(timeout)
-            .withTls(certificates())
-            .withInsecure(insecure)
-            .withValueCodec(codec()))
+            io.raftoral.workflow.ClientOptions.of(addresses(list))
+                .withTimeout(timeout)
+                .withTls(certificates())
+                .withInsecure(insecure)
+                .withValueCodec(codec()))
         .strict();
   }
 
@@ -105,7 +110,9 @@ final class ConnectionOptions {
     if (tls != null) {
       return Tls.in(tls, certificate);
     }
-    return fromEnvironment.isEmpty() || insecure ? null : Tls.in(Path.of(fromEnvironment), certificate);
+    return fromEnvironment.isEmpty() || insecure
+        ? null
+        : Tls.in(Path.of(fromEnvironment), certificate);
   }
 
   Duration timeout() {
@@ -121,7 +128,10 @@ final class ConnectionOptions {
     List<String> addresses = new ArrayList<>();
     for (String peer : Texts.items(peers)) {
       if (peer.isEmpty()) {
-        throw new UsageException("--peers: \"" + peers + "\" has an empty entry: give host:port for each node. Is a shell variable unset?");
+        throw new UsageException(
+            "--peers: \""
+                + peers
+                + "\" has an empty entry: give host:port for each node. Is a shell variable unset?");
       }
       String address = peer.substring(peer.indexOf('=') + 1);
       if (!address.matches(".+:[0-9]{1,5}")) {

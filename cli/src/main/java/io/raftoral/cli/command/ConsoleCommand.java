@@ -26,13 +26,18 @@ public final class ConsoleCommand implements Callable<Integer> {
   @Mixin private final ConnectionOptions client;
   @Mixin private final ConsoleFlags flags = new ConsoleFlags();
 
-  @Option(names = "--listen", paramLabel = "HOST:PORT", description = "Address to listen on (default: ${DEFAULT-VALUE}).")
+  @Option(
+      names = "--listen",
+      paramLabel = "HOST:PORT",
+      description = "Address to listen on (default: ${DEFAULT-VALUE}).")
   private String listen = ConsoleFlags.DEFAULT_ADDRESS;
 
   @Option(
       names = "--data",
       paramLabel = "DIR",
-      description = "Directory for the progress of batch operations, so that they can be resumed after a restart" + " (default: not stored).")
+      description =
+          "Directory for the progress of batch operations, so that they can be resumed after a restart"
+              + " (default: not stored).")
   private @Nullable Path data;
 
   /** The command, writing to {@code screen}. */
@@ -46,7 +51,11 @@ public final class ConsoleCommand implements Callable<Integer> {
     try (RaftoralClient cluster = client.connect();
         ConsoleProvider.Console console =
             new ConsoleStarter()
-                .open(flags.options(listen), cluster, new ConsoleProvider.Home(cluster.clusterStatus(false).cluster(), data).withCodec(client.codec()))) {
+                .open(
+                    flags.options(listen),
+                    cluster,
+                    new ConsoleProvider.Home(cluster.clusterStatus(false).cluster(), data)
+                        .withCodec(client.codec()))) {
       screen.line("The console is at " + console.url());
       // Until the process ends.
       new CountDownLatch(1).await();

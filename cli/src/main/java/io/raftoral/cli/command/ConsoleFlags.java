@@ -20,7 +20,8 @@ final class ConsoleFlags {
       names = "--console-tls",
       paramLabel = "DIR",
       description = {
-        "Serve the console over TLS, with console.pem and console.key from this directory; ca.pem verifies" + " client certificates.",
+        "Serve the console over TLS, with console.pem and console.key from this directory; ca.pem verifies"
+            + " client certificates.",
         "Required for access from other hosts; see certs --console."
       })
   private @Nullable Path tls;
@@ -48,8 +49,7 @@ final class ConsoleFlags {
 
   @Option(
       names = "--console-values",
-      description =
-          "Show decrypted values to all console users. Applies to a node with --keys.")
+      description = "Show decrypted values to all console users. Applies to a node with --keys.")
   private boolean values;
 
   ConsoleOptions options(String listen) {

@@ -62,13 +62,15 @@ final class CreateScheduleCommand implements Callable<Integer> {
   @Option(
       names = "--zone",
       paramLabel = "ZONE",
-      description = "Time zone of --cron, for example Europe/Paris (default: " + DEFAULT_ZONE + ").")
+      description =
+          "Time zone of --cron, for example Europe/Paris (default: " + DEFAULT_ZONE + ").")
   private @Nullable String zone;
 
   @Option(
       names = "--every",
       paramLabel = "TIME",
-      description = "Fixed interval, at least 1s. 1h is every hour on the hour, 24h is midnight UTC.")
+      description =
+          "Fixed interval, at least 1s. 1h is every hour on the hour, 24h is midnight UTC.")
   private @Nullable Duration every;
 
   @Option(
@@ -89,7 +91,8 @@ final class CreateScheduleCommand implements Callable<Integer> {
   @Option(
       names = "--catch-up",
       paramLabel = "TIME",
-      description = "Catch-up window: occurrences missed during an outage still run if they are at most this late (default: 1h).")
+      description =
+          "Catch-up window: occurrences missed during an outage still run if they are at most this late (default: 1h).")
   private Duration catchUp = ScheduleOptions.DEFAULT.catchUp();
 
   @Option(
@@ -100,7 +103,8 @@ final class CreateScheduleCommand implements Callable<Integer> {
 
   @Option(
       names = "--replace",
-      description = "Replace an existing schedule with this ID. Its paused state and counters are kept.")
+      description =
+          "Replace an existing schedule with this ID. Its paused state and counters are kept.")
   private boolean replace;
 
   @Mixin private final QueueOptions queue = new QueueOptions();
@@ -117,8 +121,12 @@ final class CreateScheduleCommand implements Callable<Integer> {
           .orElseThrow(
               () ->
                   new TypeConversionException(
-                      "\"" + text + "\" is not one of "
-                          + Stream.of(OverlapPolicy.values()).map(ScheduleRows::overlap).collect(Collectors.joining(", "))));
+                      "\""
+                          + text
+                          + "\" is not one of "
+                          + Stream.of(OverlapPolicy.values())
+                              .map(ScheduleRows::overlap)
+                              .collect(Collectors.joining(", "))));
     }
   }
 
@@ -143,18 +151,35 @@ final class CreateScheduleCommand implements Callable<Integer> {
     }
     screen.line(
         client.json()
-            ? Json.text(Json.object().put("schedule", id).put("type", type).put(replace ? "accepted" : "created", true))
-            : id + (replace ? " is saved: " : " is created: ") + type + (json.equals("null") ? " without input, " : ", ") + ScheduleRows.timing(timing) + before);
+            ? Json.text(
+                Json.object()
+                    .put("schedule", id)
+                    .put("type", type)
+                    .put(replace ? "accepted" : "created", true))
+            : id
+                + (replace ? " is saved: " : " is created: ")
+                + type
+                + (json.equals("null") ? " without input, " : ", ")
+                + ScheduleRows.timing(timing)
+                + before);
     return ExitCode.OK;
   }
 
-  /** What it was so far: somebody else may have changed it since it was looked at, and would hear of this from nobody. */
+  /**
+   * What it was so far: somebody else may have changed it since it was looked at, and would hear of
+   * this from nobody.
+   */
   private String before(Schedules schedules) {
     if (schedules.list().stream().noneMatch(each -> each.id().equals(id))) {
       return "";
     }
     ScheduleDescription known = schedules.describe(id);
-    return "; previously: " + known.type() + ", " + ScheduleRows.timing(known.timing()) + ", with input " + known.input();
+    return "; previously: "
+        + known.type()
+        + ", "
+        + ScheduleRows.timing(known.timing())
+        + ", with input "
+        + known.input();
   }
 
   private ScheduleTiming timing() {
@@ -165,7 +190,8 @@ final class CreateScheduleCommand implements Callable<Integer> {
       throw new UsageException("specify either --cron \"0 6 * * *\" or --every 1h");
     }
     if (zone != null) {
-      throw new UsageException("--zone requires --cron: --every intervals are aligned to midnight UTC");
+      throw new UsageException(
+          "--zone requires --cron: --every intervals are aligned to midnight UTC");
     }
     return ScheduleTiming.every(every);
   }

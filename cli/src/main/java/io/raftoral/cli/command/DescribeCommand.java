@@ -4,8 +4,8 @@ import io.raftoral.cli.text.Screen;
 import io.raftoral.cli.text.Tone;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RunActivity;
-import io.raftoral.workflow.RunDescription.Checkpoint;
 import io.raftoral.workflow.RunDescription;
+import io.raftoral.workflow.RunDescription.Checkpoint;
 import io.raftoral.workflow.RunDivergence;
 import io.raftoral.workflow.RunThread;
 import java.util.ArrayList;
@@ -23,7 +23,8 @@ import tools.jackson.databind.node.ObjectNode;
 /** {@code workflow describe}. */
 @Command(
     name = "describe",
-    description = "Show a run: current activity, input, variables, progress and result. For its checkpoints, see history.",
+    description =
+        "Show a run: current activity, input, variables, progress and result. For its checkpoints, see history.",
     mixinStandardHelpOptions = true)
 final class DescribeCommand implements Callable<Integer> {
   /** How many branches are shown. */
@@ -35,10 +36,16 @@ final class DescribeCommand implements Callable<Integer> {
   @Parameters(index = "0", paramLabel = "ID", description = "The workflow ID.")
   private String id = "";
 
-  @Option(names = "--run", paramLabel = "N", description = "Show this run instead of the latest one; see list --id.")
+  @Option(
+      names = "--run",
+      paramLabel = "N",
+      description = "Show this run instead of the latest one; see list --id.")
   private long run;
 
-  @Option(names = "--stack", description = "Also show the stack trace of each of the run's threads, for example to diagnose a hung side effect.")
+  @Option(
+      names = "--stack",
+      description =
+          "Also show the stack trace of each of the run's threads, for example to diagnose a hung side effect.")
   private boolean stack;
 
   DescribeCommand(Screen screen, ConnectionOptions client) {
@@ -50,7 +57,8 @@ final class DescribeCommand implements Callable<Integer> {
   public Integer call() {
     try (RaftoralClient cluster = client.connect()) {
       RunDescription found = run == 0 ? cluster.describe(id) : cluster.describe(id, run);
-      List<RunThread> threads = stack && found.summary().endedAt() == null ? cluster.threads(id) : List.of();
+      List<RunThread> threads =
+          stack && found.summary().endedAt() == null ? cluster.threads(id) : List.of();
       if (client.json()) {
         screen.line(Json.text(json(found, threads)));
       } else {
@@ -64,7 +72,10 @@ final class DescribeCommand implements Callable<Integer> {
   private void print(RunDescription found) {
     Facts facts = new Facts();
     facts.add("workflow", found.summary().workflowId());
-    facts.add("run", found.summary().run() + (found.previous() == 0 ? "" : ", continues run " + found.previous()));
+    facts.add(
+        "run",
+        found.summary().run()
+            + (found.previous() == 0 ? "" : ", continues run " + found.previous()));
     if (!found.parent().isEmpty()) {
       facts.add("started by", found.parent());
     }
@@ -81,7 +92,9 @@ final class DescribeCommand implements Callable<Integer> {
     for (int i = 0; i < Math.min(MAX_SHOWN, activities.size()); i++) {
       RunActivity activity = activities.get(i);
       // The problem is told below.
-      facts.add(i == 0 ? "now" : "", activity.kind().equals("blocked") ? activity.brief() : activity.text());
+      facts.add(
+          i == 0 ? "now" : "",
+          activity.kind().equals("blocked") ? activity.brief() : activity.text());
     }
     if (activities.size() > MAX_SHOWN) {
       facts.add("", "and other branches: --json shows " + activities.size());
@@ -99,7 +112,9 @@ final class DescribeCommand implements Callable<Integer> {
     }
     if (found.failureType() != null) {
       String trace = found.failureTrace();
-      String[] lines = (trace == null ? found.failureType() + ": " + found.failureMessage() : trace).split("\n", -1);
+      String[] lines =
+          (trace == null ? found.failureType() + ": " + found.failureMessage() : trace)
+              .split("\n", -1);
       for (int i = 0; i < lines.length; i++) {
         facts.add(i == 0 ? "failure" : "", lines[i].replace("\t", "  "));
       }
@@ -116,12 +131,18 @@ final class DescribeCommand implements Callable<Integer> {
     // Mostly the same on all nodes, and while the run is blocked by it, the same as the problem.
     diverged.forEach(
         (message, where) ->
-            facts.add("diverged", "on " + String.join(", ", where) + (message.equals(found.problem()) ? "" : ": " + message)));
+            facts.add(
+                "diverged",
+                "on "
+                    + String.join(", ", where)
+                    + (message.equals(found.problem()) ? "" : ": " + message)));
     facts.add("checkpoints", checkpoints(found));
     facts.print(screen);
     String shownId = found.summary().workflowId();
     if (!found.journal().isEmpty()) {
-      screen.line("Full history: raftoral workflow history " + shownId + (run == 0 ? "" : " --run " + run), Tone.FAINT);
+      screen.line(
+          "Full history: raftoral workflow history " + shownId + (run == 0 ? "" : " --run " + run),
+          Tone.FAINT);
     }
     if (found.previous() != 0 || found.summary().successor() != 0) {
       screen.line("Other runs with this ID: raftoral workflow list --id " + shownId, Tone.FAINT);
@@ -145,7 +166,10 @@ final class DescribeCommand implements Callable<Integer> {
       return count;
     }
     Checkpoint last = run.journal().getLast();
-    return count + ", latest: " + (last.kind() + " " + last.name()).stripTrailing() + " = "
+    return count
+        + ", latest: "
+        + (last.kind() + " " + last.name()).stripTrailing()
+        + " = "
         + last.value().lines().findFirst().orElse("");
   }
 

@@ -33,7 +33,10 @@ final class DescribeScheduleCommand implements Callable<Integer> {
   @Parameters(index = "0", paramLabel = "ID", description = "The schedule ID.")
   private String id = "";
 
-  @Option(names = "--times", paramLabel = "N", description = "Number of upcoming occurrences to show (default: ${DEFAULT-VALUE}).")
+  @Option(
+      names = "--times",
+      paramLabel = "N",
+      description = "Number of upcoming occurrences to show (default: ${DEFAULT-VALUE}).")
   private int times = 5;
 
   DescribeScheduleCommand(Screen screen, ConnectionOptions client) {
@@ -66,7 +69,8 @@ final class DescribeScheduleCommand implements Callable<Integer> {
       ArrayNode array = json.putArray("upcoming");
       upcoming.forEach(time -> array.add(time.toString()));
       if (last != null) {
-        json.put("lastStatus", last.summary().status().name()).put("lastFailure", last.failureMessage());
+        json.put("lastStatus", last.summary().status().name())
+            .put("lastFailure", last.failureMessage());
       }
       screen.line(Json.text(json));
     } else {
@@ -85,10 +89,15 @@ final class DescribeScheduleCommand implements Callable<Integer> {
   }
 
   private static boolean isMissing(RaftoralClient cluster, @Nullable QueueEntry entry) {
-    return entry != null && cluster.queues().list().stream().noneMatch(queue -> queue.name().equals(entry.queue()));
+    return entry != null
+        && cluster.queues().list().stream().noneMatch(queue -> queue.name().equals(entry.queue()));
   }
 
-  private void print(ScheduleDescription schedule, @Nullable RunDescription last, List<Instant> upcoming, boolean queueMissing) {
+  private void print(
+      ScheduleDescription schedule,
+      @Nullable RunDescription last,
+      List<Instant> upcoming,
+      boolean queueMissing) {
     Facts facts = new Facts();
     facts.add("schedule", schedule.id());
     facts.add("type", schedule.type());
@@ -100,12 +109,24 @@ final class DescribeScheduleCommand implements Callable<Integer> {
     facts.add("overlap", ScheduleRows.overlap(schedule.options().overlap()));
     facts.add("catch-up", Durations.text(schedule.options().catchUp()));
     if (schedule.options().queue() != null) {
-      facts.add("queue", schedule.options().queue().queue() + (queueMissing ? " (does not exist: every run is skipped)" : ""));
+      facts.add(
+          "queue",
+          schedule.options().queue().queue()
+              + (queueMissing ? " (does not exist: every run is skipped)" : ""));
     }
     facts.add("created", Times.seconds(schedule.created()));
-    facts.add("runs", schedule.started() + " started, " + schedule.skipped() + " skipped, " + schedule.waiting() + " waiting");
+    facts.add(
+        "runs",
+        schedule.started()
+            + " started, "
+            + schedule.skipped()
+            + " skipped, "
+            + schedule.waiting()
+            + " waiting");
     if (!schedule.lastWorkflowId().isEmpty()) {
-      facts.add("last run", schedule.lastWorkflowId() + (last == null ? "" : ", " + RunRows.status(last.summary())));
+      facts.add(
+          "last run",
+          schedule.lastWorkflowId() + (last == null ? "" : ", " + RunRows.status(last.summary())));
       if (last != null && last.failureMessage() != null) {
         facts.add("", last.failureMessage());
       }

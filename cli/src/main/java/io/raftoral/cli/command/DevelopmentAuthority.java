@@ -45,9 +45,9 @@ import org.bouncycastle.util.io.pem.PemObject;
 import org.bouncycastle.util.io.pem.PemWriter;
 
 /**
- * An authority in a directory: its certificate in {@code ca.pem}, its key in {@code ca.key}, and beside them the
- * certificates that it has issued. For development and small installations; an organisation's own authority can issue
- * certificates with the same alternative names.
+ * An authority in a directory: its certificate in {@code ca.pem}, its key in {@code ca.key}, and
+ * beside them the certificates that it has issued. For development and small installations; an
+ * organisation's own authority can issue certificates with the same alternative names.
  */
 final class DevelopmentAuthority {
   private static final String NAME = "ca";
@@ -56,7 +56,9 @@ final class DevelopmentAuthority {
   private static final BcX509ExtensionUtils KEY_IDS = new BcX509ExtensionUtils();
   private static final SecureRandom RANDOM = new SecureRandom();
 
-  /** Clocks of machines differ a little: a certificate is valid from a moment before it was made. */
+  /**
+   * Clocks of machines differ a little: a certificate is valid from a moment before it was made.
+   */
   private static final Duration CLOCK_DIFFERENCE = Duration.ofMinutes(10);
 
   private final Path directory;
@@ -71,7 +73,8 @@ final class DevelopmentAuthority {
 
   /** Whether there is one in this directory. */
   static boolean exists(Path directory) {
-    return Files.exists(directory.resolve(NAME + ".key")) || Files.exists(directory.resolve(NAME + ".pem"));
+    return Files.exists(directory.resolve(NAME + ".key"))
+        || Files.exists(directory.resolve(NAME + ".pem"));
   }
 
   /**
@@ -80,7 +83,8 @@ final class DevelopmentAuthority {
    * @param commonName how its certificate calls it
    * @throws CertificateProblemException if there is one already, or the directory cannot be written
    */
-  static DevelopmentAuthority create(Path directory, String commonName, Duration lifetime) throws CertificateProblemException {
+  static DevelopmentAuthority create(Path directory, String commonName, Duration lifetime)
+      throws CertificateProblemException {
     if (exists(directory)) {
       throw new CertificateProblemException(directory + " already contains a CA");
     }
@@ -92,9 +96,11 @@ final class DevelopmentAuthority {
       X509v3CertificateBuilder certificate =
           certificate(self, self, keys, Instant.now().plus(lifetime))
               .addExtension(Extension.basicConstraints, true, new BasicConstraints(0))
-              .addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign | KeyUsage.cRLSign));
+              .addExtension(
+                  Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign | KeyUsage.cRLSign));
       DevelopmentAuthority authority =
-          new DevelopmentAuthority(directory, signed(certificate, keys.getPrivate()), keys.getPrivate());
+          new DevelopmentAuthority(
+              directory, signed(certificate, keys.getPrivate()), keys.getPrivate());
       authority.write(NAME, keys.getPrivate(), authority.certificate);
       return authority;
     } catch (IOException | GeneralSecurityException | OperatorCreationException e) {
@@ -109,7 +115,8 @@ final class DevelopmentAuthority {
    */
   static DevelopmentAuthority open(Path directory) throws CertificateProblemException {
     try {
-      PrivateKeyInfo key = read(directory.resolve(NAME + ".key"), PRIVATE_KEY, PrivateKeyInfo.class);
+      PrivateKeyInfo key =
+          read(directory.resolve(NAME + ".key"), PRIVATE_KEY, PrivateKeyInfo.class);
       return new DevelopmentAuthority(
           directory,
           read(directory.resolve(NAME + ".pem"), CERTIFICATE, X509CertificateHolder.class),
@@ -119,7 +126,8 @@ final class DevelopmentAuthority {
     }
   }
 
-  private static <T> T read(Path file, String label, Class<T> type) throws IOException, CertificateProblemException {
+  private static <T> T read(Path file, String label, Class<T> type)
+      throws IOException, CertificateProblemException {
     try (PEMParser parser = new PEMParser(new StringReader(TextInput.read(file)))) {
       for (Object each = parser.readObject(); each != null; each = parser.readObject()) {
         if (type.isInstance(each)) {
@@ -127,7 +135,8 @@ final class DevelopmentAuthority {
         }
       }
     }
-    throw new CertificateProblemException(file + " has no PEM block that starts with -----BEGIN " + label + "-----");
+    throw new CertificateProblemException(
+        file + " has no PEM block that starts with -----BEGIN " + label + "-----");
   }
 
   /** When its own certificate ends, and with it all that it has issued. */
@@ -136,51 +145,78 @@ final class DevelopmentAuthority {
   }
 
   /** Issues a certificate to a node or a client, in files of its name. */
-  TlsFiles issue(CertificateIdentity identity, Duration lifetime) throws CertificateProblemException {
+  TlsFiles issue(CertificateIdentity identity, Duration lifetime)
+      throws CertificateProblemException {
     if (identity.name().equals(NAME)) {
       throw new CertificateProblemException("invalid node or client name: " + NAME);
     }
     GeneralName uri = new GeneralName(GeneralName.uniformResourceIdentifier, identity.uri());
     KeyPurposeId[] purposes =
         switch (identity.role()) {
-          case NODE -> new KeyPurposeId[] {KeyPurposeId.id_kp_serverAuth, KeyPurposeId.id_kp_clientAuth};
+          case NODE ->
+              new KeyPurposeId[] {KeyPurposeId.id_kp_serverAuth, KeyPurposeId.id_kp_clientAuth};
           case CLIENT -> new KeyPurposeId[] {KeyPurposeId.id_kp_clientAuth};
         };
-    return issue(identity.name(), identity.name(), new GeneralNames(uri), new ExtendedKeyUsage(purposes), lifetime);
+    return issue(
+        identity.name(),
+        identity.name(),
+        new GeneralNames(uri),
+        new ExtendedKeyUsage(purposes),
+        lifetime);
   }
 
   /**
-   * Issues a certificate to a server that browsers call by these names or addresses, such as a console. It entitles to nothing
-   * in a cluster.
+   * Issues a certificate to a server that browsers call by these names or addresses, such as a
+   * console. It entitles to nothing in a cluster.
    *
    * @param file the name of its files
    */
-  TlsFiles issueServer(String file, List<String> hosts, Duration lifetime) throws CertificateProblemException {
+  TlsFiles issueServer(String file, List<String> hosts, Duration lifetime)
+      throws CertificateProblemException {
     GeneralName[] names =
         hosts.stream()
-            .map(host -> new GeneralName(IPAddress.isValid(host) ? GeneralName.iPAddress : GeneralName.dNSName, host))
+            .map(
+                host ->
+                    new GeneralName(
+                        IPAddress.isValid(host) ? GeneralName.iPAddress : GeneralName.dNSName,
+                        host))
             .toArray(GeneralName[]::new);
     ExtendedKeyUsage server = new ExtendedKeyUsage(KeyPurposeId.id_kp_serverAuth);
     return issue(file, hosts.getFirst(), new GeneralNames(names), server, lifetime);
   }
 
-  /** Replaces older files of the same name. The certificate does not outlive the authority's own. */
-  private TlsFiles issue(String file, String commonName, GeneralNames names, ExtendedKeyUsage purposes, Duration lifetime)
+  /**
+   * Replaces older files of the same name. The certificate does not outlive the authority's own.
+   */
+  private TlsFiles issue(
+      String file,
+      String commonName,
+      GeneralNames names,
+      ExtendedKeyUsage purposes,
+      Duration lifetime)
       throws CertificateProblemException {
     Instant wanted = Instant.now().plus(lifetime);
     try {
       KeyPair keys = newKeys();
       X509v3CertificateBuilder issued =
-          certificate(certificate.getSubject(), name(commonName), keys, wanted.isAfter(end()) ? end() : wanted)
+          certificate(
+                  certificate.getSubject(),
+                  name(commonName),
+                  keys,
+                  wanted.isAfter(end()) ? end() : wanted)
               .addExtension(Extension.basicConstraints, true, new BasicConstraints(false))
               .addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.digitalSignature))
               .addExtension(Extension.extendedKeyUsage, false, purposes)
               .addExtension(Extension.subjectAlternativeName, false, names)
-              .addExtension(Extension.authorityKeyIdentifier, false, KEY_IDS.createAuthorityKeyIdentifier(certificate));
+              .addExtension(
+                  Extension.authorityKeyIdentifier,
+                  false,
+                  KEY_IDS.createAuthorityKeyIdentifier(certificate));
       write(file, keys.getPrivate(), signed(issued, key));
       return TlsFiles.in(directory, file);
     } catch (IOException | GeneralSecurityException | OperatorCreationException e) {
-      throw new CertificateProblemException("cannot create a certificate in " + directory + ": " + e, e);
+      throw new CertificateProblemException(
+          "cannot create a certificate in " + directory + ": " + e, e);
     }
   }
 
@@ -194,25 +230,32 @@ final class DevelopmentAuthority {
     return new X500NameBuilder(BCStyle.INSTANCE).addRDN(BCStyle.CN, commonName).build();
   }
 
-  private static X509v3CertificateBuilder certificate(X500Name issuer, X500Name subject, KeyPair keys, Instant end)
-      throws IOException {
-    SubjectPublicKeyInfo publicKey = SubjectPublicKeyInfo.getInstance(keys.getPublic().getEncoded());
+  private static X509v3CertificateBuilder certificate(
+      X500Name issuer, X500Name subject, KeyPair keys, Instant end) throws IOException {
+    SubjectPublicKeyInfo publicKey =
+        SubjectPublicKeyInfo.getInstance(keys.getPublic().getEncoded());
     Date from = Date.from(Instant.now().minus(CLOCK_DIFFERENCE));
-    return new X509v3CertificateBuilder(issuer, new BigInteger(127, RANDOM), from, Date.from(end), subject, publicKey)
-        .addExtension(Extension.subjectKeyIdentifier, false, KEY_IDS.createSubjectKeyIdentifier(publicKey));
+    return new X509v3CertificateBuilder(
+            issuer, new BigInteger(127, RANDOM), from, Date.from(end), subject, publicKey)
+        .addExtension(
+            Extension.subjectKeyIdentifier, false, KEY_IDS.createSubjectKeyIdentifier(publicKey));
   }
 
-  private static X509CertificateHolder signed(X509v3CertificateBuilder certificate, PrivateKey authority)
-      throws OperatorCreationException {
+  private static X509CertificateHolder signed(
+      X509v3CertificateBuilder certificate, PrivateKey authority) throws OperatorCreationException {
     return certificate.build(new JcaContentSignerBuilder("SHA256withECDSA").build(authority));
   }
 
-  private void write(String name, PrivateKey secret, X509CertificateHolder shown) throws IOException {
+  private void write(String name, PrivateKey secret, X509CertificateHolder shown)
+      throws IOException {
     write(name + ".key", new PemObject(PRIVATE_KEY, secret.getEncoded()), "rw-------");
     write(name + ".pem", new PemObject(CERTIFICATE, shown.getEncoded()), "rw-r--r--");
   }
 
-  /** Replaces a file as a whole. What is temporary is for its owner alone, where the file system knows of owners. */
+  /**
+   * Replaces a file as a whole. What is temporary is for its owner alone, where the file system
+   * knows of owners.
+   */
   private void write(String name, PemObject content, String permissions) throws IOException {
     Path temporary = Files.createTempFile(directory, name, ".new");
     try {

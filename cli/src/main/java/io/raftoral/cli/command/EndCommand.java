@@ -50,7 +50,8 @@ abstract class EndCommand implements Callable<Integer> {
 
   @Command(
       name = "terminate",
-      description = "Terminate a run immediately. No workflow code or compensation runs, so prefer cancel.",
+      description =
+          "Terminate a run immediately. No workflow code or compensation runs, so prefer cancel.",
       mixinStandardHelpOptions = true)
   static final class Terminate extends EndCommand {
     Terminate(Screen screen, ConnectionOptions client) {

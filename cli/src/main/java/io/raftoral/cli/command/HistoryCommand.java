@@ -25,10 +25,16 @@ final class HistoryCommand implements Callable<Integer> {
   @Parameters(index = "0", paramLabel = "ID", description = "The workflow ID.")
   private String id = "";
 
-  @Option(names = "--run", paramLabel = "N", description = "Show this run instead of the latest one; see list --id.")
+  @Option(
+      names = "--run",
+      paramLabel = "N",
+      description = "Show this run instead of the latest one; see list --id.")
   private long run;
 
-  @Option(names = "--limit", paramLabel = "N", description = "Maximum number of checkpoints (default: all).")
+  @Option(
+      names = "--limit",
+      paramLabel = "N",
+      description = "Maximum number of checkpoints (default: all).")
   private long limit = Long.MAX_VALUE;
 
   HistoryCommand(Screen screen, ConnectionOptions client) {

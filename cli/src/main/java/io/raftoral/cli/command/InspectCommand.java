@@ -30,7 +30,10 @@ import tools.jackson.databind.node.ObjectNode;
       "Read-only. For a running node, shows the state that was last flushed to disk."
     },
     mixinStandardHelpOptions = true,
-    footer = {"", "Exit codes: 0 intact, 1 corrupt or unreadable, 2 not a data directory or written in a newer format."})
+    footer = {
+      "",
+      "Exit codes: 0 intact, 1 corrupt or unreadable, 2 not a data directory or written in a newer format."
+    })
 public final class InspectCommand implements Callable<Integer> {
   private final Screen screen;
 
@@ -46,11 +49,17 @@ public final class InspectCommand implements Callable<Integer> {
         description = "The data directory of a node, as given to 'raftoral node --data'.")
     private @Nullable Path data;
 
-    @Option(names = "--backup", required = true, paramLabel = "FILE", description = "A file that 'raftoral backup' wrote.")
+    @Option(
+        names = "--backup",
+        required = true,
+        paramLabel = "FILE",
+        description = "A file that 'raftoral backup' wrote.")
     private @Nullable Path backup;
   }
 
-  @Option(names = "--no-verify", description = "Skip full verification; check only the data that is shown.")
+  @Option(
+      names = "--no-verify",
+      description = "Skip full verification; check only the data that is shown.")
   private boolean noVerify;
 
   @Option(names = "--json", description = "Print one JSON object.")
@@ -142,21 +151,36 @@ public final class InspectCommand implements Callable<Integer> {
       screen.line("");
       screen.line("group " + log.group());
       screen.line(
-          "  term       " + hard.term() + ", " + (hard.votedFor() == 0 ? "no vote" : "voted for number " + hard.votedFor())
+          "  term       "
+              + hard.term()
+              + ", "
+              + (hard.votedFor() == 0 ? "no vote" : "voted for number " + hard.votedFor())
               + (hard.amnesic() ? " (does not vote until it has caught up)" : "")
-              + ", committed at least " + hard.commit());
+              + ", committed at least "
+              + hard.commit());
       screen.line(
           log.lastIndex() < log.firstIndex()
               ? "  log        empty, next index " + log.firstIndex()
-              : "  log        " + log.firstIndex() + " to " + log.lastIndex() + ", last of term " + log.lastTerm()
-                  + ", " + log.bytes() + " bytes");
+              : "  log        "
+                  + log.firstIndex()
+                  + " to "
+                  + log.lastIndex()
+                  + ", last of term "
+                  + log.lastTerm()
+                  + ", "
+                  + log.bytes()
+                  + " bytes");
       screen.line(
           "  snapshot   "
               + (log.snapshot().index() == 0
                   ? "none was received"
                   : "received at " + log.snapshot().index() + " of term " + log.snapshot().term()));
       screen.line(
-          "  applied    " + applied.index() + " of term " + applied.term() + ", durably; voters "
+          "  applied    "
+              + applied.index()
+              + " of term "
+              + applied.term()
+              + ", durably; voters "
               + applied.confState().voters());
       screen.line("  runs       " + runs(group.runs()));
     }

@@ -9,7 +9,6 @@ import java.nio.file.Path;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
-import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /** JSON as the commands take and print it. */
@@ -45,7 +44,9 @@ final class Json {
   /** {@code value} as it is, or as a JSON string if it is no JSON. */
   static String orText(String value) {
     JsonNode node = payload(value);
-    return node.isMissingNode() || node.isString() && !value.strip().startsWith("\"") ? text(JsonMapper.shared().getNodeFactory().stringNode(value)) : value;
+    return node.isMissingNode() || node.isString() && !value.strip().startsWith("\"")
+        ? text(JsonMapper.shared().getNodeFactory().stringNode(value))
+        : value;
   }
 
   /**
@@ -61,7 +62,12 @@ final class Json {
               ? TextInput.decode(System.in.readAllBytes())
               : text.startsWith("@") ? TextInput.read(Path.of(text.substring(1))) : text;
     } catch (TextInput.NotTextException e) {
-      throw new UsageException(option + ": " + (text.equals("-") ? "standard input" : text.substring(1)) + ": " + e.getMessage());
+      throw new UsageException(
+          option
+              + ": "
+              + (text.equals("-") ? "standard input" : text.substring(1))
+              + ": "
+              + e.getMessage());
     } catch (IOException | InvalidPathException e) {
       throw new UsageException(option + ": cannot read " + text + ": " + e);
     }

@@ -1,10 +1,10 @@
 package io.raftoral.cli.command;
 
 import io.raftoral.cli.text.Screen;
+import io.raftoral.cli.text.ScreenTable;
 import io.raftoral.cli.text.ScreenTable.Cell;
 import io.raftoral.cli.text.ScreenTable.Column;
 import io.raftoral.cli.text.ScreenTable.Fit;
-import io.raftoral.cli.text.ScreenTable;
 import io.raftoral.cli.text.Tone;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RunActivity;
@@ -14,8 +14,8 @@ import io.raftoral.workflow.RunPage;
 import io.raftoral.workflow.RunSearch;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.RunSummary;
-import io.raftoral.workflow.VariableCondition.Comparison;
 import io.raftoral.workflow.VariableCondition;
+import io.raftoral.workflow.VariableCondition.Comparison;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -37,12 +37,14 @@ import tools.jackson.databind.node.ObjectNode;
 @Command(name = "list", description = "List runs.", mixinStandardHelpOptions = true)
 final class ListCommand implements Callable<Integer> {
   private static final int MAX_PAGE = 1000;
-  private static final Pattern CONDITION = Pattern.compile("([^=<>!]+)(!=|<=|>=|=|<|>)(.*)", Pattern.DOTALL);
+  private static final Pattern CONDITION =
+      Pattern.compile("([^=<>!]+)(!=|<=|>=|=|<|>)(.*)", Pattern.DOTALL);
 
   private final Screen screen;
 
   /** The state of the search index at the last page; null if the filter needed no index. */
   private RunMatches.@Nullable IndexState index;
+
   @Mixin private final ConnectionOptions client;
 
   @Option(names = "--type", paramLabel = "TYPE", description = "Only runs of this type.")
@@ -54,25 +56,43 @@ final class ListCommand implements Callable<Integer> {
       description = "Only runs with this status: ${COMPLETION-CANDIDATES}. May be repeated.")
   private List<RunStatus> statuses = List.of();
 
-  @Option(names = "--id-prefix", paramLabel = "TEXT", description = "Only runs whose workflow ID starts with this prefix.")
+  @Option(
+      names = "--id-prefix",
+      paramLabel = "TEXT",
+      description = "Only runs whose workflow ID starts with this prefix.")
   private @Nullable String idPrefix;
 
-  @Option(names = "--text", paramLabel = "TEXT", description = "Only runs whose workflow ID or searchable values contain this string, ignoring case.")
+  @Option(
+      names = "--text",
+      paramLabel = "TEXT",
+      description =
+          "Only runs whose workflow ID or searchable values contain this string, ignoring case.")
   private @Nullable String text;
 
   @Option(
       names = "--failure",
       paramLabel = "TEXT",
-      description = "Only runs that ended without a result, and whose error or reason contains this string, ignoring" + " case and numbers.")
+      description =
+          "Only runs that ended without a result, and whose error or reason contains this string, ignoring"
+              + " case and numbers.")
   private @Nullable String failure;
 
-  @Option(names = "--parent", paramLabel = "ID", description = "Only child workflows of this workflow.")
+  @Option(
+      names = "--parent",
+      paramLabel = "ID",
+      description = "Only child workflows of this workflow.")
   private @Nullable String parent;
 
-  @Option(names = "--ended-since", paramLabel = "TIME", description = "Only runs that ended at or after this time, in the format of --since.")
+  @Option(
+      names = "--ended-since",
+      paramLabel = "TIME",
+      description = "Only runs that ended at or after this time, in the format of --since.")
   private @Nullable String endedSince;
 
-  @Option(names = "--ended-until", paramLabel = "TIME", description = "Only runs that ended before this time.")
+  @Option(
+      names = "--ended-until",
+      paramLabel = "TIME",
+      description = "Only runs that ended before this time.")
   private @Nullable String endedUntil;
 
   @Option(
@@ -81,54 +101,74 @@ final class ListCommand implements Callable<Integer> {
       description = "Only runs started at or after this time: " + Times.SYNTAX + ".")
   private @Nullable String since;
 
-  @Option(names = "--until", paramLabel = "TIME", description = "Only runs started before this time, in the format of --since.")
+  @Option(
+      names = "--until",
+      paramLabel = "TIME",
+      description = "Only runs started before this time, in the format of --since.")
   private @Nullable String until;
 
   @Option(
       names = "--where",
       paramLabel = "VARIABLE=JSON",
       description =
-          "Only runs whose replicated variable or searchable value matches. A value that is not valid JSON is" + " treated as a string. Also supports !=, <, <=, > and >=; quote them for the shell: 'cents>=1000'." + " May be repeated.")
+          "Only runs whose replicated variable or searchable value matches. A value that is not valid JSON is"
+              + " treated as a string. Also supports !=, <, <=, > and >=; quote them for the shell: 'cents>=1000'."
+              + " May be repeated.")
   private List<String> where = List.of();
 
   @Option(
       names = "--stuck",
       paramLabel = "TIME",
       description =
-          "Only runs that have been stuck for this long, for example 10m: a side effect hangs or keeps" + " failing, or the workflow code makes no progress. Runs that wait for a timer, signal or child" + " workflow are not stuck.")
+          "Only runs that have been stuck for this long, for example 10m: a side effect hangs or keeps"
+              + " failing, or the workflow code makes no progress. Runs that wait for a timer, signal or child"
+              + " workflow are not stuck.")
   private @Nullable Duration stuck;
 
   @Option(
       names = "--id",
       paramLabel = "ID",
-      description = "All runs with this workflow ID, oldest first, including continued, restarted and reused ones.")
+      description =
+          "All runs with this workflow ID, oldest first, including continued, restarted and reused ones.")
   private @Nullable String id;
 
-  @Option(names = "--diverged", description = "Only runs whose code diverged from the journal on some node; describe shows the details.")
+  @Option(
+      names = "--diverged",
+      description =
+          "Only runs whose code diverged from the journal on some node; describe shows the details.")
   private boolean diverged;
 
   @Option(
       names = "--changed",
       paramLabel = "CHANGE",
-      description = "Only open runs that took the new branch at changed(\"CHANGE\"). Keep the call in the code while any exist.")
+      description =
+          "Only open runs that took the new branch at changed(\"CHANGE\"). Keep the call in the code while any exist.")
   private @Nullable String changed;
 
   @Option(
       names = "--unchanged",
       paramLabel = "CHANGE",
       description =
-          "Only open runs that passed changed(\"CHANGE\") before it was added, or whose branch is unknown." + " Keep the old branch in the code while any exist.")
+          "Only open runs that passed changed(\"CHANGE\") before it was added, or whose branch is unknown."
+              + " Keep the old branch in the code while any exist.")
   private @Nullable String unchanged;
 
   @Option(
       names = "--newest",
-      description = "Only the latest run of each workflow ID, omitting runs that were restarted or continued.")
+      description =
+          "Only the latest run of each workflow ID, omitting runs that were restarted or continued.")
   private boolean newest;
 
-  @Option(names = "--limit", paramLabel = "N", description = "Maximum number of runs (default: ${DEFAULT-VALUE}).")
+  @Option(
+      names = "--limit",
+      paramLabel = "N",
+      description = "Maximum number of runs (default: ${DEFAULT-VALUE}).")
   private int limit = 100;
 
-  @Option(names = "--page-token", paramLabel = "TOKEN", description = "The token printed with the previous page.")
+  @Option(
+      names = "--page-token",
+      paramLabel = "TOKEN",
+      description = "The token printed with the previous page.")
   private String pageToken = "";
 
   ListCommand(Screen screen, ConnectionOptions client) {
@@ -156,7 +196,10 @@ final class ListCommand implements Callable<Integer> {
     String token = pageToken;
     try (RaftoralClient cluster = client.connect()) {
       do {
-        RunPage page = page(cluster, filter.withPageSize(Math.min(MAX_PAGE, limit - runs.size())).withPageToken(token));
+        RunPage page =
+            page(
+                cluster,
+                filter.withPageSize(Math.min(MAX_PAGE, limit - runs.size())).withPageToken(token));
         runs.addAll(page.runs());
         token = page.nextPageToken();
       } while (!token.isEmpty() && runs.size() < limit);
@@ -175,7 +218,14 @@ final class ListCommand implements Callable<Integer> {
 
   /** What only the index of runs knows is asked of it. */
   private RunPage page(RaftoralClient cluster, RunFilter filter) {
-    boolean plain = statuses.size() < 2 && idPrefix == null && text == null && failure == null && parent == null && endedSince == null && endedUntil == null;
+    boolean plain =
+        statuses.size() < 2
+            && idPrefix == null
+            && text == null
+            && failure == null
+            && parent == null
+            && endedSince == null
+            && endedUntil == null;
     if (plain) {
       return cluster.list(filter);
     }
@@ -189,9 +239,12 @@ final class ListCommand implements Callable<Integer> {
                 .withText(Objects.requireNonNullElse(text, ""))
                 .withFailure(Objects.requireNonNullElse(failure, ""))
                 .withParent(Objects.requireNonNullElse(parent, ""))
-                .withEnded(Times.optional("--ended-since", endedSince), Times.optional("--ended-until", endedUntil)));
+                .withEnded(
+                    Times.optional("--ended-since", endedSince),
+                    Times.optional("--ended-until", endedUntil)));
     index = found.index();
-    return new RunPage(found.matches().stream().map(RunMatches.Match::run).toList(), found.nextPageToken());
+    return new RunPage(
+        found.matches().stream().map(RunMatches.Match::run).toList(), found.nextPageToken());
   }
 
   private void warnIfIncomplete() {
@@ -201,7 +254,10 @@ final class ListCommand implements Callable<Integer> {
           .println(
               index.omitted() == 0
                   ? "The search index is still being built, so runs may be missing. Try again shortly."
-                  : "The search index omits " + index.omitted() + " runs that started before " + index.completeSince()
+                  : "The search index omits "
+                      + index.omitted()
+                      + " runs that started before "
+                      + index.completeSince()
                       + ". Filters by --id, --type, --since, --until and one --status do not use the index, and find every run.");
       screen.err().flush();
     }
@@ -211,11 +267,17 @@ final class ListCommand implements Callable<Integer> {
     Matcher parts = CONDITION.matcher(text);
     if (!parts.matches()) {
       throw new UsageException(
-          "--where takes VARIABLE=JSON, or one of != < <= > >= in place of =, but is \"" + text + "\"");
+          "--where takes VARIABLE=JSON, or one of != < <= > >= in place of =, but is \""
+              + text
+              + "\"");
     }
     Comparison comparison =
-        Arrays.stream(Comparison.values()).filter(each -> each.sign().equals(parts.group(2))).findFirst().orElseThrow();
-    return new VariableCondition(parts.group(1).strip(), comparison, Json.orText(parts.group(3).strip()));
+        Arrays.stream(Comparison.values())
+            .filter(each -> each.sign().equals(parts.group(2)))
+            .findFirst()
+            .orElseThrow();
+    return new VariableCondition(
+        parts.group(1).strip(), comparison, Json.orText(parts.group(3).strip()));
   }
 
   private void print(List<RunSummary> runs, String token) {

@@ -1,10 +1,10 @@
 package io.raftoral.cli.command;
 
 import io.raftoral.cli.text.Screen;
+import io.raftoral.cli.text.ScreenTable;
 import io.raftoral.cli.text.ScreenTable.Cell;
 import io.raftoral.cli.text.ScreenTable.Column;
 import io.raftoral.cli.text.ScreenTable.Fit;
-import io.raftoral.cli.text.ScreenTable;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.ScheduleDescription;
 import java.util.List;

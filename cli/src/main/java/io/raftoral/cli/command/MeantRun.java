@@ -5,13 +5,17 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options that say which run of an id an action is meant for, who wants it, and whether it is the same one again. */
+/**
+ * The options that say which run of an id an action is meant for, who wants it, and whether it is
+ * the same one again.
+ */
 final class MeantRun {
   @Option(
       names = "--run",
       paramLabel = "N",
       description =
-          "Apply only if this run has not been superseded by a restart or a new start. describe and list show" + " run numbers (default: the current run).")
+          "Apply only if this run has not been superseded by a restart or a new start. describe and list show"
+              + " run numbers (default: the current run).")
   private @Nullable Long number;
 
   @Option(
@@ -23,7 +27,8 @@ final class MeantRun {
   @Option(
       names = "--request-id",
       paramLabel = "TEXT",
-      description = "Idempotency key: requests with the same ID are applied once (default: a new ID).")
+      description =
+          "Idempotency key: requests with the same ID are applied once (default: a new ID).")
   private @Nullable String requestId;
 
   /** Actions of {@code client} that are meant for this run. */

@@ -32,7 +32,9 @@ abstract class MemberCommand implements Callable<Integer> {
         description = "An unused node name, and the node's advertised address.")
     private String node = "";
 
-    @Option(names = "--learner", description = "Add the node as a non-voting learner; see cluster promote.")
+    @Option(
+        names = "--learner",
+        description = "Add the node as a non-voting learner; see cluster promote.")
     private boolean learner;
 
     Add(Screen screen, ConnectionOptions client) {

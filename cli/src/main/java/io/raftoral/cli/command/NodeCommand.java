@@ -104,8 +104,7 @@ public final class NodeCommand implements Callable<Integer> {
       names = "--label",
       paramLabel = "NAME",
       split = ",",
-      description =
-          "A node label that workflow types can require, such as gpu. May be repeated.")
+      description = "A node label that workflow types can require, such as gpu. May be repeated.")
   private List<String> labels = List.of();
 
   @Option(
@@ -139,15 +138,12 @@ public final class NodeCommand implements Callable<Integer> {
   @Option(
       names = "--console",
       paramLabel = "HOST:PORT",
-      description =
-          "Serve the web console on this address; see docs/console.md.")
+      description = "Serve the web console on this address; see docs/console.md.")
   private @Nullable String console;
 
   @Mixin private final ConsoleFlags consoleFlags = new ConsoleFlags();
 
-  @Option(
-      names = "--insecure",
-      description = "Allow unencrypted connections to other hosts.")
+  @Option(names = "--insecure", description = "Allow unencrypted connections to other hosts.")
   private boolean insecure;
 
   @Option(
@@ -216,9 +212,7 @@ public final class NodeCommand implements Callable<Integer> {
     screen
         .err()
         .println(
-            "raftoral: node "
-                + id
-                + " stopped because it could not continue safely; see its log");
+            "raftoral: node " + id + " stopped because it could not continue safely; see its log");
     return ExitCode.FAILED;
   }
 

@@ -6,7 +6,8 @@ import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
 /**
- * Reads files and directories. An empty text would mean the present directory, and mostly comes of a variable that is not set.
+ * Reads files and directories. An empty text would mean the present directory, and mostly comes of
+ * a variable that is not set.
  */
 public final class PathArgument implements ITypeConverter<Path> {
   /** For all options of a command line. */
@@ -15,7 +16,8 @@ public final class PathArgument implements ITypeConverter<Path> {
   @Override
   public Path convert(String text) {
     if (text.isBlank()) {
-      throw new TypeConversionException("the path is empty. Is a shell variable unset? Use . for the current directory");
+      throw new TypeConversionException(
+          "the path is empty. Is a shell variable unset? Use . for the current directory");
     }
     try {
       return Path.of(text);

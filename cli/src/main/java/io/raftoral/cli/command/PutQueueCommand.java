@@ -36,41 +36,54 @@ final class PutQueueCommand implements Callable<Integer> {
   @Parameters(index = "0", paramLabel = "NAME", description = "The queue's name.")
   private String name = "";
 
-  @Option(names = "--running", paramLabel = "N", description = "Concurrency limit; 0 for unlimited.")
+  @Option(
+      names = "--running",
+      paramLabel = "N",
+      description = "Concurrency limit; 0 for unlimited.")
   private @Nullable Integer running;
 
   @Option(
       names = "--running-per-key",
       paramLabel = "N",
-      description = "Concurrency limit per key, for example 1 to run sequentially; 0 for unlimited.")
+      description =
+          "Concurrency limit per key, for example 1 to run sequentially; 0 for unlimited.")
   private @Nullable Integer runningPerKey;
 
   @Option(
       names = "--rate",
       paramLabel = "N/TIME",
       converter = Rates.class,
-      description = "Rate limit in starts per period, for example 200/1s or 1000/1h; 0/1s for unlimited.")
+      description =
+          "Rate limit in starts per period, for example 200/1s or 1000/1h; 0/1s for unlimited.")
   private @Nullable Rate rate;
 
   @Option(
       names = "--burst",
       paramLabel = "N",
-      description = "Maximum burst of starts after an idle period (default: 1 plus the whole number of starts that the" + " rate allows in 50 ms).")
+      description =
+          "Maximum burst of starts after an idle period (default: 1 plus the whole number of starts that the"
+              + " rate allows in 50 ms).")
   private @Nullable Integer burst;
 
-  @Option(names = "--waiting", paramLabel = "N", description = "Maximum number of queued runs; further runs are rejected.")
+  @Option(
+      names = "--waiting",
+      paramLabel = "N",
+      description = "Maximum number of queued runs; further runs are rejected.")
   private @Nullable Long waiting;
 
   @Option(
       names = "--kept-for",
       paramLabel = "TIME",
-      description = "Minimum time for which a side effect's permit is retained if it is interrupted or its node fails." + " Set it longer than the slowest call (initially 40s).")
+      description =
+          "Minimum time for which a side effect's permit is retained if it is interrupted or its node fails."
+              + " Set it longer than the slowest call (initially 40s).")
   private @Nullable Duration keptFor;
 
   @Option(
       names = "--long-sleep",
       paramLabel = "TIME",
-      description = "A run that sleeps at least this long releases its permit and resumes without one; 0s disables this.")
+      description =
+          "A run that sleeps at least this long releases its permit and resumes without one; 0s disables this.")
   private @Nullable Duration longSleep;
 
   /** So many in a time. */
@@ -82,9 +95,12 @@ final class PutQueueCommand implements Callable<Integer> {
     public Rate convert(String text) {
       int slash = text.indexOf('/');
       try {
-        return new Rate(Integer.parseInt(text.substring(0, Math.max(0, slash))), Durations.parse(text.substring(slash + 1)));
+        return new Rate(
+            Integer.parseInt(text.substring(0, Math.max(0, slash))),
+            Durations.parse(text.substring(slash + 1)));
       } catch (IllegalArgumentException malformed) {
-        throw new TypeConversionException("expected a count and a period, for example 200/1s, but got \"" + text + "\"");
+        throw new TypeConversionException(
+            "expected a count and a period, for example 200/1s, but got \"" + text + "\"");
       }
     }
   }
@@ -109,15 +125,22 @@ final class PutQueueCommand implements Callable<Integer> {
 
   private QueueLimits put(Queues queues) {
     for (int attempt = 1; ; attempt++) {
-      QueueDescription present = queues.list().stream().filter(queue -> queue.name().equals(name)).findFirst().orElse(null);
+      QueueDescription present =
+          queues.list().stream()
+              .filter(queue -> queue.name().equals(name))
+              .findFirst()
+              .orElse(null);
       QueueLimits limits = changed(present == null ? QueueLimits.NONE : present.limits());
-      // What is not named has to stay as it is: somebody may change it between the question and the order.
+      // What is not named has to stay as it is: somebody may change it between the question and the
+      // order.
       Queues unchanged = queues.ifUnchanged(present == null ? Queues.NO_QUEUE : present.revision());
       try {
         (seen.isGiven() ? seen.of(queues) : unchanged).put(name, limits);
         return limits;
       } catch (RefusedException refused) {
-        if (refused.code() != RefusedException.Code.ID_IN_USE || seen.isGiven() || attempt == MAX_ATTEMPTS) {
+        if (refused.code() != RefusedException.Code.ID_IN_USE
+            || seen.isGiven()
+            || attempt == MAX_ATTEMPTS) {
           throw refused;
         }
       }

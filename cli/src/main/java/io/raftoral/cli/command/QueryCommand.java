@@ -44,7 +44,11 @@ final class QueryCommand implements Callable<Integer> {
       String answer = Json.shown(cluster.query(id, name, json));
       screen.line(
           client.json()
-              ? Json.text(Json.object().put("workflow", id).put("name", name).set("answer", Json.payload(answer)))
+              ? Json.text(
+                  Json.object()
+                      .put("workflow", id)
+                      .put("name", name)
+                      .set("answer", Json.payload(answer)))
               : answer);
       return ExitCode.OK;
     }

@@ -6,19 +6,30 @@ import picocli.CommandLine.Option;
 
 /** Where a run waits for its turn. */
 final class QueueOptions {
-  @Option(names = "--queue", paramLabel = "NAME", description = "Enqueue the run in this queue; it starts when it gets a permit.")
+  @Option(
+      names = "--queue",
+      paramLabel = "NAME",
+      description = "Enqueue the run in this queue; it starts when it gets a permit.")
   private @Nullable String queue;
 
-  @Option(names = "--key", paramLabel = "TEXT", description = "The run's key in the queue, for example a customer ID. Keys are served round-robin.")
+  @Option(
+      names = "--key",
+      paramLabel = "TEXT",
+      description =
+          "The run's key in the queue, for example a customer ID. Keys are served round-robin.")
   private @Nullable String key;
 
-  @Option(names = "--priority", paramLabel = "N", description = "Queue priority, from 1 (highest) to 9 (default: 5).")
+  @Option(
+      names = "--priority",
+      paramLabel = "N",
+      description = "Queue priority, from 1 (highest) to 9 (default: 5).")
   private @Nullable Integer priority;
 
   @Option(
       names = "--deduplication-key",
       paramLabel = "TEXT",
-      description = "Reject the start if another run with this deduplication key is waiting in the queue.")
+      description =
+          "Reject the start if another run with this deduplication key is waiting in the queue.")
   private @Nullable String deduplicationKey;
 
   /** Null if it begins at once. */

@@ -39,19 +39,26 @@ final class QueueRows {
 
   /** What a queue allows, in a few words. */
   static String limits(QueueLimits limits) {
-    StringBuilder text = new StringBuilder(limits.running() == 0 ? "unlimited concurrency" : limits.running() + " concurrent");
+    StringBuilder text =
+        new StringBuilder(
+            limits.running() == 0 ? "unlimited concurrency" : limits.running() + " concurrent");
     if (limits.runningPerKey() > 0) {
       text.append(", ").append(limits.runningPerKey()).append(" per key");
     }
     if (limits.rate() > 0) {
-      text.append(", ").append(limits.rate()).append(" per ").append(Durations.text(limits.period()));
+      text.append(", ")
+          .append(limits.rate())
+          .append(" per ")
+          .append(Durations.text(limits.period()));
     }
     return text.toString();
   }
 
   /** What it does now. */
   static String state(QueueDescription queue) {
-    return queue.paused() ? queue.draining() ? "paused, draining" : "paused" : queue.draining() ? "draining" : "open";
+    return queue.paused()
+        ? queue.draining() ? "paused, draining" : "paused"
+        : queue.draining() ? "draining" : "open";
   }
 
   /** How many begin in a second. */

@@ -11,7 +11,8 @@ import picocli.CommandLine.Command;
     name = "raw-node",
     description = {
       "Trace a command through the Raft core in memory, first on one node, then on three.",
-      "Prints each Ready (a batch of work that the core hands to its caller) in processing order. The" + " source is examples/src/main/java/io/raftoral/examples/rawnode/MemoryNode.java."
+      "Prints each Ready (a batch of work that the core hands to its caller) in processing order. The"
+          + " source is examples/src/main/java/io/raftoral/examples/rawnode/MemoryNode.java."
     },
     mixinStandardHelpOptions = true)
 public final class RawNodeCommand implements Callable<Integer> {

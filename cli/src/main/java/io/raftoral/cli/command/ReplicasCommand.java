@@ -101,7 +101,8 @@ abstract class ReplicasCommand implements Callable<Integer> {
     screen.table(table);
     if (replicas.stream().anyMatch(replica -> replica.state() == RunReplica.State.ENDED)) {
       screen.line(
-          "The run has finished. Use raftoral workflow restart to restart it from a journal position.", Tone.FAINT);
+          "The run has finished. Use raftoral workflow restart to restart it from a journal position.",
+          Tone.FAINT);
     }
     for (RunReplica replica : replicas) {
       RunProblem problem = replica.problem();

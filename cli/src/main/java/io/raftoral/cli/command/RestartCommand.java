@@ -30,7 +30,8 @@ final class RestartCommand implements Callable<Integer> {
       names = "--position",
       paramLabel = "N",
       description = {
-        "The last journal position to keep; 0 restarts from the beginning (default: just before the last" + " failed side effect).",
+        "The last journal position to keep; 0 restarts from the beginning (default: just before the last"
+            + " failed side effect).",
         "\"raftoral workflow history ID\" shows the position at the start of each line."
       })
   private @Nullable Long givenPosition;
@@ -67,7 +68,10 @@ final class RestartCommand implements Callable<Integer> {
                         .put("workflow", id)
                         .put("position", position)
                         .put("accepted", true)))
-            : id + (position == 0 ? " is restarted from the beginning" : " is restarted after position " + position));
+            : id
+                + (position == 0
+                    ? " is restarted from the beginning"
+                    : " is restarted after position " + position));
     if (!client.json()) {
       blocked.print(screen, "The restart has not unblocked the run.");
     }

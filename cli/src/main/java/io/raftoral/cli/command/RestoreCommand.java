@@ -20,29 +20,46 @@ import picocli.CommandLine.Option;
     mixinStandardHelpOptions = true,
     footer = {
       "",
-      "Then start the nodes with the same --id, --peers, --data and --cluster. If the cluster name is" + " unchanged, repeated",
+      "Then start the nodes with the same --id, --peers, --data and --cluster. If the cluster name is"
+          + " unchanged, repeated",
       "side effects keep their idempotency keys. Nodes that were not restored from this backup are rejected."
     })
 public final class RestoreCommand implements Callable<Integer> {
   private final Screen screen;
 
-  @Option(names = "--from", required = true, paramLabel = "FILE", description = "A file that 'raftoral backup' wrote.")
+  @Option(
+      names = "--from",
+      required = true,
+      paramLabel = "FILE",
+      description = "A file that 'raftoral backup' wrote.")
   private Path file = Path.of("");
 
-  @Option(names = "--id", required = true, paramLabel = "NAME", description = "The node's name, as listed in --peers.")
+  @Option(
+      names = "--id",
+      required = true,
+      paramLabel = "NAME",
+      description = "The node's name, as listed in --peers.")
   private String id = "";
 
   @Option(
       names = "--peers",
       required = true,
       paramLabel = "LIST",
-      description = "All nodes of the new cluster: n1=host:port,n2=host:port,n3=host:port. They may differ from the original nodes.")
+      description =
+          "All nodes of the new cluster: n1=host:port,n2=host:port,n3=host:port. They may differ from the original nodes.")
   private String peers = "";
 
-  @Option(names = "--data", required = true, paramLabel = "DIR", description = "The data directory to restore into; must be new or empty.")
+  @Option(
+      names = "--data",
+      required = true,
+      paramLabel = "DIR",
+      description = "The data directory to restore into; must be new or empty.")
   private Path data = Path.of("");
 
-  @Option(names = "--cluster", paramLabel = "NAME", description = "The new cluster's name (default: ${DEFAULT-VALUE}).")
+  @Option(
+      names = "--cluster",
+      paramLabel = "NAME",
+      description = "The new cluster's name (default: ${DEFAULT-VALUE}).")
   private String cluster = "raftoral";
 
   @Option(
@@ -67,7 +84,9 @@ public final class RestoreCommand implements Callable<Integer> {
     NodeBuilder node = Raftoral.node(id).peers(peers).dataDir(data).cluster(cluster);
     Backup backup = rejoin ? node.rejoin(file) : node.restore(file);
     if (json) {
-      screen.line(Json.text(BackupCommand.json(file, backup).put("directory", data.toAbsolutePath().toString())));
+      screen.line(
+          Json.text(
+              BackupCommand.json(file, backup).put("directory", data.toAbsolutePath().toString())));
     } else {
       BackupCommand.print(screen, backup);
       screen.line("Restored for " + id + " in " + data.toAbsolutePath(), Tone.GOOD);

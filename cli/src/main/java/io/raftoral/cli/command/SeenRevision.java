@@ -10,7 +10,8 @@ final class SeenRevision {
       names = "--revision",
       paramLabel = "REV",
       description = {
-        "Apply only if the revision still matches the one that describe showed. A command that starts runs" + " of a schedule also requires that nobody has started others since",
+        "Apply only if the revision still matches the one that describe showed. A command that starts runs"
+            + " of a schedule also requires that nobody has started others since",
         "(default: no check)."
       })
   private String revision = "";

@@ -36,7 +36,10 @@ abstract class SendCommand implements Callable<Integer> {
 
   @Command(
       name = "signal",
-      description = {"Send a signal to a run, without waiting for the run to handle it.", "The signal is durable and is delivered once."},
+      description = {
+        "Send a signal to a run, without waiting for the run to handle it.",
+        "The signal is durable and is delivered once."
+      },
       mixinStandardHelpOptions = true)
   static final class Signal extends SendCommand {
     Signal(Screen screen, ConnectionOptions client) {
@@ -44,7 +47,8 @@ abstract class SendCommand implements Callable<Integer> {
     }
 
     @Override
-    @Nullable String send(RaftoralClient cluster, String id, String name, String requestId, String json) {
+    @Nullable String send(
+        RaftoralClient cluster, String id, String name, String requestId, String json) {
       cluster.signal(id, name, requestId, json);
       return null;
     }
@@ -54,7 +58,8 @@ abstract class SendCommand implements Callable<Integer> {
       name = "update",
       description = {
         "Send an update to a run, and print the response.",
-        "Exit code 1 if the workflow rejected the update, 4 on timeout. Repeat with the same --request-id to" + " keep waiting."
+        "Exit code 1 if the workflow rejected the update, 4 on timeout. Repeat with the same --request-id to"
+            + " keep waiting."
       },
       mixinStandardHelpOptions = true)
   static final class Update extends SendCommand {
@@ -69,7 +74,8 @@ abstract class SendCommand implements Callable<Integer> {
   }
 
   /** Returns the answer, null if none was asked for. */
-  abstract @Nullable String send(RaftoralClient cluster, String id, String name, String requestId, String json);
+  abstract @Nullable String send(
+      RaftoralClient cluster, String id, String name, String requestId, String json);
 
   @Override
   public Integer call() {
@@ -80,8 +86,13 @@ abstract class SendCommand implements Callable<Integer> {
       answer = send(run.of(cluster), id, name, requestId, json);
     }
     if (client.json()) {
-      ObjectNode sent = Json.object().put("workflow", id).put("name", name).put("requestId", requestId);
-      screen.line(Json.text(answer == null ? sent.put("accepted", true) : sent.set("answer", Json.payload(answer))));
+      ObjectNode sent =
+          Json.object().put("workflow", id).put("name", name).put("requestId", requestId);
+      screen.line(
+          Json.text(
+              answer == null
+                  ? sent.put("accepted", true)
+                  : sent.set("answer", Json.payload(answer))));
     } else {
       screen.line(answer == null ? id + " was sent signal " + name : answer);
     }

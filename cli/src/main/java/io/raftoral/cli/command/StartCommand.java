@@ -20,13 +20,17 @@ import picocli.CommandLine.TypeConversionException;
 /** {@code workflow start}. */
 @Command(
     name = "start",
-    description = "Start a workflow. Idempotent: an existing workflow ID refers to the existing run.",
+    description =
+        "Start a workflow. Idempotent: an existing workflow ID refers to the existing run.",
     mixinStandardHelpOptions = true)
 final class StartCommand implements Callable<Integer> {
   private final Screen screen;
   @Mixin private final ConnectionOptions client;
 
-  @Parameters(index = "0", paramLabel = "TYPE", description = "The workflow type, for example order-fulfilment.")
+  @Parameters(
+      index = "0",
+      paramLabel = "TYPE",
+      description = "The workflow type, for example order-fulfilment.")
   private String type = "";
 
   @Parameters(index = "1", paramLabel = "ID", description = "The workflow ID: any string.")
@@ -55,7 +59,9 @@ final class StartCommand implements Callable<Integer> {
       names = "--again",
       paramLabel = "WHEN",
       converter = Again.class,
-      description = "ID reuse policy: whether to start a new run if the previous run with this ID has finished. One of" + " never, if-failed, if-ended (default: never).")
+      description =
+          "ID reuse policy: whether to start a new run if the previous run with this ID has finished. One of"
+              + " never, if-failed, if-ended (default: never).")
   private IdReuse again = IdReuse.NEVER;
 
   @Option(
@@ -67,13 +73,15 @@ final class StartCommand implements Callable<Integer> {
   @Option(
       names = "--request-id",
       paramLabel = "ID",
-      description = "Idempotency key: a repeated request returns the same run and sends no second signal (default: a new ID).")
+      description =
+          "Idempotency key: a repeated request returns the same run and sends no second signal (default: a new ID).")
   private @Nullable String requestId;
 
   @Option(
       names = "--header",
       paramLabel = "NAME=TEXT",
-      description = "A header that is propagated to the run and its child workflows, for example tenant=blue. May be repeated.")
+      description =
+          "A header that is propagated to the run and its child workflows, for example tenant=blue. May be repeated.")
   private Map<String, String> headers = Map.of();
 
   @Mixin private final QueueOptions queue = new QueueOptions();
@@ -85,7 +93,8 @@ final class StartCommand implements Callable<Integer> {
       try {
         return IdReuse.valueOf(value.toUpperCase(Locale.ROOT).replace('-', '_'));
       } catch (IllegalArgumentException e) {
-        throw new TypeConversionException("expected never, if-failed or if-ended, but got \"" + value + "\"");
+        throw new TypeConversionException(
+            "expected never, if-failed or if-ended, but got \"" + value + "\"");
       }
     }
   }
@@ -96,7 +105,8 @@ final class StartCommand implements Callable<Integer> {
   }
 
   private StartOptions options() {
-    StartOptions options = new StartOptions(runTimeout).withDelay(delay).withIdReuse(again).withHeaders(headers);
+    StartOptions options =
+        new StartOptions(runTimeout).withDelay(delay).withIdReuse(again).withHeaders(headers);
     if (requestId != null) {
       options = options.withRequestId(requestId);
     }
@@ -109,7 +119,8 @@ final class StartCommand implements Callable<Integer> {
     }
     int equals = signal.indexOf('=');
     if (equals < 1) {
-      throw new UsageException("--signal takes NAME=JSON, for example approve=true, but got \"" + signal + "\"");
+      throw new UsageException(
+          "--signal takes NAME=JSON, for example approve=true, but got \"" + signal + "\"");
     }
     String name = signal.substring(0, equals);
     return options.withSignalJson(name, Json.argument("--signal", signal.substring(equals + 1)));
@@ -121,7 +132,9 @@ final class StartCommand implements Callable<Integer> {
     try (RaftoralClient cluster = client.connect()) {
       String started = cluster.start(type, id, json, options()).id();
       if (client.json()) {
-        screen.line(Json.text(Json.object().put("workflow", started).put("type", type).put("started", true)));
+        screen.line(
+            Json.text(
+                Json.object().put("workflow", started).put("type", type).put("started", true)));
       } else {
         screen.line(started + " is started");
       }

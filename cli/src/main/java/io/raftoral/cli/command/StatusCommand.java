@@ -172,8 +172,7 @@ final class StatusCommand implements Callable<Integer> {
               Cell.of(node.term()),
               Cell.of(node.commitIndex()),
               Cell.of(node.appliedIndex()),
-              Cell.of(
-                  digest.isEmpty() ? "(pending)" : shortDigest + " at " + node.digestIndex()),
+              Cell.of(digest.isEmpty() ? "(pending)" : shortDigest + " at " + node.digestIndex()),
               Cell.of(node.openRuns()),
               Cell.of(node.endedRuns())));
     }

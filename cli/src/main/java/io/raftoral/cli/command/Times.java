@@ -25,7 +25,8 @@ final class Times {
       try {
         return Instant.now().minus(Durations.parse(text));
       } catch (IllegalArgumentException noDuration) {
-        throw new UsageException(option + ": \"" + text + "\" is not a valid time; use for example " + SYNTAX);
+        throw new UsageException(
+            option + ": \"" + text + "\" is not a valid time; use for example " + SYNTAX);
       }
     }
   }

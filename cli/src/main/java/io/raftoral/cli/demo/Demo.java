@@ -19,8 +19,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
 /**
- * The plot: start three nodes, each of which acts for a third of the workflows; hand in the orders; kill the leader when enough
- * checkpoints are committed; see the others carry on with its share; start the dead one again; wait until all orders have ended and all nodes agree; look at what was
+ * The plot: start three nodes, each of which acts for a third of the workflows; hand in the orders;
+ * kill the leader when enough checkpoints are committed; see the others carry on with its share;
+ * start the dead one again; wait until all orders have ended and all nodes agree; look at what was
  * promised. It gathers evidence and leaves judging it to {@link Verdict}.
  */
 final class Demo {
@@ -57,11 +58,14 @@ final class Demo {
     this.killAfter = killAfter;
     this.expectedCheckpoints = checkpoints(orders);
     this.timeline = timeline;
-    // The directories may hold the runs of an earlier demo, and the same id would mean the same run.
+    // The directories may hold the runs of an earlier demo, and the same id would mean the same
+    // run.
     this.prefix = "demo-" + Long.toString(System.currentTimeMillis(), Character.MAX_RADIX) + "/";
     long longestWaitMs = orders.stream().mapToLong(Order::waitMs).max().orElse(0);
     this.patience =
-        BASE_PATIENCE.plus(PATIENCE_PER_ORDER.multipliedBy(orders.size())).plusMillis(longestWaitMs);
+        BASE_PATIENCE
+            .plus(PATIENCE_PER_ORDER.multipliedBy(orders.size()))
+            .plusMillis(longestWaitMs);
     this.witness = new Witness(prefix, timeline::event);
     this.cluster = new DemoCluster(directory, basePort, ledger, witness);
   }
@@ -81,7 +85,8 @@ final class Demo {
    * Runs it all.
    *
    * @param ending what is done before the nodes stop
-   * @throws io.raftoral.workflow.ConfigurationException if a port is in use, or a directory cannot be used
+   * @throws io.raftoral.workflow.ConfigurationException if a port is in use, or a directory cannot
+   *     be used
    * @throws DemoFailedException if it cannot go on
    */
   Evidence run(Ending ending) throws InterruptedException, DemoFailedException {
@@ -92,7 +97,10 @@ final class Demo {
         timeline.event(name + " listens on " + cluster.address(name));
       }
       await("no node became the leader", LEADER_PATIENCE, () -> witness.active().isPresent());
-      await("the workflows were not distributed across the nodes", LEADER_PATIENCE, cluster::isShared);
+      await(
+          "the workflows were not distributed across the nodes",
+          LEADER_PATIENCE,
+          cluster::isShared);
       timeline.event("each node owns a third of the workflows");
       witness.killAfter(killAfter);
       try (RaftoralClient client = RaftoralClient.connect(cluster.addresses(), REQUEST_TIMEOUT);
@@ -115,15 +123,23 @@ final class Demo {
             newestToken(),
             kill ->
                 timeline.event(
-                    kill.node() + " is killed after " + Counted.of(kill.afterCheckpoints(), "checkpoint"), Tone.BAD));
+                    kill.node()
+                        + " is killed after "
+                        + Counted.of(kill.afterCheckpoints(), "checkpoint"),
+                    Tone.BAD));
 
     awaitFailover(client);
     witness
         .failoverNanos()
         .ifPresent(
-            nanos -> timeline.event("its workflows resumed on other nodes, " + nanos / 1_000_000 + " ms after the kill"));
+            nanos ->
+                timeline.event(
+                    "its workflows resumed on other nodes, "
+                        + nanos / 1_000_000
+                        + " ms after the kill"));
 
-    long enough = killing.afterCheckpoints() + (expectedCheckpoints - killing.afterCheckpoints()) / 3;
+    long enough =
+        killing.afterCheckpoints() + (expectedCheckpoints - killing.afterCheckpoints()) / 3;
     await("the orders have stalled", patience, () -> reached(desk, enough));
     Optional<Evidence.Restart> restart = restart(killing.node());
 
@@ -137,7 +153,9 @@ final class Demo {
         orders,
         prefix,
         desk.ends(),
-        ledger.entries().stream().filter(entry -> entry.call().workflow().startsWith(prefix)).toList(),
+        ledger.entries().stream()
+            .filter(entry -> entry.call().workflow().startsWith(prefix))
+            .toList(),
         witness.periods(),
         killing,
         witness.failoverNanos(),
@@ -156,7 +174,9 @@ final class Demo {
     return ledger.entries().stream().mapToLong(entry -> entry.call().term()).max().orElse(0);
   }
 
-  /** The moment is over in milliseconds, so this waits for a signal instead of looking now and then. */
+  /**
+   * The moment is over in milliseconds, so this waits for a signal instead of looking now and then.
+   */
   private void awaitKillMoment(OrderDesk desk) throws InterruptedException, DemoFailedException {
     long end = System.nanoTime() + patience.toNanos();
     while (!witness.killMoment().await(POLL_MS, TimeUnit.MILLISECONDS)) {
@@ -185,15 +205,18 @@ final class Demo {
   }
 
   /**
-   * Waits for the first checkpoint of a workflow that another node has taken over from the dead one. All of its orders may have ended
-   * before, so runs are started for the purpose: one in three would have been its own.
+   * Waits for the first checkpoint of a workflow that another node has taken over from the dead
+   * one. All of its orders may have ended before, so runs are started for the purpose: one in three
+   * would have been its own.
    */
   private void awaitFailover(RaftoralClient client) throws InterruptedException {
     long end = System.nanoTime() + FAILOVER_PATIENCE.toNanos();
     for (int i = 1; !witness.failover().await(0, TimeUnit.MILLISECONDS); i++) {
       if (System.nanoTime() - end > 0) {
         // That it did not happen is for the verdict to say.
-        timeline.event("none of its workflows resumed within " + FAILOVER_PATIENCE.toSeconds() + " s", Tone.BAD);
+        timeline.event(
+            "none of its workflows resumed within " + FAILOVER_PATIENCE.toSeconds() + " s",
+            Tone.BAD);
         return;
       }
       try {
@@ -216,7 +239,8 @@ final class Demo {
       if (applied >= goal) {
         long nanos = System.nanoTime() - restartedAt;
         timeline.event(name + " has caught up to index " + applied);
-        return Optional.of(new Evidence.Restart(found.log().lastIndex(), found.applied().index(), applied, nanos));
+        return Optional.of(
+            new Evidence.Restart(found.log().lastIndex(), found.applied().index(), applied, nanos));
       }
       Thread.sleep(POLL_MS);
     }
@@ -242,7 +266,8 @@ final class Demo {
     while (!condition.getAsBoolean()) {
       if (System.nanoTime() - end > 0) {
         timeline.done();
-        throw new DemoFailedException(complaint + " after " + atMost.toSeconds() + " s", witness.problems());
+        throw new DemoFailedException(
+            complaint + " after " + atMost.toSeconds() + " s", witness.problems());
       }
       Thread.sleep(POLL_MS);
     }

@@ -18,8 +18,8 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * Three nodes in this process, each with a data directory and a TCP listener on loopback of its own: what three machines
- * would run. Not safe for use by several threads.
+ * Three nodes in this process, each with a data directory and a TCP listener on loopback of its
+ * own: what three machines would run. Not safe for use by several threads.
  */
 final class DemoCluster implements AutoCloseable {
   static final List<String> NAMES = List.of("n1", "n2", "n3");
@@ -48,13 +48,18 @@ final class DemoCluster implements AutoCloseable {
     this.directory = directory;
     this.ledger = ledger;
     this.witness = witness;
-    this.addresses = addresses(basePort == 0 ? Stream.generate(FreePorts::next).limit(NAMES.size()).toList() : consecutivePorts(basePort));
+    this.addresses =
+        addresses(
+            basePort == 0
+                ? Stream.generate(FreePorts::next).limit(NAMES.size()).toList()
+                : consecutivePorts(basePort));
   }
 
   /**
    * Starts a node, or starts it again from its directory.
    *
-   * @throws ConfigurationException if its port is in use, or its directory is locked or belongs to another cluster
+   * @throws ConfigurationException if its port is in use, or its directory is locked or belongs to
+   *     another cluster
    */
   RaftoralNode start(String name) {
     Witness.Seat seat = witness.seat();
@@ -77,7 +82,8 @@ final class DemoCluster implements AutoCloseable {
    * Ends a node without warning.
    *
    * @param token the greatest fencing token that was seen
-   * @param announce told in the moment in which it happens: what follows may be reported sooner than this returns
+   * @param announce told in the moment in which it happens: what follows may be reported sooner
+   *     than this returns
    */
   Witness.Killing kill(String name, long token, Consumer<Witness.Killing> announce) {
     RaftoralNode node = running(name);
@@ -91,7 +97,9 @@ final class DemoCluster implements AutoCloseable {
 
   /** What a node that does not run has on its disk. */
   DataInspection.GroupData inspect(String name) {
-    return DataInspection.of(directory.resolve(name), false, (what, done) -> {}).groups().getFirst();
+    return DataInspection.of(directory.resolve(name), false, (what, done) -> {})
+        .groups()
+        .getFirst();
   }
 
   RaftoralNode running(String name) {

@@ -39,25 +39,29 @@ public final class DemoCommand implements Callable<Integer> {
   @Option(
       names = "--orders",
       paramLabel = "FILE",
-      description = "JSON file of orders to process (default: examples/orders.json in the repository).")
+      description =
+          "JSON file of orders to process (default: examples/orders.json in the repository).")
   private @Nullable Path ordersFile;
 
   @Option(
       names = "--data",
       paramLabel = "DIR",
-      description = "Data directory for the nodes (default: a temporary directory, removed on success).")
+      description =
+          "Data directory for the nodes (default: a temporary directory, removed on success).")
   private @Nullable Path data;
 
   @Option(
       names = "--base-port",
       paramLabel = "PORT",
-      description = "The nodes listen on 127.0.0.1, on this port and the next two (default: any free ports).")
+      description =
+          "The nodes listen on 127.0.0.1, on this port and the next two (default: any free ports).")
   private int basePort;
 
   @Option(
       names = "--kill-after",
       paramLabel = "N",
-      description = "Kill the leader after N committed checkpoints (default: 40 %% of the expected total).")
+      description =
+          "Kill the leader after N committed checkpoints (default: 40 %% of the expected total).")
   private @Nullable Long killAfter;
 
   @Option(
@@ -65,7 +69,9 @@ public final class DemoCommand implements Callable<Integer> {
       paramLabel = "HOST:PORT",
       arity = "0..1",
       fallbackValue = "127.0.0.1:7180",
-      description = "Keep the nodes running afterwards, and serve the web console on this address (default address:" + " ${FALLBACK-VALUE}).")
+      description =
+          "Keep the nodes running afterwards, and serve the web console on this address (default address:"
+              + " ${FALLBACK-VALUE}).")
   private @Nullable String console;
 
   @Option(names = "--all", description = "List all orders instead of truncating the table.")
@@ -81,7 +87,8 @@ public final class DemoCommand implements Callable<Integer> {
     List<Order> orders = readOrders();
     long moment = killMoment(orders);
     if (basePort < 0 || basePort > MAX_BASE_PORT) {
-      throw new UsageException("--base-port must be 1 to " + MAX_BASE_PORT + ", but is " + basePort);
+      throw new UsageException(
+          "--base-port must be 1 to " + MAX_BASE_PORT + ", but is " + basePort);
     }
     try (Workspace workspace = Workspace.open("demo", data, screen)) {
       Logging.toFile(workspace.directory().resolve("demo.log"));
@@ -95,7 +102,8 @@ public final class DemoCommand implements Callable<Integer> {
     }
   }
 
-  private boolean run(List<Order> orders, long moment, Workspace workspace) throws InterruptedException {
+  private boolean run(List<Order> orders, long moment, Workspace workspace)
+      throws InterruptedException {
     EventLog timeline = new EventLog(screen);
     Demo demo = new Demo(orders, workspace.directory(), basePort, moment, timeline);
     Evidence evidence;
@@ -136,7 +144,12 @@ public final class DemoCommand implements Callable<Integer> {
       return;
     }
     report(evidence, Verdict.of(evidence));
-    try (ConsoleProvider.Console open = new ConsoleStarter().open(ConsoleOptions.on(console), client, new ConsoleProvider.Home(DemoCluster.CLUSTER, null))) {
+    try (ConsoleProvider.Console open =
+        new ConsoleStarter()
+            .open(
+                ConsoleOptions.on(console),
+                client,
+                new ConsoleProvider.Home(DemoCluster.CLUSTER, null))) {
       screen.line("");
       screen.line("The orders are at " + open.url() + " - press Enter to end");
       if (System.in.read() < 0) {
@@ -168,7 +181,10 @@ public final class DemoCommand implements Callable<Integer> {
     }
     if (killAfter < 1 || killAfter > checkpoints) {
       throw new UsageException(
-          "--kill-after must be 1 to " + checkpoints + ", the number of checkpoints that these orders produce, but is " + killAfter);
+          "--kill-after must be 1 to "
+              + checkpoints
+              + ", the number of checkpoints that these orders produce, but is "
+              + killAfter);
     }
     return killAfter;
   }

@@ -19,8 +19,9 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Hands in all orders and waits for what becomes of them, as a patient customer of the cluster: whatever is refused for
- * the moment or gets no answer is asked again, because starts are idempotent.
+ * Hands in all orders and waits for what becomes of them, as a patient customer of the cluster:
+ * whatever is refused for the moment or gets no answer is asked again, because starts are
+ * idempotent.
  */
 final class OrderDesk implements AutoCloseable {
   /** Requests under way at a time; the workflows themselves all run at once. */
@@ -78,7 +79,8 @@ final class OrderDesk implements AutoCloseable {
   }
 
   private void start(Order order) {
-    String refusal = patiently(() -> client.start(OrderFulfilment::run, prefix + order.id(), order));
+    String refusal =
+        patiently(() -> client.start(OrderFulfilment::run, prefix + order.id(), order));
     if (refusal.isEmpty()) {
       started.incrementAndGet();
     } else {
@@ -93,7 +95,8 @@ final class OrderDesk implements AutoCloseable {
     String refusal =
         patiently(
             () -> {
-              OrderReceipt receipt = client.handle(prefix + order.id(), OrderReceipt.class).result();
+              OrderReceipt receipt =
+                  client.handle(prefix + order.id(), OrderReceipt.class).result();
               ends.put(order.id(), new OrderEnd.Receipt(receipt));
             });
     if (!refusal.isEmpty()) {

@@ -1,9 +1,9 @@
 package io.raftoral.cli.demo;
 
 import io.raftoral.cli.text.JsonProblem;
-import io.raftoral.workflow.base.TextInput;
 import io.raftoral.examples.orders.Order;
 import io.raftoral.examples.orders.OrderStatus;
+import io.raftoral.workflow.base.TextInput;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -21,9 +21,10 @@ import tools.jackson.core.TokenStreamLocation;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * Reads a file of orders: a JSON array of objects with the fields of {@link Order}, of which {@code id}, {@code customer},
- * {@code item} and {@code amountCents} are required. It is read token by token, because a tree would not know any more
- * in which line a wrong value stands. The first problem ends it.
+ * Reads a file of orders: a JSON array of objects with the fields of {@link Order}, of which {@code
+ * id}, {@code customer}, {@code item} and {@code amountCents} are required. It is read token by
+ * token, because a tree would not know any more in which line a wrong value stands. The first
+ * problem ends it.
  */
 final class OrdersFile {
   /** The most orders that one file may hold. */
@@ -47,7 +48,8 @@ final class OrdersFile {
   /**
    * The orders of {@code file}, in its order, at least one.
    *
-   * @throws OrdersFileException if the file is missing, is not JSON, has no orders, or one of them makes no sense
+   * @throws OrdersFileException if the file is missing, is not JSON, has no orders, or one of them
+   *     makes no sense
    */
   public static List<Order> read(Path file) throws OrdersFileException {
     if (Files.isDirectory(file)) {
@@ -71,10 +73,14 @@ final class OrdersFile {
         throw new OrdersFileException(name + ": is empty; expected a JSON array of orders");
       }
       if (first != JsonToken.START_ARRAY) {
-        throw problem(json.currentTokenLocation(), "expected a JSON array of orders, but found " + describe(first));
+        throw problem(
+            json.currentTokenLocation(),
+            "expected a JSON array of orders, but found " + describe(first));
       }
       List<Order> orders = new ArrayList<>();
-      for (JsonToken next = json.nextToken(); next != JsonToken.END_ARRAY; next = json.nextToken()) {
+      for (JsonToken next = json.nextToken();
+          next != JsonToken.END_ARRAY;
+          next = json.nextToken()) {
         if (orders.size() == MAX_ORDERS) {
           throw problem(json.currentTokenLocation(), "more than " + MAX_ORDERS + " orders");
         }
@@ -82,14 +88,17 @@ final class OrdersFile {
       }
       JsonToken after = json.nextToken();
       if (after != null) {
-        throw problem(json.currentTokenLocation(), "expected the end of the file, but found " + describe(after));
+        throw problem(
+            json.currentTokenLocation(),
+            "expected the end of the file, but found " + describe(after));
       }
       if (orders.isEmpty()) {
         throw new OrdersFileException(name + ": contains no orders");
       }
       return orders;
     } catch (JacksonException e) {
-      TokenStreamLocation location = e.getLocation() == null ? json.currentLocation() : e.getLocation();
+      TokenStreamLocation location =
+          e.getLocation() == null ? json.currentLocation() : e.getLocation();
       throw problem(location, "not valid JSON: " + JsonProblem.of(e));
     }
   }
@@ -118,7 +127,10 @@ final class OrdersFile {
   }
 
   private Order checked(
-      String which, TokenStreamLocation start, Map<String, TokenStreamLocation> locations, Fields fields)
+      String which,
+      TokenStreamLocation start,
+      Map<String, TokenStreamLocation> locations,
+      Fields fields)
       throws OrdersFileException {
     for (String required : List.of("id", "customer", "item", "amountCents")) {
       if (!locations.containsKey(required)) {
@@ -136,7 +148,8 @@ final class OrdersFile {
     TokenStreamLocation idLocation = locations.getOrDefault("id", start);
     Integer before = lineOfId.putIfAbsent(order.id(), idLocation.getLineNr());
     if (before != null) {
-      throw problem(idLocation, which + ": id \"" + order.id() + "\" is already used in line " + before);
+      throw problem(
+          idLocation, which + ": id \"" + order.id() + "\" is already used in line " + before);
     }
     return order;
   }
@@ -169,28 +182,35 @@ final class OrdersFile {
           }
           refused = value == JsonToken.VALUE_TRUE;
         }
-        case "expected" -> expected = switch (text(which, field, value)) {
-          case "shipped" -> OrderStatus.SHIPPED;
-          case "cancelled" -> OrderStatus.CANCELLED;
-          default -> throw wrongType(which, field, "\"shipped\" or \"cancelled\"", value);
-        };
-        default -> throw problem(location, which + ": unknown field \"" + field + "\"; valid fields are " + FIELDS);
+        case "expected" ->
+            expected =
+                switch (text(which, field, value)) {
+                  case "shipped" -> OrderStatus.SHIPPED;
+                  case "cancelled" -> OrderStatus.CANCELLED;
+                  default -> throw wrongType(which, field, "\"shipped\" or \"cancelled\"", value);
+                };
+        default ->
+            throw problem(
+                location, which + ": unknown field \"" + field + "\"; valid fields are " + FIELDS);
       }
     }
 
     Order toOrder() {
-      return new Order(id, customer, item, quantity, amountCents, declines, refused, waitMs, expected);
+      return new Order(
+          id, customer, item, quantity, amountCents, declines, refused, waitMs, expected);
     }
   }
 
-  private String text(String which, String field, @Nullable JsonToken value) throws OrdersFileException {
+  private String text(String which, String field, @Nullable JsonToken value)
+      throws OrdersFileException {
     if (value != JsonToken.VALUE_STRING) {
       throw wrongType(which, field, "a string", value);
     }
     return json.getString();
   }
 
-  private long number(String which, String field, @Nullable JsonToken value, long max) throws OrdersFileException {
+  private long number(String which, String field, @Nullable JsonToken value, long max)
+      throws OrdersFileException {
     if (value != JsonToken.VALUE_NUMBER_INT) {
       throw wrongType(which, field, "a whole number", value);
     }
@@ -201,14 +221,18 @@ final class OrdersFile {
           default -> false;
         };
     if (!fits) {
-      throw problem(json.currentTokenLocation(), which + ": " + field + " is out of range: " + json.getString());
+      throw problem(
+          json.currentTokenLocation(),
+          which + ": " + field + " is out of range: " + json.getString());
     }
     return json.getLongValue();
   }
 
-  private OrdersFileException wrongType(String which, String field, String wanted, @Nullable JsonToken value) {
+  private OrdersFileException wrongType(
+      String which, String field, String wanted, @Nullable JsonToken value) {
     return problem(
-        json.currentTokenLocation(), which + ": " + field + " must be " + wanted + ", but is " + describe(value));
+        json.currentTokenLocation(),
+        which + ": " + field + " must be " + wanted + ", but is " + describe(value));
   }
 
   private String describe(@Nullable JsonToken token) {
@@ -226,7 +250,8 @@ final class OrdersFile {
   }
 
   private OrdersFileException problem(TokenStreamLocation location, String what) {
-    return new OrdersFileException(name + ":" + location.getLineNr() + ":" + location.getColumnNr() + ": " + what);
+    return new OrdersFileException(
+        name + ":" + location.getLineNr() + ":" + location.getColumnNr() + ": " + what);
   }
 
   private static String shortened(String text) {

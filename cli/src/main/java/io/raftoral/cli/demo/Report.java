@@ -2,10 +2,10 @@ package io.raftoral.cli.demo;
 
 import io.raftoral.cli.text.Counted;
 import io.raftoral.cli.text.Screen;
+import io.raftoral.cli.text.ScreenTable;
 import io.raftoral.cli.text.ScreenTable.Cell;
 import io.raftoral.cli.text.ScreenTable.Column;
 import io.raftoral.cli.text.ScreenTable.Fit;
-import io.raftoral.cli.text.ScreenTable;
 import io.raftoral.cli.text.Tone;
 import io.raftoral.examples.orders.OrderFulfilment;
 import io.raftoral.examples.service.MemoryLedger;
@@ -69,7 +69,9 @@ final class Report {
       long bad = hidden.stream().filter(row -> !row.problems().isEmpty()).count();
       screen.line(
           "… and %s, %s (--all lists them)"
-              .formatted(Counted.of(hidden.size(), "more order"), bad == 0 ? "all as expected" : bad + " of them not as expected"),
+              .formatted(
+                  Counted.of(hidden.size(), "more order"),
+                  bad == 0 ? "all as expected" : bad + " of them not as expected"),
           Tone.FAINT);
     }
   }
@@ -119,14 +121,17 @@ final class Report {
       table.row(
           List.of(
               Cell.of(effect),
-              new Cell(String.valueOf(calls.effective()), calls.effective() == expected ? Tone.GOOD : Tone.BAD),
+              new Cell(
+                  String.valueOf(calls.effective()),
+                  calls.effective() == expected ? Tone.GOOD : Tone.BAD),
               Cell.of(expected),
               Cell.of(calls.executions()),
               Cell.of(calls.executions() - calls.effective())));
     }
     screen.table(table);
     screen.line(
-        "Calls repeated around the kill have the same idempotency key and take effect once.", Tone.FAINT);
+        "Calls repeated around the kill have the same idempotency key and take effect once.",
+        Tone.FAINT);
   }
 
   /** Who did what, before the kill, while the dead node's workflows waited, and after. */
@@ -143,7 +148,8 @@ final class Report {
                 Column.number("after")));
     long tookOver = evidence.killing().nanoTime() + evidence.failoverNanos().orElse(0L);
     for (String node : DemoCluster.NAMES) {
-      List<MemoryLedger.Entry> calls = evidence.calls().stream().filter(entry -> entry.call().node().equals(node)).toList();
+      List<MemoryLedger.Entry> calls =
+          evidence.calls().stream().filter(entry -> entry.call().node().equals(node)).toList();
       boolean killed = node.equals(evidence.killing().node());
       // Its last calls were under way when it died.
       long end = killed ? tookOver : evidence.killing().nanoTime();
@@ -160,7 +166,9 @@ final class Report {
               Cell.of(after)));
     }
     screen.table(table);
-    screen.line("The last three columns count side effects before the kill, during failover, and after it.", Tone.FAINT);
+    screen.line(
+        "The last three columns count side effects before the kill, during failover, and after it.",
+        Tone.FAINT);
   }
 
   private String reigns(String node) {
@@ -169,8 +177,11 @@ final class Report {
             .filter(period -> period.node().equals(node))
             .map(
                 period ->
-                    seconds(period.from() - evidence.startedAt()) + " to "
-                        + (period.open() ? "the end" : seconds(period.until() - evidence.startedAt())))
+                    seconds(period.from() - evidence.startedAt())
+                        + " to "
+                        + (period.open()
+                            ? "the end"
+                            : seconds(period.until() - evidence.startedAt())))
             .collect(Collectors.joining(", "));
     return reigns.isEmpty() ? "-" : reigns;
   }
@@ -182,7 +193,9 @@ final class Report {
             + " from the kill of "
             + evidence.killing().node()
             + " to the next checkpoint of its orders"
-            + (evidence.probed() ? " (measured with an extra run, because its orders had finished)" : ""),
+            + (evidence.probed()
+                ? " (measured with an extra run, because its orders had finished)"
+                : ""),
         evidence.failoverNanos().isPresent());
     evidence
         .restart()
@@ -191,7 +204,8 @@ final class Report {
               fact(
                   "restart",
                   "%s recovered its log up to index %d and its state up to %d"
-                      .formatted(evidence.killing().node(), restart.logIndex(), restart.stateIndex()),
+                      .formatted(
+                          evidence.killing().node(), restart.logIndex(), restart.stateIndex()),
                   true);
               fact(
                   "",
@@ -211,7 +225,8 @@ final class Report {
         "owners",
         verdict.stray().isEmpty()
             ? "no node executed an order after another had taken it over"
-            : Counted.of(verdict.stray().size(), "side effect") + " ran on a node after another had taken over",
+            : Counted.of(verdict.stray().size(), "side effect")
+                + " ran on a node after another had taken over",
         verdict.stray().isEmpty());
     for (NodeStatus status : evidence.statuses()) {
       fact(
@@ -224,11 +239,15 @@ final class Report {
   }
 
   private String digest(String whole) {
-    return screen.width() < WIDTH_OF_WHOLE_DIGESTS && whole.length() > 32 ? whole.substring(0, 32) + "…" : whole;
+    return screen.width() < WIDTH_OF_WHOLE_DIGESTS && whole.length() > 32
+        ? whole.substring(0, 32) + "…"
+        : whole;
   }
 
   private void fact(String name, String text, boolean good) {
-    screen.line(String.format(Locale.ROOT, "%-14s  ", name) + (good ? text : Tone.BAD.paint(text, screen.colour())));
+    screen.line(
+        String.format(Locale.ROOT, "%-14s  ", name)
+            + (good ? text : Tone.BAD.paint(text, screen.colour())));
   }
 
   private void problems() {
@@ -244,7 +263,10 @@ final class Report {
     screen.line("");
     screen.line("What went wrong:", Tone.BAD);
     screen.line(
-        problems.stream().limit(MAX_PROBLEMS).map(problem -> "  - " + problem).collect(Collectors.joining("\n")));
+        problems.stream()
+            .limit(MAX_PROBLEMS)
+            .map(problem -> "  - " + problem)
+            .collect(Collectors.joining("\n")));
     if (problems.size() > MAX_PROBLEMS) {
       screen.line("  … and " + (problems.size() - MAX_PROBLEMS) + " more");
     }

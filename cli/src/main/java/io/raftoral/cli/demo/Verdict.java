@@ -33,7 +33,11 @@ record Verdict(List<Row> rows, List<String> lost, List<String> stray, List<Strin
    * @param problems what is wrong with it; empty if nothing is
    */
   record Row(
-      Order order, Expectation expectation, String outcome, Map<String, Calls> calls, List<String> problems) {
+      Order order,
+      Expectation expectation,
+      String outcome,
+      Map<String, Calls> calls,
+      List<String> problems) {
     Calls calls(String effect) {
       return calls.getOrDefault(effect, Calls.NONE);
     }
@@ -83,13 +87,15 @@ record Verdict(List<Row> rows, List<String> lost, List<String> stray, List<Strin
     }
     List<String> problems = new ArrayList<>(evidence.problems());
     if (evidence.failoverNanos().isEmpty()) {
-      problems.add("none of " + evidence.killing().node() + "'s workflows resumed after it was killed");
+      problems.add(
+          "none of " + evidence.killing().node() + "'s workflows resumed after it was killed");
     }
     if (evidence.restart().isEmpty()) {
       problems.add(evidence.killing().node() + " did not catch up after its restart");
     }
     digestProblem(evidence.statuses()).ifPresent(problems::add);
-    return new Verdict(List.copyOf(rows), evidence.lost(), strayCalls(evidence), List.copyOf(problems));
+    return new Verdict(
+        List.copyOf(rows), evidence.lost(), strayCalls(evidence), List.copyOf(problems));
   }
 
   private static Row row(Order order, @Nullable OrderEnd end, Map<String, Calls> calls) {
@@ -107,7 +113,11 @@ record Verdict(List<Row> rows, List<String> lost, List<String> stray, List<Strin
           }
           case OrderEnd.Receipt(var receipt) -> {
             if (receipt.status() != expectation.status()) {
-              problems.add("ended as " + receipt.status().label() + ", not as " + expectation.status().label());
+              problems.add(
+                  "ended as "
+                      + receipt.status().label()
+                      + ", not as "
+                      + expectation.status().label());
             }
             if (!receipt.orderId().equals(order.id())) {
               problems.add("has the receipt of order " + receipt.orderId());
@@ -119,15 +129,20 @@ record Verdict(List<Row> rows, List<String> lost, List<String> stray, List<Strin
       Calls made = calls.getOrDefault(effect, Calls.NONE);
       if (made.effective() != expectation.calls(effect)) {
         problems.add(
-            effect + " took effect " + times(made.effective()) + " instead of " + times(expectation.calls(effect)));
+            effect
+                + " took effect "
+                + times(made.effective())
+                + " instead of "
+                + times(expectation.calls(effect)));
       }
     }
     return new Row(order, expectation, outcome, Map.copyOf(calls), List.copyOf(problems));
   }
 
   /**
-   * Calls by a node that did not act for the workflow any more: another one had called on its behalf, with the same fencing token or a
-   * greater one. A service that is called could see that too.
+   * Calls by a node that did not act for the workflow any more: another one had called on its
+   * behalf, with the same fencing token or a greater one. A service that is called could see that
+   * too.
    */
   private static List<String> strayCalls(Evidence evidence) {
     List<String> stray = new ArrayList<>();
@@ -138,7 +153,13 @@ record Verdict(List<Row> rows, List<String> lost, List<String> stray, List<Strin
       if (before != null && !before.node().equals(call.node()) && before.term() >= call.term()) {
         stray.add(
             "%s of %s ran on %s with token %d, when %s had taken over with token %d"
-                .formatted(call.step(), call.workflow(), call.node(), call.term(), before.node(), before.term()));
+                .formatted(
+                    call.step(),
+                    call.workflow(),
+                    call.node(),
+                    call.term(),
+                    before.node(),
+                    before.term()));
       } else {
         newest.put(call.workflow(), call);
       }
@@ -157,7 +178,13 @@ record Verdict(List<Row> rows, List<String> lost, List<String> stray, List<Strin
     }
     return Optional.of(
         statuses.stream()
-            .map(status -> status.node() + " has " + shortDigest(status) + " at index " + status.digestIndex())
+            .map(
+                status ->
+                    status.node()
+                        + " has "
+                        + shortDigest(status)
+                        + " at index "
+                        + status.digestIndex())
             .collect(Collectors.joining(", ", "the replicated states differ: ", "")));
   }
 

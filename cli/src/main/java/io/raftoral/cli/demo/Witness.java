@@ -12,8 +12,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Listens to all nodes and remembers what they say: who was active when, and which checkpoints were committed in which
- * term. Safe for use by several threads; its methods are quick, as a listener's have to be.
+ * Listens to all nodes and remembers what they say: who was active when, and which checkpoints were
+ * committed in which term. Safe for use by several threads; its methods are quick, as a listener's
+ * have to be.
  */
 final class Witness {
   private final String prefix;
@@ -60,7 +61,10 @@ final class Witness {
     killAfter = checkpointCount;
   }
 
-  /** A listener for one life of a node. A node that was killed cannot testify any more: see {@link Seat#leave}. */
+  /**
+   * A listener for one life of a node. A node that was killed cannot testify any more: see {@link
+   * Seat#leave}.
+   */
   Seat seat() {
     return new Seat();
   }
@@ -131,7 +135,8 @@ final class Witness {
   }
 
   private void checkpoint(String node, String workflowId, long position, long term) {
-    Long before = checkpoints.computeIfAbsent(workflowId, id -> new TreeMap<>()).putIfAbsent(position, term);
+    Long before =
+        checkpoints.computeIfAbsent(workflowId, id -> new TreeMap<>()).putIfAbsent(position, term);
     if (before != null) {
       if (before != term) {
         problems.add(
@@ -193,7 +198,9 @@ final class Witness {
 
   /** Nanoseconds from the kill to that checkpoint; empty if there was none yet. */
   synchronized Optional<Long> failoverNanos() {
-    return killing == null || failoverAt == 0 ? Optional.empty() : Optional.of(failoverAt - killing.nanoTime());
+    return killing == null || failoverAt == 0
+        ? Optional.empty()
+        : Optional.of(failoverAt - killing.nanoTime());
   }
 
   /** The node that is active now, as far as is known. */

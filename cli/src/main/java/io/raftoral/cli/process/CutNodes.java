@@ -7,7 +7,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** Which nodes are cut off, and how. The relays of a cluster share it: what a node sends passes the relays of the others. */
+/**
+ * Which nodes are cut off, and how. The relays of a cluster share it: what a node sends passes the
+ * relays of the others.
+ */
 final class CutNodes {
   private final Map<String, LinkCut> cuts = new HashMap<>();
 
@@ -36,14 +39,18 @@ final class CutNodes {
    *
    * @param fromCaller whether {@code from} has made the connection
    */
-  synchronized void awaitWay(String from, String to, boolean fromCaller) throws InterruptedIOException {
+  synchronized void awaitWay(String from, String to, boolean fromCaller)
+      throws InterruptedIOException {
     try {
-      while (holds(from, true, !fromCaller) || holds(to, false, fromCaller) || separated.contains(List.of(from, to))) {
+      while (holds(from, true, !fromCaller)
+          || holds(to, false, fromCaller)
+          || separated.contains(List.of(from, to))) {
         wait();
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new InterruptedIOException("interrupted while cutting the link from " + from + " to " + to);
+      throw new InterruptedIOException(
+          "interrupted while cutting the link from " + from + " to " + to);
     }
   }
 

@@ -9,7 +9,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** A node in a JVM of its own, started as {@code raftoral node} would be. Ends with this process. */
+/**
+ * A node in a JVM of its own, started as {@code raftoral node} would be. Ends with this process.
+ */
 public final class NodeProcess implements AutoCloseable {
   /** Of the command, which runs in the other process: this one needs no class of it. */
   private static final String MAIN = "io.raftoral.cli.Main";
@@ -40,7 +42,8 @@ public final class NodeProcess implements AutoCloseable {
    * @param options further options of {@code raftoral node}
    */
   public static NodeProcess start(
-      String name, Path directory, String address, String peers, int heapMb, String... options) throws IOException {
+      String name, Path directory, String address, String peers, int heapMb, String... options)
+      throws IOException {
     List<String> founding = new ArrayList<>(List.of("--peers", peers));
     founding.addAll(List.of(options));
     return start(name, directory, address, heapMb, founding);
@@ -51,7 +54,8 @@ public final class NodeProcess implements AutoCloseable {
    *
    * @param options {@code --peers} or {@code --join}, and further ones
    */
-  static NodeProcess start(String name, Path directory, String address, int heapMb, List<String> options)
+  static NodeProcess start(
+      String name, Path directory, String address, int heapMb, List<String> options)
       throws IOException {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
@@ -77,10 +81,12 @@ public final class NodeProcess implements AutoCloseable {
    *
    * @param directory where its log goes
    */
-  public static NodeProcess start(String name, Path directory, List<String> command) throws IOException {
+  public static NodeProcess start(String name, Path directory, List<String> command)
+      throws IOException {
     // A file, not a pipe: destroying a process closes its pipes, and its last words would be lost.
     Path log = Files.createTempFile(directory, name + "-", ".log");
-    ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(log.toFile());
+    ProcessBuilder builder =
+        new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(log.toFile());
     return new NodeProcess(name, log, builder.start());
   }
 
@@ -93,10 +99,12 @@ public final class NodeProcess implements AutoCloseable {
     long endNanos = System.nanoTime() + PATIENCE.toNanos();
     while (!output().contains(name + " is ready: ")) {
       if (!process.isAlive()) {
-        throw new IllegalStateException(name + " exited with code " + awaitExit() + "; output: " + output());
+        throw new IllegalStateException(
+            name + " exited with code " + awaitExit() + "; output: " + output());
       }
       if (System.nanoTime() > endNanos) {
-        throw new IllegalStateException(name + " is not ready after " + PATIENCE + "; output: " + output());
+        throw new IllegalStateException(
+            name + " is not ready after " + PATIENCE + "; output: " + output());
       }
       Thread.sleep(POLL_MS);
     }
@@ -116,7 +124,11 @@ public final class NodeProcess implements AutoCloseable {
 
   /** {@code SIGSTOP}, or {@code SIGCONT}: the process stands still, or goes on. */
   public void freeze(boolean still) throws IOException, InterruptedException {
-    int code = new ProcessBuilder("kill", still ? "-STOP" : "-CONT", "" + pid()).inheritIO().start().waitFor();
+    int code =
+        new ProcessBuilder("kill", still ? "-STOP" : "-CONT", "" + pid())
+            .inheritIO()
+            .start()
+            .waitFor();
     if (code != 0) {
       throw new IOException("kill could not " + (still ? "stop " : "continue ") + name);
     }
@@ -131,7 +143,8 @@ public final class NodeProcess implements AutoCloseable {
   /** Waits for the end; returns the exit code. */
   public int awaitExit() throws InterruptedException {
     if (!process.waitFor(PATIENCE.toMillis(), TimeUnit.MILLISECONDS)) {
-      throw new IllegalStateException(name + " is still running after " + PATIENCE + "; output: " + output());
+      throw new IllegalStateException(
+          name + " is still running after " + PATIENCE + "; output: " + output());
     }
     return process.exitValue();
   }

@@ -11,7 +11,10 @@ import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.random.RandomGenerator;
 
-/** Cuts a node off or keeps the disk busy, now the one and now the other, as long as nodes are killed. One thread runs it. */
+/**
+ * Cuts a node off or keeps the disk busy, now the one and now the other, as long as nodes are
+ * killed. One thread runs it.
+ */
 final class Disturbances {
   private static final int MAX_LASTS_MS = 3_000;
   private static final int MAX_PAUSE_MS = 1_000;
@@ -31,7 +34,12 @@ final class Disturbances {
    *
    * @param directory on the disk of the nodes
    */
-  Disturbances(NodeProcesses nodes, Killer killer, Path directory, EventLog timeline, RandomGenerator random) {
+  Disturbances(
+      NodeProcesses nodes,
+      Killer killer,
+      Path directory,
+      EventLog timeline,
+      RandomGenerator random) {
     this.nodes = nodes;
     this.killer = killer;
     this.directory = directory;

@@ -13,8 +13,8 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 
 /**
- * Kills nodes with {@code kill -9}, mostly leaders, sometimes all at once, and starts them again. One thread runs it. While it
- * has a node in its hands it holds the monitor of {@code nodes}.
+ * Kills nodes with {@code kill -9}, mostly leaders, sometimes all at once, and starts them again.
+ * One thread runs it. While it has a node in its hands it holds the monitor of {@code nodes}.
  */
 final class Killer {
   /** How long the dead stay dead, at most. */
@@ -40,16 +40,27 @@ final class Killer {
     ALL,
     /** A leader or a follower, whose data is gone when it comes back. */
     DISK,
-    /** Any node, which stands still for so long that others take over its workflows, and then goes on as if nothing had been. */
+    /**
+     * Any node, which stands still for so long that others take over its workflows, and then goes
+     * on as if nothing had been.
+     */
     FROZEN
   }
 
   /** They take turns, so that even a short storm has each. */
-  private static final List<Target> TURNS = List.of(Target.LEADER, Target.ALL, Target.FOLLOWER, Target.LEADER);
+  private static final List<Target> TURNS =
+      List.of(Target.LEADER, Target.ALL, Target.FOLLOWER, Target.LEADER);
 
   private static final List<Target> ROUGH_TURNS =
       List.of(
-          Target.LEADER, Target.FROZEN, Target.DISK, Target.ALL, Target.FOLLOWER, Target.FROZEN, Target.DISK, Target.LEADER);
+          Target.LEADER,
+          Target.FROZEN,
+          Target.DISK,
+          Target.ALL,
+          Target.FOLLOWER,
+          Target.FROZEN,
+          Target.DISK,
+          Target.LEADER);
 
   /**
    * A storm that has not begun.
@@ -95,7 +106,8 @@ final class Killer {
     synchronized (nodes) {
       List<String> victims = victims(target, leader);
       if (target == Target.FROZEN) {
-        timeline.event(victims.getFirst() + " is frozen for " + FROZEN.toSeconds() + " s", Tone.STRONG);
+        timeline.event(
+            victims.getFirst() + " is frozen for " + FROZEN.toSeconds() + " s", Tone.STRONG);
         struck();
         nodes.process(victims.getFirst()).freeze(true);
         Thread.sleep(FROZEN);
@@ -105,8 +117,12 @@ final class Killer {
       nodes.kill(victims);
       struck();
       String whom =
-          target == Target.ALL ? "all nodes" : victims.getFirst() + (victims.contains(leader) ? " (leader)" : " (follower)");
-      timeline.event("kill -9 " + whom + (target == Target.DISK ? ", and its data is deleted" : ""), Tone.STRONG);
+          target == Target.ALL
+              ? "all nodes"
+              : victims.getFirst() + (victims.contains(leader) ? " (leader)" : " (follower)");
+      timeline.event(
+          "kill -9 " + whom + (target == Target.DISK ? ", and its data is deleted" : ""),
+          Tone.STRONG);
       if (target == Target.DISK) {
         nodes.wipe(victims.getFirst());
       }
@@ -125,11 +141,15 @@ final class Killer {
     };
   }
 
-  /** A node that loses its data is taken in by the others, so all of them have to be there and to have theirs. */
+  /**
+   * A node that loses its data is taken in by the others, so all of them have to be there and to
+   * have theirs.
+   */
   private void awaitVoters() throws InterruptedException {
     while (true) {
       try {
-        if (client.clusterStatus().nodes().stream().allMatch(node -> node.reachable() && !node.role().equals("learner"))) {
+        if (client.clusterStatus().nodes().stream()
+            .allMatch(node -> node.reachable() && !node.role().equals("learner"))) {
           return;
         }
       } catch (RaftoralException e) {

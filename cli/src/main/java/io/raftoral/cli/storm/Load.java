@@ -16,7 +16,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * The clients. First they start all workflows; then they send each its signals, so that workflows end all through the storm.
+ * The clients. First they start all workflows; then they send each its signals, so that workflows
+ * end all through the storm.
  */
 final class Load {
   private static final int THREADS = 48;
@@ -51,7 +52,8 @@ final class Load {
 
   /** Runs all workflows, and tells what became of each. */
   List<ClientReport> run() throws InterruptedException {
-    try (ExecutorService threads = Executors.newFixedThreadPool(THREADS, Thread.ofPlatform().daemon().factory())) {
+    try (ExecutorService threads =
+        Executors.newFixedThreadPool(THREADS, Thread.ofPlatform().daemon().factory())) {
       forEach(threads, this::start);
       return forEach(threads, this::finish);
     }
@@ -88,7 +90,8 @@ final class Load {
 
   private ClientReport finish(int workflow) throws InterruptedException {
     String id = id(workflow);
-    // Every strike finds workflows that run, and some that are just being talked to; the last ones see all of them.
+    // Every strike finds workflows that run, and some that are just being talked to; the last ones
+    // see all of them.
     killer.awaitStrikes((int) (((long) strikes * workflow + workflows - 1) / workflows));
     for (int number = 1; number <= request.signals(); number++) {
       String json = Integer.toString(number);
@@ -128,7 +131,13 @@ final class Load {
 
   /** How far things are. */
   String progress() {
-    return started.get() + " of " + workflows + " started, " + finished.get() + " finished, " + Counted.of(insistence.repeats(), "request")
+    return started.get()
+        + " of "
+        + workflows
+        + " started, "
+        + finished.get()
+        + " finished, "
+        + Counted.of(insistence.repeats(), "request")
         + " retried after a timeout";
   }
 }

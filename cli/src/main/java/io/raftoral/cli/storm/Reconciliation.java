@@ -19,16 +19,20 @@ import java.util.stream.IntStream;
 /**
  * Compares what clients were told with what the ledger has seen.
  *
- * <p>The ledger sees when a call arrives, and not when it began. A node that stood still, or a call that was on its way, may arrive after
- * another node has taken the workflow over; that is what fencing tokens are for, so such a call is counted as late and is no fault. No
- * delay explains a token that two nodes use, a token that falls from one step to the next, or a step that arrives before any call of the
- * step before it: each of these means that two nodes acted for the workflow at a time, or that a target could not tell them apart.
+ * <p>The ledger sees when a call arrives, and not when it began. A node that stood still, or a call
+ * that was on its way, may arrive after another node has taken the workflow over; that is what
+ * fencing tokens are for, so such a call is counted as late and is no fault. No delay explains a
+ * token that two nodes use, a token that falls from one step to the next, or a step that arrives
+ * before any call of the step before it: each of these means that two nodes acted for the workflow
+ * at a time, or that a target could not tell them apart.
  *
  * @param workflows how many were accepted
  * @param checkpoints in all journals together
  * @param effects executions, by the ledger
- * @param repeated executions that were not the first of their effect: allowed, if they may run again
- * @param unknown effects that run at most once and whose workflow was told that their outcome is unknown
+ * @param repeated executions that were not the first of their effect: allowed, if they may run
+ *     again
+ * @param unknown effects that run at most once and whose workflow was told that their outcome is
+ *     unknown
  * @param takenOver workflows whose effects ran on more than one node
  * @param late executions that arrived after one of the same workflow with a higher fencing token
  * @param faults promises that were broken, at most {@value #MAX_FAULTS}, in words
@@ -48,12 +52,14 @@ record Reconciliation(
   static final int MAX_FAULTS = 20;
 
   /** Compares the reports with the ledger, and tells what does not fit. */
-  static Reconciliation of(Errand.Request request, List<ClientReport> reports, List<ServiceCall> ledger) {
+  static Reconciliation of(
+      Errand.Request request, List<ClientReport> reports, List<ServiceCall> ledger) {
     return new Clerk(request).check(reports, ledger);
   }
 
   private static final class Clerk {
-    private static final Comparator<ServiceCall> BY_TOKEN = Comparator.comparingLong(ServiceCall::term);
+    private static final Comparator<ServiceCall> BY_TOKEN =
+        Comparator.comparingLong(ServiceCall::term);
 
     private final Errand.Request request;
     private final List<String> faults = new ArrayList<>();
@@ -82,12 +88,21 @@ record Reconciliation(
           .sorted()
           .forEach(workflow -> fault(workflow, "executed a side effect, but was never started"));
       return new Reconciliation(
-          reports.size(), checkpoints, ledger.size(), repeated, unknown, takenOver, late, List.copyOf(faults), faultCount);
+          reports.size(),
+          checkpoints,
+          ledger.size(),
+          repeated,
+          unknown,
+          takenOver,
+          late,
+          List.copyOf(faults),
+          faultCount);
     }
 
     private void check(ClientReport report, List<ServiceCall> arrived) {
       String workflow = report.workflow();
-      Map<String, List<ServiceCall>> calls = arrived.stream().collect(Collectors.groupingBy(ServiceCall::step));
+      Map<String, List<ServiceCall>> calls =
+          arrived.stream().collect(Collectors.groupingBy(ServiceCall::step));
       oneNodeForEachToken(workflow, arrived);
       oneStepAfterTheOther(workflow, arrived, calls);
       Errand.Answer answer = report.answer();
@@ -120,17 +135,24 @@ record Reconciliation(
       nodes.forEach(
           (token, users) -> {
             if (users.size() > 1) {
-              fault(workflow, "the nodes " + users + " ran its effects with the same fencing token, " + token);
+              fault(
+                  workflow,
+                  "the nodes " + users + " ran its effects with the same fencing token, " + token);
             }
           });
       takenOver += arrived.stream().map(ServiceCall::node).distinct().count() > 1 ? 1 : 0;
     }
 
-    /** A step begins when the outcome of the one before is committed, and no node that takes over later runs that one again. */
-    private void oneStepAfterTheOther(String workflow, List<ServiceCall> arrived, Map<String, List<ServiceCall>> calls) {
+    /**
+     * A step begins when the outcome of the one before is committed, and no node that takes over
+     * later runs that one again.
+     */
+    private void oneStepAfterTheOther(
+        String workflow, List<ServiceCall> arrived, Map<String, List<ServiceCall>> calls) {
       for (int step = 1; step <= request.steps(); step++) {
         List<ServiceCall> before = calls.get(Errand.step(step));
-        List<ServiceCall> after = calls.get(step < request.steps() ? Errand.step(step + 1) : Errand.ONCE);
+        List<ServiceCall> after =
+            calls.get(step < request.steps() ? Errand.step(step + 1) : Errand.ONCE);
         if (before == null || after == null) {
           continue;
         }
@@ -167,7 +189,9 @@ record Reconciliation(
         fault(workflow, "an at-most-once side effect ran " + calls.size() + " times: " + calls);
       }
       if (known && calls.isEmpty()) {
-        fault(workflow, "an at-most-once side effect was reported as completed, but is not in the ledger");
+        fault(
+            workflow,
+            "an at-most-once side effect was reported as completed, but is not in the ledger");
       }
       unknown += known ? 0 : 1;
     }
@@ -185,9 +209,13 @@ record Reconciliation(
           effects.merge(entry.name(), 1, Integer::sum);
         }
       }
-      boolean once = effects.size() == request.steps() + 1 && effects.values().stream().allMatch(count -> count == 1);
+      boolean once =
+          effects.size() == request.steps() + 1
+              && effects.values().stream().allMatch(count -> count == 1);
       if (!once) {
-        fault(report.workflow(), "its journal should contain each side effect's outcome once, but contains " + effects);
+        fault(
+            report.workflow(),
+            "its journal should contain each side effect's outcome once, but contains " + effects);
       }
     }
 

@@ -23,7 +23,10 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 
-/** A flash sale on three node processes that are killed one after the other, and a payment service that must not be overrun. */
+/**
+ * A flash sale on three node processes that are killed one after the other, and a payment service
+ * that must not be overrun.
+ */
 final class Sale {
   /** The queue in which orders wait. */
   private static final String ORDERS = "orders";
@@ -33,13 +36,19 @@ final class Sale {
 
   private static final int NODE_HEAP_MB = 768;
 
-  /** Customers who order at the same time: half of the requests that a node takes from one connection. */
+  /**
+   * Customers who order at the same time: half of the requests that a node takes from one
+   * connection.
+   */
   private static final int CLIENTS = 512;
 
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(20);
   private static final long POLL_MS = 100;
 
-  /** How long the lower limit waits for its first payment, beyond the time for which dead nodes may keep all its places. */
+  /**
+   * How long the lower limit waits for its first payment, beyond the time for which dead nodes may
+   * keep all its places.
+   */
   private static final Duration FIRST_PAYMENT = Duration.ofMinutes(1);
 
   private final Plan plan;
@@ -58,7 +67,14 @@ final class Sale {
    * @param pause from one kill to the next
    * @param seed of whatever is left to chance
    */
-  record Plan(int customers, int each, QueueLimits payments, int lowered, Duration latency, Duration pause, long seed) {
+  record Plan(
+      int customers,
+      int each,
+      QueueLimits payments,
+      int lowered,
+      Duration latency,
+      Duration pause,
+      long seed) {
     int orders() {
       return customers * each;
     }
@@ -86,11 +102,21 @@ final class Sale {
   /** Runs it all. */
   Outcome run() throws IOException, InterruptedException {
     try (PaymentService service = PaymentService.start(plan.latency());
-        NodeProcesses nodes = new NodeProcesses(directory, NODE_HEAP_MB, "--effects-url", service.url(), "--owners", "every-node")) {
+        NodeProcesses nodes =
+            new NodeProcesses(
+                directory,
+                NODE_HEAP_MB,
+                "--effects-url",
+                service.url(),
+                "--owners",
+                "every-node")) {
       nodes.start(NodeProcesses.NAMES);
       timeline.event("three nodes are running, with data and logs in " + directory);
-      try (RaftoralClient client = RaftoralClient.connect(ClientOptions.of(nodes.addresses()).withTimeout(REQUEST_TIMEOUT));
-          ExecutorService threads = Executors.newThreadPerTaskExecutor(Thread.ofPlatform().daemon().factory())) {
+      try (RaftoralClient client =
+              RaftoralClient.connect(
+                  ClientOptions.of(nodes.addresses()).withTimeout(REQUEST_TIMEOUT));
+          ExecutorService threads =
+              Executors.newThreadPerTaskExecutor(Thread.ofPlatform().daemon().factory())) {
         put(client, ORDERS, QueueLimits.atMost(OPEN_ORDERS).withRunningPerKey(1));
         put(client, SaleOrder.PAYMENTS, plan.payments());
         Future<SaleKills> killer = begin(threads, () -> kill(nodes));
@@ -104,7 +130,15 @@ final class Sale {
           over = true;
           timeline.event("all orders have finished");
           SaleKills kills = end(killer);
-          return new Outcome(acceptedMs, kills, SaleAudit.of(plan.customers(), plan.each(), plan.payments(), end(operator), service.payments()));
+          return new Outcome(
+              acceptedMs,
+              kills,
+              SaleAudit.of(
+                  plan.customers(),
+                  plan.each(),
+                  plan.payments(),
+                  end(operator),
+                  service.payments()));
         } finally {
           over = true;
           threads.shutdownNow();
@@ -127,7 +161,8 @@ final class Sale {
     }
   }
 
-  private void put(RaftoralClient client, String queue, QueueLimits limits) throws InterruptedException {
+  private void put(RaftoralClient client, String queue, QueueLimits limits)
+      throws InterruptedException {
     insistence.ask(
         () -> {
           client.queues().put(queue, limits);
@@ -141,7 +176,8 @@ final class Sale {
 
   /** Each customer has one order accepted after the other. */
   private void order(RaftoralClient client, Future<SaleKills> killer) throws InterruptedException {
-    try (ExecutorService clients = Executors.newFixedThreadPool(CLIENTS, Thread.ofVirtual().factory())) {
+    try (ExecutorService clients =
+        Executors.newFixedThreadPool(CLIENTS, Thread.ofVirtual().factory())) {
       List<Future<Integer>> customers = new ArrayList<>();
       for (int i = 0; i < plan.customers(); i++) {
         int customer = i;
@@ -149,7 +185,9 @@ final class Sale {
             begin(
                 clients,
                 () -> {
-                  StartOptions options = StartOptions.DEFAULT.withQueue(QueueEntry.in(ORDERS).withKey("customer-" + customer));
+                  StartOptions options =
+                      StartOptions.DEFAULT.withQueue(
+                          QueueEntry.in(ORDERS).withKey("customer-" + customer));
                   for (int number = 0; number < plan.each(); number++) {
                     String id = SaleAudit.id(customer, number);
                     insistence.ask(() -> client.start(SaleOrder.TYPE, id, "\"a lamp\"", options));
@@ -178,7 +216,8 @@ final class Sale {
     }
   }
 
-  private void awaitEnd(RaftoralClient client, PaymentService service, Future<SaleKills> killer) throws InterruptedException {
+  private void awaitEnd(RaftoralClient client, PaymentService service, Future<SaleKills> killer)
+      throws InterruptedException {
     while (true) {
       checkGoesOn(killer);
       QueueDescription orders = queue(client, ORDERS);
@@ -187,8 +226,14 @@ final class Sale {
       }
       timeline.progress(
           () ->
-              orders.waiting() + " orders queued, " + orders.running() + " running, " + service.count() + " payments, "
-                  + insistence.repeats() + " requests retried");
+              orders.waiting()
+                  + " orders queued, "
+                  + orders.running()
+                  + " running, "
+                  + service.count()
+                  + " payments, "
+                  + insistence.repeats()
+                  + " requests retried");
       Thread.sleep(POLL_MS);
     }
   }
@@ -206,7 +251,8 @@ final class Sale {
           @Override
           public boolean lastsUntil(long nanos) throws InterruptedException {
             while (!over && System.nanoTime() < nanos) {
-              TimeUnit.NANOSECONDS.sleep(Math.min(nanos - System.nanoTime(), TimeUnit.MILLISECONDS.toNanos(POLL_MS)));
+              TimeUnit.NANOSECONDS.sleep(
+                  Math.min(nanos - System.nanoTime(), TimeUnit.MILLISECONDS.toNanos(POLL_MS)));
             }
             return !over;
           }
@@ -221,8 +267,12 @@ final class Sale {
         });
   }
 
-  /** Lowers the limit when a third of the orders are paid, and lifts it after a pause, or while a third are left to show that. */
-  private SaleAudit.Lowered lower(RaftoralClient client, PaymentService service) throws InterruptedException {
+  /**
+   * Lowers the limit when a third of the orders are paid, and lifts it after a pause, or while a
+   * third are left to show that.
+   */
+  private SaleAudit.Lowered lower(RaftoralClient client, PaymentService service)
+      throws InterruptedException {
     while (service.count() < plan.orders() / 3) {
       Thread.sleep(POLL_MS);
     }
@@ -235,8 +285,10 @@ final class Sale {
       // A node that has just come back may not know of the lower limit yet.
     } while (payments.limits().running() != plan.lowered() || payments.running() > plan.lowered());
     long fromNanos = System.nanoTime();
-    timeline.event("payments started under the previous limit have finished, or their permits have expired");
-    while (System.nanoTime() - fromNanos < plan.pause().toNanos() && service.count() < plan.orders() * 2 / 3) {
+    timeline.event(
+        "payments started under the previous limit have finished, or their permits have expired");
+    while (System.nanoTime() - fromNanos < plan.pause().toNanos()
+        && service.count() < plan.orders() * 2 / 3) {
       Thread.sleep(POLL_MS);
     }
     awaitPayment(service, fromNanos);
@@ -246,10 +298,16 @@ final class Sale {
     return new SaleAudit.Lowered(plan.lowered(), fromNanos, toNanos);
   }
 
-  /** A limit under which nothing is paid shows nothing, and the few places may all be a dead node's for a while. */
+  /**
+   * A limit under which nothing is paid shows nothing, and the few places may all be a dead node's
+   * for a while.
+   */
   private void awaitPayment(PaymentService service, long fromNanos) throws InterruptedException {
-    long endNanos = System.nanoTime() + plan.payments().keptFor().multipliedBy(2).plus(FIRST_PAYMENT).toNanos();
-    while (!over && System.nanoTime() < endNanos && service.payments().stream().noneMatch(paid -> paid.beganNanos() >= fromNanos)) {
+    long endNanos =
+        System.nanoTime() + plan.payments().keptFor().multipliedBy(2).plus(FIRST_PAYMENT).toNanos();
+    while (!over
+        && System.nanoTime() < endNanos
+        && service.payments().stream().noneMatch(paid -> paid.beganNanos() >= fromNanos)) {
       Thread.sleep(POLL_MS);
     }
   }

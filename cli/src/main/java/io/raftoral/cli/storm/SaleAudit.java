@@ -50,8 +50,10 @@ record SaleAudit(
   }
 
   /** Holds the log against what was promised. */
-  static SaleAudit of(int customers, int each, QueueLimits limits, Lowered lowered, List<Payment> log) {
-    List<Payment> payments = log.stream().sorted(Comparator.comparingLong(Payment::beganNanos)).toList();
+  static SaleAudit of(
+      int customers, int each, QueueLimits limits, Lowered lowered, List<Payment> log) {
+    List<Payment> payments =
+        log.stream().sorted(Comparator.comparingLong(Payment::beganNanos)).toList();
     List<String> faults = new ArrayList<>();
     int most = atATime(payments, Long.MIN_VALUE, Long.MAX_VALUE);
     int mostLowered = atATime(payments, lowered.fromNanos(), lowered.toNanos());
@@ -59,35 +61,61 @@ record SaleAudit(
       faults.add(most + " concurrent payments exceed the limit of " + limits.running());
     }
     if (lowered.running() > 0 && mostLowered > lowered.running()) {
-      faults.add(mostLowered + " concurrent payments after the limit was lowered to " + lowered.running());
+      faults.add(
+          mostLowered + " concurrent payments after the limit was lowered to " + lowered.running());
     }
     if (lowered.running() > 0 && payments.stream().noneMatch(lowered::covers)) {
-      faults.add("no payment started while the limit was " + lowered.running() + ", so the limit was not tested; if no orders were left, raise --orders");
+      faults.add(
+          "no payment started while the limit was "
+              + lowered.running()
+              + ", so the limit was not tested; if no orders were left, raise --orders");
     }
     int mostAfterwards = atATime(payments, lowered.toNanos(), Long.MAX_VALUE);
     if (lowered.running() < limits.running() && mostAfterwards <= lowered.running()) {
-      faults.add("at most " + mostAfterwards + " concurrent payments after the limit was restored to " + limits.running() + ", so the increase was not tested; if demand was too low, raise --customers, --orders or --latency");
+      faults.add(
+          "at most "
+              + mostAfterwards
+              + " concurrent payments after the limit was restored to "
+              + limits.running()
+              + ", so the increase was not tested; if demand was too low, raise --customers, --orders or --latency");
     }
     int inASecond = rate(payments, limits, 1, faults);
     int inTenSeconds = rate(payments, limits, 10, faults);
     order(customers, each, payments, faults);
     oneAtATime(customers, each, payments, faults);
-    return new SaleAudit(customers * each, payments.size(), most, mostLowered, mostAfterwards, inASecond, inTenSeconds, faults);
+    return new SaleAudit(
+        customers * each,
+        payments.size(),
+        most,
+        mostLowered,
+        mostAfterwards,
+        inASecond,
+        inTenSeconds,
+        faults);
   }
 
   /**
-   * How many calls a service may see begin within so many seconds, as docs/queues.md promises: the places that the rate gives in that time,
-   * and those that were given before, whose bodies were held up.
+   * How many calls a service may see begin within so many seconds, as docs/queues.md promises: the
+   * places that the rate gives in that time, and those that were given before, whose bodies were
+   * held up.
    */
   static long mayBegin(QueueLimits limits, int seconds) {
-    return limits.burst() + limits.rate() * TimeUnit.SECONDS.toMillis(seconds) / limits.period().toMillis() + limits.running();
+    return limits.burst()
+        + limits.rate() * TimeUnit.SECONDS.toMillis(seconds) / limits.period().toMillis()
+        + limits.running();
   }
 
   /** Returns the most calls that have begun within so many seconds. */
-  private static int rate(List<Payment> payments, QueueLimits limits, int seconds, List<String> faults) {
+  private static int rate(
+      List<Payment> payments, QueueLimits limits, int seconds, List<String> faults) {
     int most = within(payments, TimeUnit.SECONDS.toNanos(seconds));
     if (limits.rate() > 0 && most > mayBegin(limits, seconds)) {
-      faults.add(most + " payments started within " + seconds + " s, but the rate limit allows " + mayBegin(limits, seconds));
+      faults.add(
+          most
+              + " payments started within "
+              + seconds
+              + " s, but the rate limit allows "
+              + mayBegin(limits, seconds));
     }
     return most;
   }
@@ -123,21 +151,29 @@ record SaleAudit(
   }
 
   /**
-   * A customer's next order begins when the payment that counts has returned, which is one with the order's highest fencing token. A call
-   * that a dead node has left behind may still be at the service then: the queue of orders promises nothing about it.
+   * A customer's next order begins when the payment that counts has returned, which is one with the
+   * order's highest fencing token. A call that a dead node has left behind may still be at the
+   * service then: the queue of orders promises nothing about it.
    */
-  private static void oneAtATime(int customers, int each, List<Payment> payments, List<String> faults) {
+  private static void oneAtATime(
+      int customers, int each, List<Payment> payments, List<String> faults) {
     Map<String, Payment> first = new HashMap<>();
     Map<String, Payment> counting = new HashMap<>();
     for (Payment payment : payments) {
       first.putIfAbsent(payment.workflow(), payment);
-      counting.merge(payment.workflow(), payment, (earlier, later) -> later.token() > earlier.token() ? later : earlier);
+      counting.merge(
+          payment.workflow(),
+          payment,
+          (earlier, later) -> later.token() > earlier.token() ? later : earlier);
     }
     for (int customer = 0; customer < customers; customer++) {
       for (int number = 1; number < each; number++) {
         Payment before = counting.get(id(customer, number - 1));
         Payment next = first.get(id(customer, number));
-        if (before != null && next != null && next.beganNanos() < before.endedNanos() && before.beganNanos() < next.endedNanos()) {
+        if (before != null
+            && next != null
+            && next.beganNanos() < before.endedNanos()
+            && before.beganNanos() < next.endedNanos()) {
           faults.add(next.workflow() + " and " + before.workflow() + " were paid concurrently");
         }
       }

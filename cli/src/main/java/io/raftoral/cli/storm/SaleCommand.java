@@ -15,34 +15,62 @@ import picocli.CommandLine.Option;
 @Command(
     name = "sale",
     description = {
-      "Test queue limits with a flash sale on three processes: kill -9 each node in turn, then audit the" + " payment service's log.",
-      "Orders are queued and run sequentially per customer. Payments have a concurrency limit, which is" + " temporarily lowered.",
+      "Test queue limits with a flash sale on three processes: kill -9 each node in turn, then audit the"
+          + " payment service's log.",
+      "Orders are queued and run sequentially per customer. Payments have a concurrency limit, which is"
+          + " temporarily lowered.",
       "Exit code 0 only if no limit was exceeded and each customer's orders were paid in order."
     },
     mixinStandardHelpOptions = true)
 public final class SaleCommand extends TrialCommand<Sale.Outcome> {
-  @Option(names = "--customers", paramLabel = "N", description = "Number of customers (default: ${DEFAULT-VALUE}).")
+  @Option(
+      names = "--customers",
+      paramLabel = "N",
+      description = "Number of customers (default: ${DEFAULT-VALUE}).")
   private int customers = 100;
 
-  @Option(names = "--orders", paramLabel = "N", description = "Orders per customer (default: ${DEFAULT-VALUE}).")
+  @Option(
+      names = "--orders",
+      paramLabel = "N",
+      description = "Orders per customer (default: ${DEFAULT-VALUE}).")
   private int orders = 20;
 
-  @Option(names = "--running", paramLabel = "N", description = "Concurrency limit for payments (default: ${DEFAULT-VALUE}).")
+  @Option(
+      names = "--running",
+      paramLabel = "N",
+      description = "Concurrency limit for payments (default: ${DEFAULT-VALUE}).")
   private int running = 50;
 
-  @Option(names = "--lowered", paramLabel = "N", description = "The temporarily lowered concurrency limit (default: ${DEFAULT-VALUE}).")
+  @Option(
+      names = "--lowered",
+      paramLabel = "N",
+      description = "The temporarily lowered concurrency limit (default: ${DEFAULT-VALUE}).")
   private int lowered = 5;
 
-  @Option(names = "--rate", paramLabel = "N", description = "Rate limit in payments per second; 0 for unlimited (default: ${DEFAULT-VALUE}).")
+  @Option(
+      names = "--rate",
+      paramLabel = "N",
+      description =
+          "Rate limit in payments per second; 0 for unlimited (default: ${DEFAULT-VALUE}).")
   private int rate = 200;
 
-  @Option(names = "--latency", paramLabel = "TIME", description = "Duration of each payment (default: 100ms).")
+  @Option(
+      names = "--latency",
+      paramLabel = "TIME",
+      description = "Duration of each payment (default: 100ms).")
   private Duration latency = Duration.ofMillis(100);
 
-  @Option(names = "--kept-for", paramLabel = "TIME", description = "How long a failed node's permits are retained (default: 6s).")
+  @Option(
+      names = "--kept-for",
+      paramLabel = "TIME",
+      description = "How long a failed node's permits are retained (default: 6s).")
   private Duration keptFor = Duration.ofSeconds(6);
 
-  @Option(names = "--every", paramLabel = "TIME", description = "Interval between kills; extended if a node takes longer to restart (default: 10s).")
+  @Option(
+      names = "--every",
+      paramLabel = "TIME",
+      description =
+          "Interval between kills; extended if a node takes longer to restart (default: 10s).")
   private Duration pause = Duration.ofSeconds(10);
 
   /** The command, writing to {@code screen}. */
@@ -60,12 +88,20 @@ public final class SaleCommand extends TrialCommand<Sale.Outcome> {
     check("--rate", rate, 0, QueueLimits.MAX_RATE);
     // A call that takes longer is sent again, and a place is to be kept until it has ended.
     check("--latency in ms", latency.toMillis(), 0, 4_000);
-    check("--kept-for in s", keptFor.toSeconds(), QueueLimits.MIN_KEPT_SECONDS, Duration.ofDays(1).toSeconds());
+    check(
+        "--kept-for in s",
+        keptFor.toSeconds(),
+        QueueLimits.MIN_KEPT_SECONDS,
+        Duration.ofDays(1).toSeconds());
   }
 
   @Override
   Sale.Outcome run(Path directory, EventLog timeline) throws IOException, InterruptedException {
-    return new Sale(new Sale.Plan(customers, orders, payments(), lowered, latency, pause, seed), directory, timeline).run();
+    return new Sale(
+            new Sale.Plan(customers, orders, payments(), lowered, latency, pause, seed),
+            directory,
+            timeline)
+        .run();
   }
 
   private QueueLimits payments() {
@@ -76,11 +112,24 @@ public final class SaleCommand extends TrialCommand<Sale.Outcome> {
   void print(Sale.Outcome outcome) {
     SaleAudit audit = outcome.audit();
     SaleKills kills = outcome.kills();
-    line(audit.orders(), "orders accepted in " + seconds(outcome.acceptedMs()) + ", all paid, in order for each customer");
-    String intervals = ", every " + seconds(kills.meanIntervalMs()) + " on average, at most " + seconds(kills.longestIntervalMs()) + " apart";
+    line(
+        audit.orders(),
+        "orders accepted in "
+            + seconds(outcome.acceptedMs())
+            + ", all paid, in order for each customer");
+    String intervals =
+        ", every "
+            + seconds(kills.meanIntervalMs())
+            + " on average, at most "
+            + seconds(kills.longestIntervalMs())
+            + " apart";
     line(kills.count(), "nodes killed" + (kills.count() > 1 ? intervals : ""));
     if (kills.late() > 0) {
-      line(kills.late(), "kills delayed beyond " + seconds(pause.toMillis()) + ", because the previous node was still restarting");
+      line(
+          kills.late(),
+          "kills delayed beyond "
+              + seconds(pause.toMillis())
+              + ", because the previous node was still restarting");
     }
     line(audit.payments() - audit.orders(), "payments repeated after a node failure");
     line(audit.mostAtATime(), "concurrent payments at peak; limit " + running);
@@ -92,7 +141,9 @@ public final class SaleCommand extends TrialCommand<Sale.Outcome> {
   }
 
   private String mayBegin(int seconds) {
-    return rate == 0 ? "" : String.format(Locale.ROOT, "; limit %,d", SaleAudit.mayBegin(payments(), seconds));
+    return rate == 0
+        ? ""
+        : String.format(Locale.ROOT, "; limit %,d", SaleAudit.mayBegin(payments(), seconds));
   }
 
   private static String seconds(long ms) {

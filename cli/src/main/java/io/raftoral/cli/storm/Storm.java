@@ -22,7 +22,10 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
-/** Three node processes, clients, a ledger, and a thread that kills nodes: from the first start to the reconciliation. */
+/**
+ * Three node processes, clients, a ledger, and a thread that kills nodes: from the first start to
+ * the reconciliation.
+ */
 final class Storm {
   private static final int NODE_HEAP_MB = 768;
 
@@ -44,9 +47,17 @@ final class Storm {
    * @param strikes how often a node is killed
    * @param pause between strikes
    * @param seed of whatever is left to chance
-   * @param rough whether links are cut, disks are slow, nodes lose their data and members are replaced meanwhile
+   * @param rough whether links are cut, disks are slow, nodes lose their data and members are
+   *     replaced meanwhile
    */
-  record Plan(int workflows, Errand.Request request, int strikes, Duration pause, long seed, boolean rough, Owners owners) {}
+  record Plan(
+      int workflows,
+      Errand.Request request,
+      int strikes,
+      Duration pause,
+      long seed,
+      boolean rough,
+      Owners owners) {}
 
   Storm(Plan plan, Path directory, EventLog timeline) {
     this.plan = plan;
@@ -57,7 +68,8 @@ final class Storm {
   /**
    * Runs it all.
    *
-   * @throws IllegalStateException if a node does not start again, or the nodes do not agree in the end
+   * @throws IllegalStateException if a node does not start again, or the nodes do not agree in the
+   *     end
    */
   Reconciliation run() throws IOException, InterruptedException {
     try (LedgerServer ledger = LedgerServer.start();
@@ -65,24 +77,41 @@ final class Storm {
             plan.rough()
                 ? NodeProcesses.withLinks(directory, NODE_HEAP_MB, options(ledger))
                 : new NodeProcesses(directory, NODE_HEAP_MB, options(ledger));
-        ScheduledExecutorService clock = Executors.newSingleThreadScheduledExecutor(Thread.ofVirtual().factory())) {
+        ScheduledExecutorService clock =
+            Executors.newSingleThreadScheduledExecutor(Thread.ofVirtual().factory())) {
       nodes.start(NodeProcesses.NAMES);
       timeline.event("three nodes are running, with data and logs in " + directory);
       try (RaftoralClient client =
-          RaftoralClient.connect(ClientOptions.of(nodes.addresses()).withTimeout(REQUEST_TIMEOUT))) {
-        Killer killer = new Killer(nodes, client, timeline, new Random(plan.seed()), plan.strikes(), plan.pause(), plan.rough());
+          RaftoralClient.connect(
+              ClientOptions.of(nodes.addresses()).withTimeout(REQUEST_TIMEOUT))) {
+        Killer killer =
+            new Killer(
+                nodes,
+                client,
+                timeline,
+                new Random(plan.seed()),
+                plan.strikes(),
+                plan.pause(),
+                plan.rough());
         Load load = new Load(client, plan.request(), plan.workflows(), killer, plan.strikes());
         List<CompletableFuture<Void>> troubles = new ArrayList<>();
         troubles.add(begin("killer", killer::run));
         if (plan.rough()) {
-          Disturbances disturbances = new Disturbances(nodes, killer, directory, timeline, new Random(plan.seed() + 1));
+          Disturbances disturbances =
+              new Disturbances(nodes, killer, directory, timeline, new Random(plan.seed() + 1));
           troubles.add(begin("disturbances", disturbances::run));
-          troubles.add(begin("operator", new Operator(nodes, client, killer, plan.strikes(), timeline)::run));
+          troubles.add(
+              begin(
+                  "operator", new Operator(nodes, client, killer, plan.strikes(), timeline)::run));
         }
         var progress =
             clock.scheduleWithFixedDelay(
-                () -> timeline.progress(() -> load.progress() + ", " + Counted.of(ledger.calls().size(), "effect")),
-                1, 1, TimeUnit.SECONDS);
+                () ->
+                    timeline.progress(
+                        () -> load.progress() + ", " + Counted.of(ledger.calls().size(), "effect")),
+                1,
+                1,
+                TimeUnit.SECONDS);
         List<ClientReport> reports = load.run();
         troubles.forEach(CompletableFuture::join);
         progress.cancel(false);
@@ -131,7 +160,11 @@ final class Storm {
       try {
         status = client.clusterStatus();
         if (status.nodes().stream().allMatch(NodeStatus::reachable)
-            && status.nodes().stream().map(node -> node.digestIndex() + node.stateDigest()).distinct().count() == 1) {
+            && status.nodes().stream()
+                    .map(node -> node.digestIndex() + node.stateDigest())
+                    .distinct()
+                    .count()
+                == 1) {
           return;
         }
       } catch (RaftoralException e) {
@@ -140,6 +173,7 @@ final class Storm {
       }
       Thread.sleep(200);
     }
-    throw new IllegalStateException("the nodes' states still differ after " + SETTLING + ": " + status);
+    throw new IllegalStateException(
+        "the nodes' states still differ after " + SETTLING + ": " + status);
   }
 }

@@ -16,8 +16,10 @@ import picocli.CommandLine.Option;
 @Command(
     name = "storm",
     description = {
-      "Run a chaos test: execute many workflows on three processes, repeatedly kill -9 nodes, and verify" + " the guarantees.",
-      "Each fault hits the leader, a follower or all nodes. Finally, the results that clients received are" + " reconciled with an external ledger.",
+      "Run a chaos test: execute many workflows on three processes, repeatedly kill -9 nodes, and verify"
+          + " the guarantees.",
+      "Each fault hits the leader, a follower or all nodes. Finally, the results that clients received are"
+          + " reconciled with an external ledger.",
       "Exit code 0 only if no guarantee was violated."
     },
     mixinStandardHelpOptions = true)
@@ -25,13 +27,22 @@ public final class StormCommand extends TrialCommand<Reconciliation> {
   private static final int MAX_WORKFLOWS = 100_000;
   private static final int SIGNALS = 2;
 
-  @Option(names = "--workflows", paramLabel = "N", description = "Number of concurrent workflows (default: ${DEFAULT-VALUE}).")
+  @Option(
+      names = "--workflows",
+      paramLabel = "N",
+      description = "Number of concurrent workflows (default: ${DEFAULT-VALUE}).")
   private int workflows = 1_000;
 
-  @Option(names = "--steps", paramLabel = "N", description = "Side effects per workflow (default: ${DEFAULT-VALUE}).")
+  @Option(
+      names = "--steps",
+      paramLabel = "N",
+      description = "Side effects per workflow (default: ${DEFAULT-VALUE}).")
   private int steps = 5;
 
-  @Option(names = "--strikes", paramLabel = "N", description = "Number of faults to inject (default: ${DEFAULT-VALUE}).")
+  @Option(
+      names = "--strikes",
+      paramLabel = "N",
+      description = "Number of faults to inject (default: ${DEFAULT-VALUE}).")
   private int strikes = 8;
 
   @Option(
@@ -42,13 +53,15 @@ public final class StormCommand extends TrialCommand<Reconciliation> {
 
   @Option(
       names = "--rough",
-      description = "Also freeze nodes, create one-way partitions, saturate the disk, delete a node's data, and replace members.")
+      description =
+          "Also freeze nodes, create one-way partitions, saturate the disk, delete a node's data, and replace members.")
   private boolean rough;
 
   @Option(
       names = "--owners",
       paramLabel = "POLICY",
-      description = "Which nodes own and execute workflows: every-node or leader (default: ${DEFAULT-VALUE}).")
+      description =
+          "Which nodes own and execute workflows: every-node or leader (default: ${DEFAULT-VALUE}).")
   private String owners = "every-node";
 
   /** The command, writing to {@code screen}. */
@@ -66,7 +79,11 @@ public final class StormCommand extends TrialCommand<Reconciliation> {
   @Override
   Reconciliation run(Path directory, EventLog timeline) throws IOException, InterruptedException {
     Errand.Request request = new Errand.Request(steps, pauseMs(), SIGNALS);
-    return new Storm(new Storm.Plan(workflows, request, strikes, pause, seed, rough, Owners.of(owners)), directory, timeline).run();
+    return new Storm(
+            new Storm.Plan(workflows, request, strikes, pause, seed, rough, Owners.of(owners)),
+            directory,
+            timeline)
+        .run();
   }
 
   /** Workflows are to be under way through most of the storm. */
@@ -82,7 +99,10 @@ public final class StormCommand extends TrialCommand<Reconciliation> {
     line(result.repeated(), "repetition", "of at-least-once side effects");
     line(result.unknown(), "unknown outcome", "reported for at-most-once side effects");
     line(result.takenOver(), "workflow", "with side effects on more than one node");
-    line(result.late(), "late call", "from a former owner, which the target can reject by fencing token");
+    line(
+        result.late(),
+        "late call",
+        "from a former owner, which the target can reject by fencing token");
     line(result.faultCount(), "violation", "");
   }
 
@@ -92,6 +112,8 @@ public final class StormCommand extends TrialCommand<Reconciliation> {
   }
 
   private void line(long number, String noun, String rest) {
-    screen.line(String.format(Locale.ROOT, "%,10d  %s%s %s", number, noun, number == 1 ? "" : "s", rest).stripTrailing());
+    screen.line(
+        String.format(Locale.ROOT, "%,10d  %s%s %s", number, noun, number == 1 ? "" : "s", rest)
+            .stripTrailing());
   }
 }

@@ -25,13 +25,17 @@ abstract class TrialCommand<R> implements Callable<Integer> {
   final Screen screen;
   private final String name;
 
-  @Option(names = "--seed", paramLabel = "N", description = "Random seed (default: ${DEFAULT-VALUE}).")
+  @Option(
+      names = "--seed",
+      paramLabel = "N",
+      description = "Random seed (default: ${DEFAULT-VALUE}).")
   long seed = 1;
 
   @Option(
       names = "--data",
       paramLabel = "DIR",
-      description = "Directory for the nodes' data and logs (default: a temporary directory, removed on success).")
+      description =
+          "Directory for the nodes' data and logs (default: a temporary directory, removed on success).")
   private @Nullable Path data;
 
   @Option(names = "--json", description = "Print the result as one line of JSON.")
@@ -57,7 +61,9 @@ abstract class TrialCommand<R> implements Callable<Integer> {
   public Integer call() throws InterruptedException {
     checkOptions();
     Logging.quiet();
-    EventLog timeline = new EventLog(json ? new Screen(screen.err(), screen.err(), false, false, screen.width()) : screen);
+    EventLog timeline =
+        new EventLog(
+            json ? new Screen(screen.err(), screen.err(), false, false, screen.width()) : screen);
     try (Workspace workspace = Workspace.open(name, data, screen)) {
       R result;
       try {
@@ -73,7 +79,9 @@ abstract class TrialCommand<R> implements Callable<Integer> {
       } else {
         screen.line("");
         print(result);
-        faults(result).stream().limit(Reconciliation.MAX_FAULTS).forEach(fault -> screen.line("  - " + fault, Tone.BAD));
+        faults(result).stream()
+            .limit(Reconciliation.MAX_FAULTS)
+            .forEach(fault -> screen.line("  - " + fault, Tone.BAD));
         screen.line("");
         screen.line(name + (ok ? ": ok" : ": failed"), ok ? Tone.GOOD : Tone.BAD);
         if (!ok) {

@@ -20,7 +20,8 @@ class BackupCommandsTest {
   @TempDir private Path temporary;
 
   private static NodeBuilder node(Path data) {
-    NodeBuilder builder = Raftoral.node("n1").listen("127.0.0.1:0").peers("n1=127.0.0.1:0").dataDir(data);
+    NodeBuilder builder =
+        Raftoral.node("n1").listen("127.0.0.1:0").peers("n1=127.0.0.1:0").dataDir(data);
     SampleWorkflows.all(new MemoryLedger(), Duration.ZERO).forEach(builder::register);
     return builder;
   }
@@ -33,20 +34,32 @@ class BackupCommandsTest {
       CommandResult backup = CommandResult.of("backup", "--peers", node.address(), "--out", file);
       assertThat(backup.exitCode()).as(backup.toString()).isZero();
       assertThat(backup.out()).contains("cluster    raftoral", "Complete and durable");
-      assertThat(CommandResult.of("backup", "--peers", node.address(), "--out", file).err()).contains("no backup is overwritten");
+      assertThat(CommandResult.of("backup", "--peers", node.address(), "--out", file).err())
+          .contains("no backup is overwritten");
     }
     CommandResult seen = CommandResult.of("inspect", "--backup", file, "--json");
     assertThat(seen.exitCode()).as(seen.toString()).isZero();
     assertThat(seen.out()).contains("\"whole\":true", "\"cluster\":\"raftoral\"");
 
     Path data = temporary.resolve("new");
-    String[] restore = {"restore", "--from", file, "--id", "n1", "--peers", "n1=127.0.0.1:0", "--data", data.toString()};
+    String[] restore = {
+      "restore",
+      "--from",
+      file,
+      "--id",
+      "n1",
+      "--peers",
+      "n1=127.0.0.1:0",
+      "--data",
+      data.toString()
+    };
     CommandResult restored = CommandResult.of(restore);
     assertThat(restored.exitCode()).as(restored.toString()).isZero();
     CommandResult again = CommandResult.of(restore);
     assertThat(again.exitCode()).isEqualTo(ExitCode.USAGE);
     assertThat(again.err()).contains("is not empty");
-    assertThat(CommandResult.of("inspect", "--data", data.toString()).out()).contains("1 completed", "All checksums are valid.");
+    assertThat(CommandResult.of("inspect", "--data", data.toString()).out())
+        .contains("1 completed", "All checksums are valid.");
     try (RaftoralNode node = node(data).start()) {
       assertThat(node.client().handle("c").result()).contains("2");
     }

@@ -16,7 +16,16 @@ class ClientOptionsTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"n1=a:1;n2=b:2", "n1=a:1 n2=b:2", "n1 = a:1 ; n2 = b:2", "n1=a:1\r\nn2=b:2\r\n", "\tn1=a:1,\n n2=b:2", "\"n1=a:1,n2=b:2\"", "'a:1 b:2'"})
+  @ValueSource(
+      strings = {
+        "n1=a:1;n2=b:2",
+        "n1=a:1 n2=b:2",
+        "n1 = a:1 ; n2 = b:2",
+        "n1=a:1\r\nn2=b:2\r\n",
+        "\tn1=a:1,\n n2=b:2",
+        "\"n1=a:1,n2=b:2\"",
+        "'a:1 b:2'"
+      })
   void peersAreReadHoweverTheyAreSeparated(String peers) {
     assertThat(ConnectionOptions.addresses(peers)).containsExactly("a:1", "b:2");
   }

@@ -40,11 +40,14 @@ class DevelopmentAuthorityTest {
     var _ = authority.issue(NODE, YEAR);
     var _ = authority.issue(CertificateIdentity.client("test", "ops"), YEAR);
     var _ = authority.issueServer("console", List.of("ops.example.com", "::1"), YEAR);
-    assertThat(certificate("ca.pem").getBasicConstraints()).as("depth below the authority").isZero();
+    assertThat(certificate("ca.pem").getBasicConstraints())
+        .as("depth below the authority")
+        .isZero();
     assertThat(certificate("n1.pem").getBasicConstraints()).as("no authority").isEqualTo(-1);
     assertThat(certificate("n1.pem").getExtendedKeyUsage()).hasSize(2);
     assertThat(certificate("ops.pem").getExtendedKeyUsage()).containsExactly("1.3.6.1.5.5.7.3.2");
-    assertThat(certificate("console.pem").getExtendedKeyUsage()).containsExactly("1.3.6.1.5.5.7.3.1");
+    assertThat(certificate("console.pem").getExtendedKeyUsage())
+        .containsExactly("1.3.6.1.5.5.7.3.1");
     assertThat(certificate("console.pem").getSubjectAlternativeNames())
         .hasToString("[[2, ops.example.com], [7, 0:0:0:0:0:0:0:1]]");
   }
@@ -59,19 +62,28 @@ class DevelopmentAuthorityTest {
   void keysAreForTheirOwnerAlone() throws Exception {
     var _ = create().issue(NODE, YEAR);
     for (String key : List.of("n1.key", "ca.key")) {
-      assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(directory.resolve(key)))).isEqualTo("rw-------");
+      assertThat(
+              PosixFilePermissions.toString(Files.getPosixFilePermissions(directory.resolve(key))))
+          .isEqualTo("rw-------");
     }
-    assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(directory.resolve("n1.pem")))).isEqualTo("rw-r--r--");
+    assertThat(
+            PosixFilePermissions.toString(
+                Files.getPosixFilePermissions(directory.resolve("n1.pem"))))
+        .isEqualTo("rw-r--r--");
   }
 
   @Test
   void anAuthorityIsMadeOnceAndUsedAgain() throws Exception {
     TlsFiles first = create().issue(NODE, YEAR);
-    assertThatThrownBy(this::create).isInstanceOf(CertificateProblemException.class).hasMessageContaining("already");
+    assertThatThrownBy(this::create)
+        .isInstanceOf(CertificateProblemException.class)
+        .hasMessageContaining("already");
     DevelopmentAuthority again = DevelopmentAuthority.open(directory);
     TlsFiles second = again.issue(CertificateIdentity.node("test", "n2"), YEAR);
     assertThat(TlsContext.load(first).identity()).isEqualTo(NODE);
-    assertThat(TlsContext.load(second).identity()).isEqualTo(CertificateIdentity.node("test", "n2"));
-    assertThatThrownBy(() -> again.issue(CertificateIdentity.node("t", "ca"), YEAR)).hasMessageContaining("invalid node or client name: ca");
+    assertThat(TlsContext.load(second).identity())
+        .isEqualTo(CertificateIdentity.node("test", "n2"));
+    assertThatThrownBy(() -> again.issue(CertificateIdentity.node("t", "ca"), YEAR))
+        .hasMessageContaining("invalid node or client name: ca");
   }
 }

@@ -21,7 +21,8 @@ class InspectCommandTest {
   @TempDir private Path temporary;
 
   private static CommandResult inspect(String... args) {
-    return CommandResult.of(Stream.concat(Stream.of("inspect"), Stream.of(args)).toArray(String[]::new));
+    return CommandResult.of(
+        Stream.concat(Stream.of("inspect"), Stream.of(args)).toArray(String[]::new));
   }
 
   /** Runs a node that completes three workflows; returns its directory. */
@@ -49,17 +50,21 @@ class InspectCommandTest {
     Path data = data();
     CommandResult text = inspect("--data", data.toString());
     assertThat(text.exitCode()).as(text.toString()).isZero();
-    assertThat(text.out()).contains("node       n1, number 1", "3 completed", "All checksums are valid.");
+    assertThat(text.out())
+        .contains("node       n1, number 1", "3 completed", "All checksums are valid.");
     CommandResult json = inspect("--data", data.toString(), "--json");
     assertThat(json.exitCode()).isZero();
-    assertThat(json.out()).contains("\"whole\":true", "\"verified\":true", "\"COMPLETED\":3").hasLineCount(1);
+    assertThat(json.out())
+        .contains("\"whole\":true", "\"verified\":true", "\"COMPLETED\":3")
+        .hasLineCount(1);
   }
 
   @Test
   void damageEndsWithAnExitCodeThatSaysSo() throws IOException {
     Path data = data();
     // In the first record of the write-ahead log.
-    try (RandomAccessFile file = new RandomAccessFile(data.resolve("log.wal/segment-0").toFile(), "rw")) {
+    try (RandomAccessFile file =
+        new RandomAccessFile(data.resolve("log.wal/segment-0").toFile(), "rw")) {
       file.seek(4_200);
       int there = file.read();
       file.seek(4_200);
@@ -77,7 +82,9 @@ class InspectCommandTest {
   void aDirectoryThatIsNotANodesIsAWrongInput() {
     CommandResult nowhere = inspect("--data", temporary.resolve("nowhere").toString());
     assertThat(nowhere.exitCode()).isEqualTo(2);
-    assertThat(nowhere.err()).contains("is not the data directory of a node").contains("check the path");
+    assertThat(nowhere.err())
+        .contains("is not the data directory of a node")
+        .contains("check the path");
     assertThat(inspect().exitCode()).isEqualTo(2);
   }
 }

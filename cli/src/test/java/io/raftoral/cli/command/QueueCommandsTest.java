@@ -30,7 +30,8 @@ class QueueCommandsTest {
 
   @BeforeAll
   void startNode(@TempDir Path data) {
-    NodeBuilder builder = Raftoral.node("n1").listen("127.0.0.1:0").peers("n1=127.0.0.1:0").dataDir(data);
+    NodeBuilder builder =
+        Raftoral.node("n1").listen("127.0.0.1:0").peers("n1=127.0.0.1:0").dataDir(data);
     SampleWorkflows.all(new MemoryLedger(), Duration.ZERO).forEach(builder::register);
     node = builder.start();
   }
@@ -42,76 +43,227 @@ class QueueCommandsTest {
 
   @Test
   void aQueueIsCreatedChangedAndShown() {
-    assertThat(run("queue", "put", "mail", "--running", "50", "--rate", "200/1s", "--running-per-key", "1"))
+    assertThat(
+            run(
+                "queue",
+                "put",
+                "mail",
+                "--running",
+                "50",
+                "--rate",
+                "200/1s",
+                "--running-per-key",
+                "1"))
         .isEqualTo("mail has limits: 50 concurrent, 1 per key, 200 per 1s\n");
-    assertThat(run("queue", "put", "mail", "--running", "5")).as("the rest stays").isEqualTo("mail has limits: 5 concurrent, 1 per key, 200 per 1s\n");
+    assertThat(run("queue", "put", "mail", "--running", "5"))
+        .as("the rest stays")
+        .isEqualTo("mail has limits: 5 concurrent, 1 per key, 200 per 1s\n");
     JsonNode limits = json("queue", "describe", "mail").path("limits");
     assertThat(limits.path("burst").intValue()).isEqualTo(11);
-    assertThat(run("queue", "list")).containsPattern("mail +5 concurrent, 1 per key, 200 per 1s +open +0 +0");
+    assertThat(run("queue", "list"))
+        .containsPattern("mail +5 concurrent, 1 per key, 200 per 1s +open +0 +0");
     assertThat(run("queue", "pause", "mail")).isEqualTo("mail is paused\n");
     assertThat(run("queue", "drain", "mail")).isEqualTo("mail is draining\n");
-    assertThat(run("queue", "describe", "mail")).contains("state     paused, draining\n", "burst     at most 11\n");
+    assertThat(run("queue", "describe", "mail"))
+        .contains("state     paused, draining\n", "burst     at most 11\n");
     assertThat(run("queue", "resume", "mail")).isEqualTo("mail is resumed\n");
     assertThat(json("queue", "delete", "mail").path("accepted").booleanValue()).isTrue();
-    assertFails(ExitCode.REFUSED, "there is no queue \"mail\": raftoral queue list shows them", "queue", "pause", "mail");
+    assertFails(
+        ExitCode.REFUSED,
+        "there is no queue \"mail\": raftoral queue list shows them",
+        "queue",
+        "pause",
+        "mail");
     assertFails(ExitCode.REFUSED, "there is no queue \"mail\"", "queue", "delete", "mail");
   }
 
   @Test
   void whatSomebodyElseHasChangedStays() {
-    assertThat(run("queue", "put", "shared", "--running", "1", "--revision", "none")).contains("1 concurrent");
-    assertFails(ExitCode.REFUSED, "it was modified after you read it", "queue", "put", "shared", "--running", "2", "--revision", "none");
+    assertThat(run("queue", "put", "shared", "--running", "1", "--revision", "none"))
+        .contains("1 concurrent");
+    assertFails(
+        ExitCode.REFUSED,
+        "it was modified after you read it",
+        "queue",
+        "put",
+        "shared",
+        "--running",
+        "2",
+        "--revision",
+        "none");
     String seen = json("queue", "describe", "shared").path("revision").stringValue();
     assertThat(run("queue", "describe", "shared")).contains("revision  " + seen);
     assertThat(run("queue", "pause", "shared", "--revision", seen)).isEqualTo("shared is paused\n");
-    assertFails(ExitCode.REFUSED, "it was modified after you read it", "queue", "purge", "shared", "--revision", seen);
-    assertFails(ExitCode.REFUSED, "it was modified after you read it", "queue", "delete", "shared", "--revision", seen);
+    assertFails(
+        ExitCode.REFUSED,
+        "it was modified after you read it",
+        "queue",
+        "purge",
+        "shared",
+        "--revision",
+        seen);
+    assertFails(
+        ExitCode.REFUSED,
+        "it was modified after you read it",
+        "queue",
+        "delete",
+        "shared",
+        "--revision",
+        seen);
     assertThat(run("queue", "delete", "shared")).isEqualTo("shared is deleted\n");
   }
 
   @Test
   void workflowsWaitForTheirTurn() {
     run("queue", "put", "calls", "--running", "1");
-    String[] start = {"workflow", "start", "counter", "first", "--input", ENDLESS, "--queue", "calls"};
+    String[] start = {
+      "workflow", "start", "counter", "first", "--input", ENDLESS, "--queue", "calls"
+    };
     run(start);
     start[3] = "second";
     run(with(start, "--key", "mia", "--priority", "1", "--deduplication-key", "d"));
     start[3] = "third";
-    assertFails(ExitCode.REFUSED, "another run waits in the queue under the same deduplication key", with(start, "--deduplication-key", "d"));
+    assertFails(
+        ExitCode.REFUSED,
+        "another run waits in the queue under the same deduplication key",
+        with(start, "--deduplication-key", "d"));
     assertThat(run("workflow", "describe", "second")).contains("waits in queue calls");
-    assertThat(run("queue", "describe", "calls")).contains("waiting   1 of at most 1000000, oldest for ", "first, since ", "second of mia, since ");
-    await().until(() -> json("queue", "describe", "calls").path("begunPerSecond").doubleValue() > 0);
-    assertThat(run("queue", "describe", "calls")).containsPattern("started +1, \\d\\.\\d per second in the last 10s");
-    assertFails(ExitCode.REFUSED, "because it still has queued runs: wait for them to start, or purge it first", "queue", "delete", "calls");
+    assertThat(run("queue", "describe", "calls"))
+        .contains(
+            "waiting   1 of at most 1000000, oldest for ",
+            "first, since ",
+            "second of mia, since ");
+    await()
+        .until(() -> json("queue", "describe", "calls").path("begunPerSecond").doubleValue() > 0);
+    assertThat(run("queue", "describe", "calls"))
+        .containsPattern("started +1, \\d\\.\\d per second in the last 10s");
+    assertFails(
+        ExitCode.REFUSED,
+        "because it still has queued runs: wait for them to start, or purge it first",
+        "queue",
+        "delete",
+        "calls");
     run("workflow", "terminate", "first");
-    await().until(() -> json("queue", "describe", "calls").path("places").path(0).path("key").stringValue("").equals("mia"));
+    await()
+        .until(
+            () ->
+                json("queue", "describe", "calls")
+                    .path("places")
+                    .path(0)
+                    .path("key")
+                    .stringValue("")
+                    .equals("mia"));
 
     run(start);
     assertThat(run("queue", "purge", "calls")).isEqualTo("calls is purged\n");
-    await().until(() -> json("workflow", "describe", "third").path("status").stringValue("").equals("TERMINATED"));
+    await()
+        .until(
+            () ->
+                json("workflow", "describe", "third")
+                    .path("status")
+                    .stringValue("")
+                    .equals("TERMINATED"));
   }
 
   @Test
   void whatMakesNoSenseIsRefusedInOneLineThatSaysWhatToDo() {
-    assertFails(ExitCode.USAGE, "a count and a period, for example 200/1s", "queue", "put", "bad", "--rate", "fast");
-    assertFails(ExitCode.USAGE, "a count and a period, for example 200/1s", "queue", "put", "bad", "--rate", "200");
-    assertFails(ExitCode.USAGE, "not -1; pause it to let none begin", "queue", "put", "bad", "--running", "-1");
-    assertFails(ExitCode.USAGE, "a priority is 1 to 9, not 10", "workflow", "start", "counter", "x", "--input", ENDLESS, "--queue", "q", "--priority", "10");
-    assertFails(ExitCode.USAGE, "require --queue", "workflow", "start", "counter", "x", "--input", ENDLESS, "--key", "mia");
-    assertFails(ExitCode.USAGE, "for both", "workflow", "start", "counter", "x", "--input", ENDLESS, "--queue", "q", "--delay", "1h");
-    assertFails(ExitCode.REFUSED, "there is no queue named", "workflow", "start", "counter", "x", "--input", ENDLESS, "--queue", "nowhere");
+    assertFails(
+        ExitCode.USAGE,
+        "a count and a period, for example 200/1s",
+        "queue",
+        "put",
+        "bad",
+        "--rate",
+        "fast");
+    assertFails(
+        ExitCode.USAGE,
+        "a count and a period, for example 200/1s",
+        "queue",
+        "put",
+        "bad",
+        "--rate",
+        "200");
+    assertFails(
+        ExitCode.USAGE,
+        "not -1; pause it to let none begin",
+        "queue",
+        "put",
+        "bad",
+        "--running",
+        "-1");
+    assertFails(
+        ExitCode.USAGE,
+        "a priority is 1 to 9, not 10",
+        "workflow",
+        "start",
+        "counter",
+        "x",
+        "--input",
+        ENDLESS,
+        "--queue",
+        "q",
+        "--priority",
+        "10");
+    assertFails(
+        ExitCode.USAGE,
+        "require --queue",
+        "workflow",
+        "start",
+        "counter",
+        "x",
+        "--input",
+        ENDLESS,
+        "--key",
+        "mia");
+    assertFails(
+        ExitCode.USAGE,
+        "for both",
+        "workflow",
+        "start",
+        "counter",
+        "x",
+        "--input",
+        ENDLESS,
+        "--queue",
+        "q",
+        "--delay",
+        "1h");
+    assertFails(
+        ExitCode.REFUSED,
+        "there is no queue named",
+        "workflow",
+        "start",
+        "counter",
+        "x",
+        "--input",
+        ENDLESS,
+        "--queue",
+        "nowhere");
   }
 
   @Test
   void aScheduleWhoseQueueDoesNotExistIsRefusedOrShownAsSuch() {
-    String[] create = {"schedule", "create", "nightly", "--type", "counter", "--input", ENDLESS, "--every", "24h", "--queue", "reports"};
+    String[] create = {
+      "schedule",
+      "create",
+      "nightly",
+      "--type",
+      "counter",
+      "--input",
+      ENDLESS,
+      "--every",
+      "24h",
+      "--queue",
+      "reports"
+    };
     assertFails(ExitCode.REFUSED, "there is no queue", create);
     run("queue", "put", "reports");
     run(create);
     assertThat(run("schedule", "describe", "nightly")).doesNotContain("does not exist");
     run("queue", "delete", "reports");
     assertThat(run("schedule", "describe", "nightly")).contains("reports (does not exist");
-    assertThat(json("schedule", "describe", "nightly").path("queueMissing").booleanValue()).isTrue();
+    assertThat(json("schedule", "describe", "nightly").path("queueMissing").booleanValue())
+        .isTrue();
   }
 
   private static String[] with(String[] args, String... more) {

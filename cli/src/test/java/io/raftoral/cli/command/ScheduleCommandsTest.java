@@ -32,7 +32,8 @@ class ScheduleCommandsTest {
 
   @BeforeAll
   void startNode(@TempDir Path data) {
-    NodeBuilder builder = Raftoral.node("n1").listen("127.0.0.1:0").peers("n1=127.0.0.1:0").dataDir(data);
+    NodeBuilder builder =
+        Raftoral.node("n1").listen("127.0.0.1:0").peers("n1=127.0.0.1:0").dataDir(data);
     SampleWorkflows.all(ledger, Duration.ZERO).forEach(builder::register);
     node = builder.start();
   }
@@ -45,29 +46,63 @@ class ScheduleCommandsTest {
   @Test
   void aScheduleByCronTellsItsNextTimesAndMakesUpForThoseBefore() {
     String[] create = {
-      "schedule", "create", "report", "--type", "counter", "--input", INPUT, "--cron", "0 6 1 1 *", "--zone",
-      "Europe/Paris", "--overlap", "buffer-all", "--catch-up", "90m"
+      "schedule",
+      "create",
+      "report",
+      "--type",
+      "counter",
+      "--input",
+      INPUT,
+      "--cron",
+      "0 6 1 1 *",
+      "--zone",
+      "Europe/Paris",
+      "--overlap",
+      "buffer-all",
+      "--catch-up",
+      "90m"
     };
     assertThat(run(create)).isEqualTo("report is created: counter, 0 6 1 1 * Europe/Paris\n");
     assertThat(run(create)).as("the same again").startsWith("report is created");
 
     assertThat(run("schedule", "describe", "report", "--times", "3").lines())
-        .contains("overlap   buffer-all", "catch-up  90m", "runs      0 started, 0 skipped, 0 waiting")
+        .contains(
+            "overlap   buffer-all", "catch-up  90m", "runs      0 started, 0 skipped, 0 waiting")
         .filteredOn(line -> line.endsWith("-01-01T05:00:00Z"))
         .hasSize(3);
-    assertThat(run("schedule", "list")).contains("report", "counter", "0 6 1 1 * Europe/Paris", "-01-01T05:00:00Z");
+    assertThat(run("schedule", "list"))
+        .contains("report", "counter", "0 6 1 1 * Europe/Paris", "-01-01T05:00:00Z");
 
-    assertThat(run("schedule", "backfill", "report", "--from", "2020-01-01T00:00:00Z", "--to", "2022-01-01T00:00:00Z"))
+    assertThat(
+            run(
+                "schedule",
+                "backfill",
+                "report",
+                "--from",
+                "2020-01-01T00:00:00Z",
+                "--to",
+                "2022-01-01T00:00:00Z"))
         .isEqualTo("report is backfilling from 2020-01-01T00:00:00Z until 2022-01-01T00:00:00Z\n");
     await().until(() -> json("schedule", "describe", "report").path("started").intValue() == 2);
     assertThat(run("workflow", "result", "report@2021-01-01T05:00:00Z")).contains("2");
-    assertThat(run("schedule", "describe", "report")).contains("last run  report@2021-01-01T05:00:00Z, completed\n");
+    assertThat(run("schedule", "describe", "report"))
+        .contains("last run  report@2021-01-01T05:00:00Z, completed\n");
   }
 
   @Test
   void aScheduleIsPausedTriggeredResumedAndDeleted() {
     String[] create = {
-      "schedule", "create", "poll", "--type", "counter", "--input", INPUT, "--every", "24h", "--header", "tenant=blue"
+      "schedule",
+      "create",
+      "poll",
+      "--type",
+      "counter",
+      "--input",
+      INPUT,
+      "--every",
+      "24h",
+      "--header",
+      "tenant=blue"
     };
     JsonNode created = json(create);
     assertThat(created.path("created").booleanValue()).isTrue();
@@ -81,15 +116,24 @@ class ScheduleCommandsTest {
     assertThat(run("schedule", "trigger", "poll")).isEqualTo("poll is triggered\n");
     String started = json("schedule", "describe", "poll").path("lastWorkflow").stringValue();
     assertThat(started).startsWith("poll@");
-    assertThat(json("workflow", "describe", started).path("headers").path("tenant").stringValue()).isEqualTo("blue");
+    assertThat(json("workflow", "describe", started).path("headers").path("tenant").stringValue())
+        .isEqualTo("blue");
     assertThat(run("workflow", "result", started)).contains("2");
 
     assertThat(run("schedule", "resume", "poll")).isEqualTo("poll is resumed\n");
-    assertThat(json("schedule", "describe", "poll").path("upcoming").valueStream().map(JsonNode::stringValue))
+    assertThat(
+            json("schedule", "describe", "poll")
+                .path("upcoming")
+                .valueStream()
+                .map(JsonNode::stringValue))
         .hasSize(5)
         .allMatch(time -> time.endsWith("T00:00:00Z"));
     assertThat(json("schedule", "delete", "poll").path("accepted").booleanValue()).isTrue();
-    assertThat(json("schedule", "list").path("schedules").valueStream().map(each -> each.path("schedule").stringValue()))
+    assertThat(
+            json("schedule", "list")
+                .path("schedules")
+                .valueStream()
+                .map(each -> each.path("schedule").stringValue()))
         .doesNotContain("poll");
     assertFails(ExitCode.REFUSED, "no schedule has the id \"poll\"", "schedule", "trigger", "poll");
   }
@@ -98,10 +142,17 @@ class ScheduleCommandsTest {
   void anotherScheduleOfTheIdIsChangedOnlyIfToldTo() {
     String[] create = {"schedule", "create", "monthly", "--type", "counter", "--input", INPUT};
     run(with(create, "--cron", "@monthly"));
-    assertFails(ExitCode.REFUSED, "schedule \"monthly\" already exists; replace it", with(create, "--every", "24h"));
-    assertThat(run(with(create, "--every", "24h", "--replace"))).startsWith("monthly is saved: counter, every 24h; previously: counter, @monthly UTC, with input {");
-    assertThat(json(with(create, "--every", "24h", "--replace")).path("accepted").booleanValue()).isTrue();
-    assertThat(json("schedule", "describe", "monthly").path("everyMs").longValue()).isEqualTo(86_400_000);
+    assertFails(
+        ExitCode.REFUSED,
+        "schedule \"monthly\" already exists; replace it",
+        with(create, "--every", "24h"));
+    assertThat(run(with(create, "--every", "24h", "--replace")))
+        .startsWith(
+            "monthly is saved: counter, every 24h; previously: counter, @monthly UTC, with input {");
+    assertThat(json(with(create, "--every", "24h", "--replace")).path("accepted").booleanValue())
+        .isTrue();
+    assertThat(json("schedule", "describe", "monthly").path("everyMs").longValue())
+        .isEqualTo(86_400_000);
   }
 
   @Test
@@ -110,24 +161,55 @@ class ScheduleCommandsTest {
     run(with(create, "--every", "24h"));
     String seen = json("schedule", "describe", "shared").path("revision").stringValue();
     assertThat(run("schedule", "describe", "shared")).contains("revision  " + seen);
-    assertThat(run("schedule", "trigger", "shared", "--revision", seen)).isEqualTo("shared is triggered\n");
-    assertFails(ExitCode.REFUSED, "modified or triggered after you read it", "schedule", "trigger", "shared", "--revision", seen);
-    assertThat(run(with(create, "--every", "12h", "--replace", "--revision", seen))).as("a run changes no times").contains("every 12h");
-    assertFails(ExitCode.REFUSED, "it was modified or triggered after you read it", with(create, "--every", "6h", "--replace", "--revision", seen));
+    assertThat(run("schedule", "trigger", "shared", "--revision", seen))
+        .isEqualTo("shared is triggered\n");
+    assertFails(
+        ExitCode.REFUSED,
+        "modified or triggered after you read it",
+        "schedule",
+        "trigger",
+        "shared",
+        "--revision",
+        seen);
+    assertThat(run(with(create, "--every", "12h", "--replace", "--revision", seen)))
+        .as("a run changes no times")
+        .contains("every 12h");
+    assertFails(
+        ExitCode.REFUSED,
+        "it was modified or triggered after you read it",
+        with(create, "--every", "6h", "--replace", "--revision", seen));
   }
 
   @Test
   void howTheLastRunEndedIsToldWithTheSchedule() {
-    run("schedule", "create", "broken", "--type", "counter", "--input", "{\"steps\":1,\"pauseMs\":60000}", "--every", "24h");
+    run(
+        "schedule",
+        "create",
+        "broken",
+        "--type",
+        "counter",
+        "--input",
+        "{\"steps\":1,\"pauseMs\":60000}",
+        "--every",
+        "24h");
     assertThat(run("schedule", "describe", "broken")).doesNotContain("last run");
     run("schedule", "trigger", "broken");
     String last = json("schedule", "describe", "broken").path("lastWorkflow").stringValue();
     assertThat(run("schedule", "describe", "broken")).contains("last run  " + last + ", running\n");
     run("workflow", "terminate", last, "--reason", "enough of it");
-    assertThat(run("schedule", "describe", "broken")).contains("last run  " + last + ", terminated\n", "enough of it\n");
-    assertThat(json("schedule", "describe", "broken").path("lastStatus").stringValue()).isEqualTo("TERMINATED");
-    assertThat(json("schedule", "describe", "broken").path("ended").path(0).path("workflow").stringValue()).isEqualTo(last);
-    assertThat(run("schedule", "describe", "broken")).contains("ended     terminated, due " + last.substring(7, 17));
+    assertThat(run("schedule", "describe", "broken"))
+        .contains("last run  " + last + ", terminated\n", "enough of it\n");
+    assertThat(json("schedule", "describe", "broken").path("lastStatus").stringValue())
+        .isEqualTo("TERMINATED");
+    assertThat(
+            json("schedule", "describe", "broken")
+                .path("ended")
+                .path(0)
+                .path("workflow")
+                .stringValue())
+        .isEqualTo(last);
+    assertThat(run("schedule", "describe", "broken"))
+        .contains("ended     terminated, due " + last.substring(7, 17));
     assertThat(run("schedule", "list")).containsPattern("broken .* terminated ");
   }
 
@@ -141,13 +223,30 @@ class ScheduleCommandsTest {
   void whatMakesNoScheduleIsRefusedInOneLineThatSaysWhatToDo() {
     String[] create = {"schedule", "create", "bad", "--type", "counter", "--input", INPUT};
     assertFails(ExitCode.USAGE, "specify either --cron", create);
-    assertFails(ExitCode.USAGE, "specify either --cron", with(create, "--cron", "@daily", "--every", "1h"));
-    assertFails(ExitCode.USAGE, "--zone requires --cron", with(create, "--every", "1h", "--zone", "UTC"));
+    assertFails(
+        ExitCode.USAGE, "specify either --cron", with(create, "--cron", "@daily", "--every", "1h"));
+    assertFails(
+        ExitCode.USAGE, "--zone requires --cron", with(create, "--every", "1h", "--zone", "UTC"));
     assertFails(ExitCode.USAGE, "at least PT1S", with(create, "--every", "5ms"));
-    assertFails(ExitCode.USAGE, "\"wait\" is not one of skip, allow,", with(create, "--every", "1h", "--overlap", "wait"));
+    assertFails(
+        ExitCode.USAGE,
+        "\"wait\" is not one of skip, allow,",
+        with(create, "--every", "1h", "--overlap", "wait"));
     assertFails(ExitCode.REFUSED, "it has 1 fields, not 5", with(create, "--cron", "daily"));
-    assertFails(ExitCode.REFUSED, "take a name such as UTC", with(create, "--cron", "@daily", "--zone", "Paris"));
-    assertFails(ExitCode.USAGE, "--from must be before --to", "schedule", "backfill", "bad", "--from", "1h", "--to", "2h");
+    assertFails(
+        ExitCode.REFUSED,
+        "take a name such as UTC",
+        with(create, "--cron", "@daily", "--zone", "Paris"));
+    assertFails(
+        ExitCode.USAGE,
+        "--from must be before --to",
+        "schedule",
+        "backfill",
+        "bad",
+        "--from",
+        "1h",
+        "--to",
+        "2h");
   }
 
   @Test
@@ -156,16 +255,29 @@ class ScheduleCommandsTest {
     await().until(() -> json("workflow", "describe", "reminder").toString().contains("timer"));
     assertThat(ledger.entries()).noneMatch(entry -> entry.call().workflow().equals("reminder"));
     run("workflow", "cancel", "reminder", "--reason", "done already");
-    assertFails(ExitCode.USAGE, "--delay", "workflow", "start", "counter", "other", "--input", INPUT, "--delay", "soon");
+    assertFails(
+        ExitCode.USAGE,
+        "--delay",
+        "workflow",
+        "start",
+        "counter",
+        "other",
+        "--input",
+        INPUT,
+        "--delay",
+        "soon");
   }
 
   @Test
   void aWorkflowGoesOnFromAPositionOfItsHistory() {
     run("workflow", "start", "counter", "mended", "--input", INPUT);
     run("workflow", "result", "mended");
-    assertThat(run("workflow", "history", "mended")).startsWith("1  ").contains("effect step-1", "effect step-2");
+    assertThat(run("workflow", "history", "mended"))
+        .startsWith("1  ")
+        .contains("effect step-1", "effect step-2");
 
-    assertThat(run("workflow", "restart", "mended", "--position", "1")).isEqualTo("mended is restarted after position 1\n");
+    assertThat(run("workflow", "restart", "mended", "--position", "1"))
+        .isEqualTo("mended is restarted after position 1\n");
     run("workflow", "result", "mended");
     assertThat(json("workflow", "describe", "mended").path("run").longValue()).isGreaterThan(1);
     assertThat(ledger.entries())
@@ -174,9 +286,18 @@ class ScheduleCommandsTest {
         .extracting(ServiceCall::step)
         .as("what is kept is not done again")
         .containsExactly("step-1", "step-2", "step-2");
-    assertThat(run("workflow", "restart", "mended", "--position", "0")).isEqualTo("mended is restarted from the beginning\n");
-    assertFails(ExitCode.REFUSED, "can be restarted from position 0 to", "workflow", "restart", "mended", "--position", "99");
-    assertThat(CommandResult.of("workflow", "restart", "--help").out()).contains("workflow history ID");
+    assertThat(run("workflow", "restart", "mended", "--position", "0"))
+        .isEqualTo("mended is restarted from the beginning\n");
+    assertFails(
+        ExitCode.REFUSED,
+        "can be restarted from position 0 to",
+        "workflow",
+        "restart",
+        "mended",
+        "--position",
+        "99");
+    assertThat(CommandResult.of("workflow", "restart", "--help").out())
+        .contains("workflow history ID");
   }
 
   private static String[] with(String[] args, String... more) {

@@ -18,19 +18,24 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code certs}, and what {@code --tls} makes of certificates that are right, wrong, expired, another's, or renewed. */
+/**
+ * {@code certs}, and what {@code --tls} makes of certificates that are right, wrong, expired,
+ * another's, or renewed.
+ */
 @Timeout(60)
 class TlsCommandsTest {
   @TempDir private Path temporary;
   private Path certs = Path.of("");
 
   private static CommandResult status(RaftoralNode node, Path tls) {
-    return CommandResult.of("cluster", "status", "--peers", node.address(), "--tls", tls.toString(), "--timeout", "3s");
+    return CommandResult.of(
+        "cluster", "status", "--peers", node.address(), "--tls", tls.toString(), "--timeout", "3s");
   }
 
   private static void make(Path directory, String... more) {
     String[] args = new String[more.length + 5];
-    System.arraycopy(new String[] {"certs", "--out", directory.toString(), "--nodes", "n1,n2"}, 0, args, 0, 5);
+    System.arraycopy(
+        new String[] {"certs", "--out", directory.toString(), "--nodes", "n1,n2"}, 0, args, 0, 5);
     System.arraycopy(more, 0, args, 5, more.length);
     assertThat(CommandResult.of(args).exitCode()).isZero();
   }
@@ -51,13 +56,16 @@ class TlsCommandsTest {
 
   @Test
   void whatCertsMakesIsAllThatNodeAndClientNeed() {
-    assertThat(certs).isDirectoryContaining("glob:**/ca.{pem,key}").isDirectoryContaining("glob:**/client.pem");
+    assertThat(certs)
+        .isDirectoryContaining("glob:**/ca.{pem,key}")
+        .isDirectoryContaining("glob:**/client.pem");
     try (RaftoralNode node = node().start()) {
       // There is no leader for a moment.
       CommandResult status = status(node, certs);
       assertThat(status.exitCode()).as(status.toString()).isIn(ExitCode.OK, ExitCode.FAILED);
       assertThat(status.out()).contains("n1");
-      CommandResult plain = CommandResult.of("cluster", "status", "--peers", node.address(), "--timeout", "1s");
+      CommandResult plain =
+          CommandResult.of("cluster", "status", "--peers", node.address(), "--timeout", "1s");
       assertThat(plain.exitCode()).isEqualTo(ExitCode.REFUSED);
       assertThat(plain.err()).containsIgnoringCase("TLS");
     }
@@ -78,7 +86,9 @@ class TlsCommandsTest {
     for (String file : new String[] {"ca.pem", "ca.key"}) {
       Files.copy(certs.resolve(file), expired.resolve(file));
     }
-    var _ = DevelopmentAuthority.open(expired).issue(CertificateIdentity.client("raftoral", "client"), Duration.ofSeconds(-1));
+    var _ =
+        DevelopmentAuthority.open(expired)
+            .issue(CertificateIdentity.client("raftoral", "client"), Duration.ofSeconds(-1));
     try (RaftoralNode node = node().start()) {
       CommandResult wrong = status(node, other);
       assertThat(wrong.exitCode()).as(wrong.toString()).isNotZero();
@@ -97,18 +107,23 @@ class TlsCommandsTest {
   void certificatesThatWouldEndBeforeTheDaysThatWereAskedForAreNotMade() throws Exception {
     Path old = temporary.resolve("old-authority");
     var _ = DevelopmentAuthority.create(old, "old", Duration.ofDays(30).plusHours(1));
-    CommandResult late = CommandResult.of("certs", "--out", old.toString(), "--nodes", "n1", "--days", "31");
+    CommandResult late =
+        CommandResult.of("certs", "--out", old.toString(), "--nodes", "n1", "--days", "31");
     assertThat(late.exitCode()).isEqualTo(ExitCode.USAGE);
-    assertThat(late.err()).contains("expires at 20", "use --days 30 or less", "Nothing was written");
+    assertThat(late.err())
+        .contains("expires at 20", "use --days 30 or less", "Nothing was written");
     try (Stream<Path> files = Files.list(old)) {
       assertThat(files).hasSize(2);
     }
-    assertThat(CommandResult.of("certs", "--out", old.toString(), "--nodes", "n1; n2", "--days", "30").out())
+    assertThat(
+            CommandResult.of("certs", "--out", old.toString(), "--nodes", "n1; n2", "--days", "30")
+                .out())
         .contains("'n1'", "'n2'");
 
     Path over = temporary.resolve("ended-authority");
     var _ = DevelopmentAuthority.create(over, "over", Duration.ofSeconds(-1));
-    assertThat(CommandResult.of("certs", "--out", over.toString()).err()).contains("expired at 20", "create a new CA");
+    assertThat(CommandResult.of("certs", "--out", over.toString()).err())
+        .contains("expired at 20", "create a new CA");
   }
 
   @Test
@@ -125,7 +140,8 @@ class TlsCommandsTest {
   void renewedCertificatesAreTakenUpWhileTheNodeRuns() throws Exception {
     try (RaftoralNode node = node().start()) {
       assertThat(status(node, certs).exitCode()).isIn(ExitCode.OK, ExitCode.FAILED);
-      // Another authority altogether: the old client is a stranger as soon as the node has taken it up.
+      // Another authority altogether: the old client is a stranger as soon as the node has taken it
+      // up.
       Path old = temporary.resolve("old");
       Files.createDirectories(old);
       for (String file : new String[] {"ca.pem", "client.pem", "client.key"}) {

@@ -27,22 +27,28 @@ class DemoCommandTest {
 
   @Test
   void everyPromiseIsKeptAlthoughTheLeaderIsKilled() throws IOException {
-    Path orders = orders("{\"id\":\"Žofie/1\",\"customer\":\"山田\",\"item\":\"x\",\"amountCents\":1,\"waitMs\":50}");
+    Path orders =
+        orders(
+            "{\"id\":\"Žofie/1\",\"customer\":\"山田\",\"item\":\"x\",\"amountCents\":1,\"waitMs\":50}");
 
-    int exitCode = demo("--orders", orders.toString(), "--data", directory.resolve("data").toString());
+    int exitCode =
+        demo("--orders", orders.toString(), "--data", directory.resolve("data").toString());
 
     assertThat(out.toString().lines().toList().getLast()).as(out.toString()).isEqualTo("demo: ok");
     assertThat(exitCode).isZero();
     assertThat(err.toString()).isEmpty();
-    assertThat(out.toString()).contains("is killed after", "its workflows resumed on other nodes", "none lost");
+    assertThat(out.toString())
+        .contains("is killed after", "its workflows resumed on other nodes", "none lost");
   }
 
   @Test
   void anOrderThatEndsOtherwiseThanExpectedIsAFailure() throws IOException {
     Path orders =
-        orders("{\"id\":\"odd\",\"customer\":\"c\",\"item\":\"x\",\"amountCents\":1,\"expected\":\"cancelled\"}");
+        orders(
+            "{\"id\":\"odd\",\"customer\":\"c\",\"item\":\"x\",\"amountCents\":1,\"expected\":\"cancelled\"}");
 
-    int exitCode = demo("--orders", orders.toString(), "--data", directory.resolve("data").toString());
+    int exitCode =
+        demo("--orders", orders.toString(), "--data", directory.resolve("data").toString());
 
     assertThat(exitCode).isEqualTo(1);
     List<String> lines = out.toString().lines().toList();
@@ -56,10 +62,19 @@ class DemoCommandTest {
       // The second node's port, so that the first one has to be stopped again.
       int basePort = taken.getLocalPort() - 1;
 
-      int exitCode = demo("--base-port", String.valueOf(basePort), "--data", directory.resolve("data").toString());
+      int exitCode =
+          demo(
+              "--base-port",
+              String.valueOf(basePort),
+              "--data",
+              directory.resolve("data").toString());
 
       assertThat(exitCode).isEqualTo(2);
-      assertThat(err.toString().lines()).singleElement().asString().startsWith("raftoral: node n").contains("in use");
+      assertThat(err.toString().lines())
+          .singleElement()
+          .asString()
+          .startsWith("raftoral: node n")
+          .contains("in use");
     }
   }
 
@@ -80,6 +95,7 @@ class DemoCommandTest {
     String[] args = new String[options.length + 1];
     args[0] = "demo";
     System.arraycopy(options, 0, args, 1, options.length);
-    return new RaftoralCli(Screen.plain(new PrintWriter(out), new PrintWriter(err)), Map.of()).run(args);
+    return new RaftoralCli(Screen.plain(new PrintWriter(out), new PrintWriter(err)), Map.of())
+        .run(args);
   }
 }

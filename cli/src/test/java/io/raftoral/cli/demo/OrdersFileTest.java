@@ -18,13 +18,15 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class OrdersFileTest {
-  private static final String GOOD = "{\"id\": \"A\", \"customer\": \"B\", \"item\": \"C\", \"amountCents\": 1}";
+  private static final String GOOD =
+      "{\"id\": \"A\", \"customer\": \"B\", \"item\": \"C\", \"amountCents\": 1}";
 
   @TempDir private Path directory;
 
   @Test
   void whatMayBeLeftOutHasADefault() throws Exception {
-    assertThat(read("[" + GOOD + "]")).containsExactly(new Order("A", "B", "C", 1, 1, 0, false, 0, null));
+    assertThat(read("[" + GOOD + "]"))
+        .containsExactly(new Order("A", "B", "C", 1, 1, 0, false, 0, null));
   }
 
   @Test
@@ -36,13 +38,24 @@ class OrdersFileTest {
                   "quantity": 3, "item": "Teapot \\u2615", "customer": "Žofie 🦊", "id": "山-1"}]
                 """))
         .containsExactly(
-            new Order("山-1", "Žofie 🦊", "Teapot ☕", 3, 30_000_000_000L, 2, true, 7, OrderStatus.CANCELLED));
+            new Order(
+                "山-1",
+                "Žofie 🦊",
+                "Teapot ☕",
+                3,
+                30_000_000_000L,
+                2,
+                true,
+                7,
+                OrderStatus.CANCELLED));
   }
 
   @Test
   void theOrderOfTheFileIsKept() throws Exception {
     String many =
-        IntStream.range(0, 5000).mapToObj(i -> GOOD.replace("\"A\"", "\"A" + i + "\"")).collect(Collectors.joining(","));
+        IntStream.range(0, 5000)
+            .mapToObj(i -> GOOD.replace("\"A\"", "\"A" + i + "\""))
+            .collect(Collectors.joining(","));
 
     List<Order> orders = read("[" + many + "]");
 
@@ -82,7 +95,8 @@ class OrdersFileTest {
           an end too early          | [{"id": "A",                        | not valid JSON
           a string without end      | [{"id": "A                          | not valid JSON
           """)
-  void whatIsWrongIsSaidInOneLineWithItsPosition(String name, String template, String complaint) throws IOException {
+  void whatIsWrongIsSaidInOneLineWithItsPosition(String name, String template, String complaint)
+      throws IOException {
     Path file = file(template.isEmpty() ? "" : expand(template));
 
     assertThatThrownBy(() -> OrdersFile.read(file))
@@ -97,25 +111,32 @@ class OrdersFileTest {
     Path file = directory.resolve("orders.json");
     Files.write(file, "[{\"id\": \"\u00e9\"}]".getBytes(StandardCharsets.ISO_8859_1));
 
-    assertThatThrownBy(() -> OrdersFile.read(file)).hasMessageContaining(":1:").hasMessageContaining("no UTF-8 text");
+    assertThatThrownBy(() -> OrdersFile.read(file))
+        .hasMessageContaining(":1:")
+        .hasMessageContaining("no UTF-8 text");
   }
 
   @Test
   void aMissingFileAndADirectoryAreRefused() {
     assertThatThrownBy(() -> OrdersFile.read(directory.resolve("absent.json")))
         .hasMessage(directory.resolve("absent.json") + ": no such file");
-    assertThatThrownBy(() -> OrdersFile.read(directory)).hasMessageEndingWith("is a directory, not a file of orders");
+    assertThatThrownBy(() -> OrdersFile.read(directory))
+        .hasMessageEndingWith("is a directory, not a file of orders");
   }
 
   @Test
   void theFileOfTheRepositoryTellsAllStories() throws Exception {
-    List<Order> orders = OrdersFile.read(Path.of(System.getProperty("raftoral.root"), "examples", "orders.json"));
+    List<Order> orders =
+        OrdersFile.read(Path.of(System.getProperty("raftoral.root"), "examples", "orders.json"));
 
     assertThat(orders).hasSizeGreaterThanOrEqualTo(30);
-    assertThat(orders).filteredOn(order -> order.declines() == 2 && !order.refused()).hasSizeGreaterThanOrEqualTo(3);
+    assertThat(orders)
+        .filteredOn(order -> order.declines() == 2 && !order.refused())
+        .hasSizeGreaterThanOrEqualTo(3);
     assertThat(orders).filteredOn(Order::refused).hasSizeGreaterThanOrEqualTo(3);
     assertThat(orders).filteredOn(order -> order.waitMs() > 0).hasSizeGreaterThanOrEqualTo(3);
-    assertThat(orders).anyMatch(order -> !StandardCharsets.US_ASCII.newEncoder().canEncode(order.customer()));
+    assertThat(orders)
+        .anyMatch(order -> !StandardCharsets.US_ASCII.newEncoder().canEncode(order.customer()));
   }
 
   private List<Order> read(String json) throws Exception {

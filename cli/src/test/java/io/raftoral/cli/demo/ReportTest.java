@@ -54,7 +54,9 @@ class ReportTest {
   void ofThousandsOfOrdersSomeAreListed() {
     thousand();
 
-    assertThat(report(100, false)).contains("… and 942 more orders, all as expected (--all lists them)").hasSizeLessThan(100);
+    assertThat(report(100, false))
+        .contains("… and 942 more orders, all as expected (--all lists them)")
+        .hasSizeLessThan(100);
     assertThat(report(100, true)).hasSizeGreaterThan(1000);
   }
 
@@ -69,7 +71,9 @@ class ReportTest {
   @Test
   void theTablesFitTheScreen() {
     for (int width : List.of(80, 120)) {
-      assertThat(report(width, false)).filteredOn(line -> !line.startsWith("  -")).allMatch(line -> line.length() <= width);
+      assertThat(report(width, false))
+          .filteredOn(line -> !line.startsWith("  -"))
+          .allMatch(line -> line.length() <= width);
     }
   }
 
@@ -77,7 +81,8 @@ class ReportTest {
     for (int i = 0; i < 1000; i++) {
       String id = "C" + i;
       story.orders.add(new Order(id, "C", "Pen", 1, 1, 0, false, 0, null));
-      story.ends.put(id, new OrderEnd.Receipt(new OrderReceipt(id, OrderStatus.SHIPPED, "P", "T", "")));
+      story.ends.put(
+          id, new OrderEnd.Receipt(new OrderReceipt(id, OrderStatus.SHIPPED, "P", "T", "")));
       story.call(id, "reserve-stock", id + "/1", "n2", 3, 700);
       story.call(id, "charge-payment", id + "/2", "n2", 3, 700);
       story.call(id, "ship-parcel", id + "/3", "n2", 3, 700);
@@ -88,7 +93,8 @@ class ReportTest {
     StringWriter out = new StringWriter();
     PrintWriter writer = new PrintWriter(out);
     Evidence evidence = story.evidence();
-    new Report(new Screen(writer, writer, false, false, width), evidence, Verdict.of(evidence)).print(all);
+    new Report(new Screen(writer, writer, false, false, width), evidence, Verdict.of(evidence))
+        .print(all);
     return out.toString().lines().toList();
   }
 }

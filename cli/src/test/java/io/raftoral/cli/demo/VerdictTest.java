@@ -21,7 +21,8 @@ class VerdictTest {
 
   @Test
   void aWrongOutcomeIsFound() {
-    story.ends.put("A", new OrderEnd.Receipt(new OrderReceipt("A", OrderStatus.CANCELLED, null, null, "")));
+    story.ends.put(
+        "A", new OrderEnd.Receipt(new OrderReceipt("A", OrderStatus.CANCELLED, null, null, "")));
 
     assertThat(problemsOfFirstOrder()).isEqualTo("ended as cancelled, not as shipped");
   }
@@ -59,7 +60,8 @@ class VerdictTest {
     story.call("A", "ship-parcel", "A/5", "n1", 2, 630);
 
     assertThat(Verdict.of(story.evidence()).stray())
-        .containsExactly("ship-parcel of demo/A ran on n1 with token 2, when n2 had taken over with token 3");
+        .containsExactly(
+            "ship-parcel of demo/A ran on n1 with token 2, when n2 had taken over with token 3");
   }
 
   @Test
@@ -67,7 +69,8 @@ class VerdictTest {
     story.call("A", "ship-parcel", "A/5", "n3", 3, 640);
 
     assertThat(Verdict.of(story.evidence()).stray())
-        .containsExactly("ship-parcel of demo/A ran on n3 with token 3, when n2 had taken over with token 3");
+        .containsExactly(
+            "ship-parcel of demo/A ran on n3 with token 3, when n2 had taken over with token 3");
   }
 
   @Test
@@ -104,7 +107,8 @@ class VerdictTest {
   void aNodeThatDoesNotAnswerIsFound() {
     story.statuses.set(0, Story.unreachable("n1"));
 
-    assertThat(Verdict.of(story.evidence()).problems()).containsExactly("at the end, n1 did not respond");
+    assertThat(Verdict.of(story.evidence()).problems())
+        .containsExactly("at the end, n1 did not respond");
   }
 
   @Test
@@ -114,7 +118,8 @@ class VerdictTest {
 
     assertThat(Verdict.of(story.evidence()).problems())
         .containsExactly(
-            "none of n1's workflows resumed after it was killed", "n1 did not catch up after its restart");
+            "none of n1's workflows resumed after it was killed",
+            "n1 did not catch up after its restart");
   }
 
   @Test

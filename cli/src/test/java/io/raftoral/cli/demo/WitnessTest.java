@@ -33,7 +33,9 @@ class WitnessTest {
     Witness.Killing killing = witness.killed("n1", 2);
     n1.leave();
     n2.checkpointApplied("n2", "demo/A", 2, 2);
-    assertThat(witness.failoverNanos()).as("a checkpoint from before, or of another owner").isEmpty();
+    assertThat(witness.failoverNanos())
+        .as("a checkpoint from before, or of another owner")
+        .isEmpty();
 
     n2.activated("n2", 3);
     n2.checkpointApplied("n2", "demo/A", 3, 3);
@@ -69,7 +71,8 @@ class WitnessTest {
     n2.checkpointApplied("n2", "demo/A", 1, 3);
 
     assertThat(witness.problems())
-        .containsExactly("position 1 of demo/A was committed in term 2, and again in term 3 (seen on n2)");
+        .containsExactly(
+            "position 1 of demo/A was committed in term 2, and again in term 3 (seen on n2)");
   }
 
   @Test

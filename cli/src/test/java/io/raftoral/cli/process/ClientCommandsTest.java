@@ -47,9 +47,11 @@ class ClientCommandsTest {
 
   @Test
   void anOrderIsFulfilledAndItsStoryCanBeRead() {
-    String order = "{\"id\": \"17\", \"customer\": \"Žofie\", \"item\": \"Tee\", \"amountCents\": 5, \"declines\": 2}";
+    String order =
+        "{\"id\": \"17\", \"customer\": \"Žofie\", \"item\": \"Tee\", \"amountCents\": 5, \"declines\": 2}";
 
-    assertThat(run("workflow", "start", "order-fulfilment", "bestellung/17", "--input", order).out())
+    assertThat(
+            run("workflow", "start", "order-fulfilment", "bestellung/17", "--input", order).out())
         .isEqualTo("bestellung/17 is started\n");
     JsonNode result = run("workflow", "result", "bestellung/17", "--json").json();
     assertThat(result.path("status").stringValue()).isEqualTo("COMPLETED");
@@ -57,9 +59,11 @@ class ClientCommandsTest {
 
     assertThat(run("workflow", "describe", "bestellung/17").out())
         .contains("order-fulfilment, version 1", "completed", "Žofie", "checkpoints  13\n")
-        .as("in full, however long the line").contains("\"status\":\"shipped\"}")
+        .as("in full, however long the line")
+        .contains("\"status\":\"shipped\"}")
         .doesNotContain("charge-payment");
-    assertThat(run("workflow", "history", "bestellung/17").out()).contains("charge-payment", "PaymentDeclinedException");
+    assertThat(run("workflow", "history", "bestellung/17").out())
+        .contains("charge-payment", "PaymentDeclinedException");
     assertThat(ledger.calls())
         .filteredOn(call -> call.step().equals("charge-payment"))
         .extracting(call -> call.attempt())
@@ -68,37 +72,70 @@ class ClientCommandsTest {
 
   @Test
   void theRetryLoopOfTheOriginalProgramRuns() {
-    run("workflow", "start", "retry-loop", "retry-1", "--input",
+    run(
+        "workflow",
+        "start",
+        "retry-loop",
+        "retry-1",
+        "--input",
         "{\"url\": \"http://api\", \"failures\": 3, \"maxRetries\": 5, \"backoffMs\": 10}");
 
     JsonNode result = run("workflow", "result", "retry-1", "--json").json().path("result");
     assertThat(result.path("retryCount").intValue()).isEqualTo(3);
-    assertThat(result.path("result").stringValue()).isEqualTo("answer of http://api after 3 failures");
+    assertThat(result.path("result").stringValue())
+        .isEqualTo("answer of http://api after 3 failures");
     JsonNode run = run("workflow", "describe", "retry-1", "--json").json();
     assertThat(run.path("variables").path("retry_count").intValue()).isEqualTo(3);
   }
 
   @Test
   void aStartIsIdempotent() {
-    String[] start = {"workflow", "start", "sleeper", "sleeper-1", "--input", "{\"millis\": 1}", "--json"};
+    String[] start = {
+      "workflow", "start", "sleeper", "sleeper-1", "--input", "{\"millis\": 1}", "--json"
+    };
 
-    assertThat(run(start).out()).isEqualTo("{\"workflow\":\"sleeper-1\",\"type\":\"sleeper\",\"started\":true}\n");
-    assertThat(run(start).out()).isEqualTo("{\"workflow\":\"sleeper-1\",\"type\":\"sleeper\",\"started\":true}\n");
-    assertRefused("ID_IN_USE", "workflow", "start", "sleeper", "sleeper-1", "--input", "{\"millis\": 2}");
+    assertThat(run(start).out())
+        .isEqualTo("{\"workflow\":\"sleeper-1\",\"type\":\"sleeper\",\"started\":true}\n");
+    assertThat(run(start).out())
+        .isEqualTo("{\"workflow\":\"sleeper-1\",\"type\":\"sleeper\",\"started\":true}\n");
+    assertRefused(
+        "ID_IN_USE", "workflow", "start", "sleeper", "sleeper-1", "--input", "{\"millis\": 2}");
   }
 
   @Test
   void listsAreFilteredAndPaged() {
     for (int i = 0; i < 5; i++) {
-      run("workflow", "start", "counter", "listed-" + i, "--input", "{\"steps\": 1, \"pauseMs\": 0}");
+      run(
+          "workflow",
+          "start",
+          "counter",
+          "listed-" + i,
+          "--input",
+          "{\"steps\": 1, \"pauseMs\": 0}");
       run("workflow", "result", "listed-" + i);
     }
 
     JsonNode page =
-        run("workflow", "list", "--type", "counter", "--status", "COMPLETED", "--limit", "3", "--json").json();
+        run(
+                "workflow",
+                "list",
+                "--type",
+                "counter",
+                "--status",
+                "COMPLETED",
+                "--limit",
+                "3",
+                "--json")
+            .json();
     assertThat(page.path("runs").size()).isEqualTo(3);
     JsonNode rest =
-        run("workflow", "list", "--type", "counter", "--json", "--page-token",
+        run(
+                "workflow",
+                "list",
+                "--type",
+                "counter",
+                "--json",
+                "--page-token",
                 page.path("nextPageToken").stringValue())
             .json();
     // Other tests run counters too.
@@ -106,9 +143,12 @@ class ClientCommandsTest {
     for (JsonNode each : List.of(page, rest)) {
       each.path("runs").forEach(run -> ids.add(run.path("workflow").stringValue()));
     }
-    assertThat(ids).doesNotHaveDuplicates().contains("listed-0", "listed-1", "listed-2", "listed-3", "listed-4");
+    assertThat(ids)
+        .doesNotHaveDuplicates()
+        .contains("listed-0", "listed-1", "listed-2", "listed-3", "listed-4");
     assertThat(rest.path("nextPageToken").stringValue()).isEmpty();
-    assertThat(run("workflow", "list", "--type", "counter").out()).contains("listed-4", "completed");
+    assertThat(run("workflow", "list", "--type", "counter").out())
+        .contains("listed-4", "completed");
   }
 
   @Test
@@ -121,43 +161,88 @@ class ClientCommandsTest {
         .last()
         .asString()
         .contains("completed");
-    List<String> lines = run("workflow", "history", "told", "--json", "--limit", "2").out().lines().toList();
-    assertThat(lines).hasSize(2).first().asString().contains("\"position\":1,").startsWith("{").endsWith("}");
+    List<String> lines =
+        run("workflow", "history", "told", "--json", "--limit", "2").out().lines().toList();
+    assertThat(lines)
+        .hasSize(2)
+        .first()
+        .asString()
+        .contains("\"position\":1,")
+        .startsWith("{")
+        .endsWith("}");
   }
 
   @Test
   void aPersonApprovesWhatWasChangedBefore() throws Exception {
-    run("workflow", "start", "purchase", "laptop", "--input", "{\"item\": \"laptop\", \"amountCents\": 9, \"days\": 3}");
+    run(
+        "workflow",
+        "start",
+        "purchase",
+        "laptop",
+        "--input",
+        "{\"item\": \"laptop\", \"amountCents\": 9, \"days\": 3}");
 
-    assertThat(run("workflow", "update", "laptop", "change-amount", "--value", "7").out()).isEqualTo("7\n");
+    assertThat(run("workflow", "update", "laptop", "change-amount", "--value", "7").out())
+        .isEqualTo("7\n");
     assertThat(run("workflow", "describe", "laptop").out()).contains("  4, latest: answer = 7\n");
-    Result refused = cluster.client().run("workflow", "update", "laptop", "change-amount", "--value", "-7", "--json");
+    Result refused =
+        cluster
+            .client()
+            .run("workflow", "update", "laptop", "change-amount", "--value", "-7", "--json");
     assertThat(refused.exitCode()).isEqualTo(1);
-    assertThat(refused.json().path("message").stringValue()).contains("an amount has to be positive");
+    assertThat(refused.json().path("message").stringValue())
+        .contains("an amount has to be positive");
     assertThat(run("workflow", "query", "laptop", "amountCents").out()).isEqualTo("7\n");
-    assertThat(run("workflow", "query", "laptop", "amountCents", "--json").json().path("answer").intValue()).isEqualTo(7);
+    assertThat(
+            run("workflow", "query", "laptop", "amountCents", "--json")
+                .json()
+                .path("answer")
+                .intValue())
+        .isEqualTo(7);
 
-    Path decision = Files.writeString(directory.resolve("decision.json"), "{\"approved\": true, \"by\": \"Mia\"}");
-    String[] signal = {"workflow", "signal", "laptop", "decision", "--value", "@" + decision, "--request-id", "1"};
+    Path decision =
+        Files.writeString(
+            directory.resolve("decision.json"), "{\"approved\": true, \"by\": \"Mia\"}");
+    String[] signal = {
+      "workflow", "signal", "laptop", "decision", "--value", "@" + decision, "--request-id", "1"
+    };
     assertThat(run(signal).out()).isEqualTo("laptop was sent signal decision\n");
-    assertThat(run("workflow", "result", "laptop").json().path("by").stringValue()).isEqualTo("Mia");
-    assertThat(run(signal).out()).as("repeated when the run is over").isEqualTo("laptop was sent signal decision\n");
+    assertThat(run("workflow", "result", "laptop").json().path("by").stringValue())
+        .isEqualTo("Mia");
+    assertThat(run(signal).out())
+        .as("repeated when the run is over")
+        .isEqualTo("laptop was sent signal decision\n");
     assertRefused("RUN_ENDED", "workflow", "signal", "laptop", "decision");
     assertRefused("UNKNOWN_WORKFLOW", "workflow", "signal", "nobody", "decision");
-    assertThat(cluster.client().run("workflow", "signal", "laptop", "decision", "--value", "{").exitCode()).isEqualTo(2);
-    assertThat(cluster.client().run("workflow", "signal", "laptop", "x", "--value", "@/no/file").err())
+    assertThat(
+            cluster
+                .client()
+                .run("workflow", "signal", "laptop", "decision", "--value", "{")
+                .exitCode())
+        .isEqualTo(2);
+    assertThat(
+            cluster.client().run("workflow", "signal", "laptop", "x", "--value", "@/no/file").err())
         .contains("--value: cannot read @/no/file");
   }
 
   @Test
   void runsAreAskedToEndAndEnded() {
     for (String id : List.of("cancelled", "terminated")) {
-      run("workflow", "start", "sleeper", id, "--input", "{\"millis\": 3600000}", "--run-timeout", "2h");
+      run(
+          "workflow",
+          "start",
+          "sleeper",
+          id,
+          "--input",
+          "{\"millis\": 3600000}",
+          "--run-timeout",
+          "2h");
     }
 
     assertThat(run("workflow", "cancel", "cancelled", "--reason", "no need").out())
         .isEqualTo("cancelled has a cancellation request\n");
-    assertThat(run("workflow", "terminate", "terminated").out()).isEqualTo("terminated is terminated\n");
+    assertThat(run("workflow", "terminate", "terminated").out())
+        .isEqualTo("terminated is terminated\n");
     for (String id : List.of("cancelled", "terminated")) {
       assertThat(cluster.client().run("workflow", "result", id).exitCode()).isEqualTo(1);
       assertThat(run("workflow", "describe", id).out()).contains(id);
@@ -167,22 +252,33 @@ class ClientCommandsTest {
 
   @Test
   void whatARunDoesNowIsShownAndThatItIsNotStuck() {
-    run("workflow", "start", "purchase", "desk", "--input", "{\"item\": \"desk\", \"amountCents\": 9, \"days\": 3}");
+    run(
+        "workflow",
+        "start",
+        "purchase",
+        "desk",
+        "--input",
+        "{\"item\": \"desk\", \"amountCents\": 9, \"days\": 3}");
 
     String[] describe = {"workflow", "describe", "desk", "--json", "--stack"};
     // It has a few steps to do before it waits.
-    await().until(() -> run(describe).json().path("activity").path("kind").asString().equals("signal"));
+    await()
+        .until(
+            () -> run(describe).json().path("activity").path("kind").asString().equals("signal"));
     JsonNode activity = run(describe).json().path("activities").path(0);
     assertThat(activity.path("name").stringValue()).isEqualTo("decision");
     assertThat(activity.path("until").stringValue()).endsWith("Z");
     assertThat(run(describe).json().path("threads")).isEmpty();
     assertThat(run("workflow", "describe", "desk", "--stack").out())
-        .contains("now          waits for signal decision, since ", "The run has no active threads");
+        .contains(
+            "now          waits for signal decision, since ", "The run has no active threads");
     assertThat(run("workflow", "list", "--id", "desk").out()).contains("waits for signal decision");
-    assertThat(run("workflow", "list", "--id", "desk", "--stuck", "0s").out()).isEqualTo("no runs\n");
+    assertThat(run("workflow", "list", "--id", "desk", "--stuck", "0s").out())
+        .isEqualTo("no runs\n");
     assertThat(run("workflow", "list", "--diverged").out()).isEqualTo("no runs\n");
     assertThat(run("workflow", "list", "--changed", "desks").out()).isEqualTo("no runs\n");
-    assertThat(cluster.client().run("workflow", "list", "--unchanged", "desks").err()).contains("no workflow code has reached changed(\"desks\")");
+    assertThat(cluster.client().run("workflow", "list", "--unchanged", "desks").err())
+        .contains("no workflow code has reached changed(\"desks\")");
   }
 
   @Test
@@ -197,13 +293,16 @@ class ClientCommandsTest {
     String first = runs.path(0).path("run").asString();
     String second = runs.path(1).path("run").asString();
     assertThat(runs.path(0).path("successor").asString()).isEqualTo(second);
-    assertThat(run("workflow", "describe", "twice", "--run", first).out()).contains("then run " + second, "--run " + first);
-    assertThat(run("workflow", "describe", "twice").out()).contains(second + ", continues run " + first, "list --id twice");
+    assertThat(run("workflow", "describe", "twice", "--run", first).out())
+        .contains("then run " + second, "--run " + first);
+    assertThat(run("workflow", "describe", "twice").out())
+        .contains(second + ", continues run " + first, "list --id twice");
     assertThat(run("workflow", "history", "twice", "--run", first).out()).contains("completed");
     assertRefused("UNKNOWN_WORKFLOW", "workflow", "describe", "twice", "--run", "999999");
     assertRefused("UNKNOWN_WORKFLOW", "workflow", "history", "twice", "--run", "999999");
     assertRefused("RUN_ENDED", "workflow", "restart", "twice", "--run", first);
-    assertThat(run("workflow", "restart", "twice", "--position", "0", "--run", second).out()).isEqualTo("twice is restarted from the beginning\n");
+    assertThat(run("workflow", "restart", "twice", "--position", "0", "--run", second).out())
+        .isEqualTo("twice is restarted from the beginning\n");
   }
 
   @Test
@@ -213,24 +312,35 @@ class ClientCommandsTest {
     JsonNode replicas = run("workflow", "replicas", "followed", "--json").json().path("replicas");
     assertThat(replicas.valueStream().map(replica -> replica.path("node").stringValue()))
         .containsExactlyElementsOf(NodeProcesses.NAMES);
-    assertThat(run("workflow", "replicas", "followed").out()).contains("n1", "n2", "n3", "active", "shadow");
+    assertThat(run("workflow", "replicas", "followed").out())
+        .contains("n1", "n2", "n3", "active", "shadow");
     assertThat(run("workflow", "retry", "followed").out()).contains("active");
     assertRefused("UNKNOWN_WORKFLOW", "workflow", "replicas", "nobody");
   }
 
   @Test
   void runsAreFoundByTimeAndVariable() {
-    run("workflow", "start", "retry-loop", "found", "--input",
+    run(
+        "workflow",
+        "start",
+        "retry-loop",
+        "found",
+        "--input",
         "{\"url\": \"http://api\", \"failures\": 2, \"maxRetries\": 5, \"backoffMs\": 1}");
     run("workflow", "result", "found");
 
-    assertThat(run("workflow", "list", "--where", "retry_count=2.0", "--since", "10m").out()).contains("found");
-    assertThat(run("workflow", "list", "--where", "retry_count>1", "--where", "retry_count<=2").out()).contains("found");
+    assertThat(run("workflow", "list", "--where", "retry_count=2.0", "--since", "10m").out())
+        .contains("found");
+    assertThat(
+            run("workflow", "list", "--where", "retry_count>1", "--where", "retry_count<=2").out())
+        .contains("found");
     assertThat(run("workflow", "list", "--where", "retry_count!=2").out()).doesNotContain("found");
     assertThat(run("workflow", "list", "--where", "retry_count=77").out()).isEqualTo("no runs\n");
     assertThat(cluster.client().run("workflow", "list", "--where", "retry_count").err())
-        .contains("--where takes VARIABLE=JSON, or one of != < <= > >= in place of =, but is \"retry_count\"");
-    assertThat(run("workflow", "list", "--until", "2020-01-01T00:00:00Z").out()).isEqualTo("no runs\n");
+        .contains(
+            "--where takes VARIABLE=JSON, or one of != < <= > >= in place of =, but is \"retry_count\"");
+    assertThat(run("workflow", "list", "--until", "2020-01-01T00:00:00Z").out())
+        .isEqualTo("no runs\n");
     assertThat(cluster.client().run("workflow", "list", "--since", "soon").exitCode()).isEqualTo(2);
   }
 
@@ -247,9 +357,11 @@ class ClientCommandsTest {
       assertThat(node.path("commitIndex").longValue()).isPositive();
       assertThat(node.path("appliedIndex").longValue()).isPositive();
       assertThat(node.path("stateDigest").stringValue()).matches("[0-9a-f]{64}");
-      assertThat(node.path("labels").valueStream().map(JsonNode::stringValue)).containsExactly("eu", "gpu", "ssd");
+      assertThat(node.path("labels").valueStream().map(JsonNode::stringValue))
+          .containsExactly("eu", "gpu", "ssd");
     }
-    assertThat(run("cluster", "status").out()).contains("n1", "n2", "n3", "leader", "follower", "Labels of n2: eu, gpu, ssd\n");
+    assertThat(run("cluster", "status").out())
+        .contains("n1", "n2", "n3", "leader", "follower", "Labels of n2: eu, gpu, ssd\n");
   }
 
   @Test
@@ -283,12 +395,15 @@ class ClientCommandsTest {
   @Test
   void aPortInUseAndAForeignOrLockedDirectoryAreOneLineEach() throws Exception {
     Path other = Files.createDirectory(directory.resolve("other"));
-    try (NodeProcess port = NodeProcess.start("n1", other, cluster.nodes().address("n1"), cluster.nodes().peers(), 256);
+    try (NodeProcess port =
+            NodeProcess.start(
+                "n1", other, cluster.nodes().address("n1"), cluster.nodes().peers(), 256);
         NodeProcess locked =
             NodeProcess.start("n1", directory, "127.0.0.1:0", cluster.nodes().peers(), 256)) {
       for (NodeProcess process : List.of(port, locked)) {
         assertThat(process.awaitExit()).isEqualTo(2);
-        assertThat(process.output().lines().filter(line -> line.startsWith("raftoral: "))).hasSize(1);
+        assertThat(process.output().lines().filter(line -> line.startsWith("raftoral: ")))
+            .hasSize(1);
         assertThat(process.output()).doesNotContain("\tat ", "Exception");
       }
     }

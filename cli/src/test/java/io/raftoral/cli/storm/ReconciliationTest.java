@@ -18,7 +18,8 @@ class ReconciliationTest {
   private final List<ServiceCall> ledger =
       new ArrayList<>(List.of(call("step-1", "1"), call("step-2", "2"), call("once", "3")));
   private final List<HistoryEntry> journal =
-      new ArrayList<>(List.of(entry(1, "step-1"), entry(2, "step-2"), entry(3, "once"), entry(4, "")));
+      new ArrayList<>(
+          List.of(entry(1, "step-1"), entry(2, "step-2"), entry(3, "once"), entry(4, "")));
 
   private static ServiceCall call(String step, String key) {
     return new ServiceCall("w", step, 1, key, 1, "n1");
@@ -38,7 +39,8 @@ class ReconciliationTest {
   }
 
   private Reconciliation result(Errand.Answer answer) {
-    return Reconciliation.of(REQUEST, List.of(new ClientReport("w", answer, null, journal)), ledger);
+    return Reconciliation.of(
+        REQUEST, List.of(new ClientReport("w", answer, null, journal)), ledger);
   }
 
   private void assertFault(Errand.Answer answer, String text) {
@@ -54,14 +56,23 @@ class ReconciliationTest {
 
   @Test
   void aWorkflowMayGoToAnotherNodeAndComeBackWithHigherTokens() {
-    arrive(call("step-1", "n1", 1), call("step-1", "n2", 2), call("step-2", "n2", 3), call("once", "n1", 4));
+    arrive(
+        call("step-1", "n1", 1),
+        call("step-1", "n2", 2),
+        call("step-2", "n2", 3),
+        call("once", "n1", 4));
 
     assertThat(result(ANSWER)).isEqualTo(new Reconciliation(1, 4, 4, 1, 0, 1, 0, List.of(), 0));
   }
 
   @Test
   void callsOfFormerOwnersThatArriveLateAreCountedAndAreNoFault() {
-    arrive(call("step-1", "n3", 3), call("step-2", "n3", 3), call("step-1", "n1", 1), call("step-1", "n2", 2), call("once", "n3", 3));
+    arrive(
+        call("step-1", "n3", 3),
+        call("step-2", "n3", 3),
+        call("step-1", "n1", 1),
+        call("step-1", "n2", 2),
+        call("once", "n3", 3));
 
     assertThat(result(ANSWER)).isEqualTo(new Reconciliation(1, 4, 5, 2, 0, 1, 2, List.of(), 0));
   }
@@ -74,7 +85,12 @@ class ReconciliationTest {
 
   @Test
   void aFormerOwnerThatGoesOnToTheNextStepIsFound() {
-    arrive(call("step-1", "n1", 1), call("step-1", "n2", 2), call("step-2", "n2", 2), call("step-2", "n1", 1), call("once", "n2", 2));
+    arrive(
+        call("step-1", "n1", 1),
+        call("step-1", "n2", 2),
+        call("step-2", "n2", 2),
+        call("step-2", "n1", 1),
+        call("once", "n2", 2));
     assertFault(ANSWER, "token fell from step-1 (on n2, token 2) to step-2 (on n1, token 1)");
   }
 
@@ -92,12 +108,19 @@ class ReconciliationTest {
 
   @Test
   void tokensOfDifferentWorkflowsAreNotCompared() {
-    List<ServiceCall> others = ledger.stream().map(call -> new ServiceCall("v", call.step(), 1, call.step(), 1, "n2")).toList();
+    List<ServiceCall> others =
+        ledger.stream()
+            .map(call -> new ServiceCall("v", call.step(), 1, call.step(), 1, "n2"))
+            .toList();
     arrive(call("step-1", "n1", 1), call("step-2", "n1", 5), call("once", "n1", 5));
     ledger.addAll(others);
-    List<ClientReport> reports = List.of(new ClientReport("w", ANSWER, null, journal), new ClientReport("v", ANSWER, null, journal));
+    List<ClientReport> reports =
+        List.of(
+            new ClientReport("w", ANSWER, null, journal),
+            new ClientReport("v", ANSWER, null, journal));
 
-    assertThat(Reconciliation.of(REQUEST, reports, ledger)).isEqualTo(new Reconciliation(2, 8, 6, 0, 0, 0, 0, List.of(), 0));
+    assertThat(Reconciliation.of(REQUEST, reports, ledger))
+        .isEqualTo(new Reconciliation(2, 8, 6, 0, 0, 0, 0, List.of(), 0));
   }
 
   @Test
@@ -121,8 +144,11 @@ class ReconciliationTest {
   @Test
   void anEffectThatIsKnownAndNeverHappenedIsFound() {
     ledger.removeLast();
-    assertFault(ANSWER, "at-most-once side effect was reported as completed, but is not in the ledger");
-    assertThat(result(new Errand.Answer(2, false, List.of(1, 2))).faults()).as("nobody claimed that it did").isEmpty();
+    assertFault(
+        ANSWER, "at-most-once side effect was reported as completed, but is not in the ledger");
+    assertThat(result(new Errand.Answer(2, false, List.of(1, 2))).faults())
+        .as("nobody claimed that it did")
+        .isEmpty();
   }
 
   @Test
@@ -142,7 +168,8 @@ class ReconciliationTest {
 
   @Test
   void aWorkflowThatWasAcceptedAndDidNotCompleteIsFound() {
-    Reconciliation result = Reconciliation.of(REQUEST, List.of(new ClientReport("w", null, "lost", journal)), ledger);
+    Reconciliation result =
+        Reconciliation.of(REQUEST, List.of(new ClientReport("w", null, "lost", journal)), ledger);
     assertThat(result.faults()).containsExactly("w: was accepted, and did not complete: lost");
   }
 

@@ -20,17 +20,37 @@ class SaleCommandTest {
 
   private int run(String... args) {
     Screen screen = Screen.plain(new PrintWriter(out), new PrintWriter(err));
-    return new RaftoralCli(screen, Map.of()).run(Stream.concat(Stream.of("sale"), Stream.of(args)).toArray(String[]::new));
+    return new RaftoralCli(screen, Map.of())
+        .run(Stream.concat(Stream.of("sale"), Stream.of(args)).toArray(String[]::new));
   }
 
   @Test
   @Timeout(600)
   void thePaymentServiceIsNotOverrunWhileNodesAreKilledAndTheLimitIsChanged() {
-    int exitCode = run("--customers", "30", "--orders", "8", "--running", "10", "--lowered", "2", "--every", "3s", "--kept-for", "5s");
+    int exitCode =
+        run(
+            "--customers",
+            "30",
+            "--orders",
+            "8",
+            "--running",
+            "10",
+            "--lowered",
+            "2",
+            "--every",
+            "3s",
+            "--kept-for",
+            "5s");
 
     assertThat(exitCode).as(out + "\n" + err).isZero();
     assertThat(out.toString())
-        .contains("kill -9 n", "payment concurrency is limited to 2", "240  orders accepted in ", "nodes killed", " 0  violations\n", "sale: ok");
+        .contains(
+            "kill -9 n",
+            "payment concurrency is limited to 2",
+            "240  orders accepted in ",
+            "nodes killed",
+            " 0  violations\n",
+            "sale: ok");
   }
 
   @Test

@@ -20,7 +20,8 @@ class StormCommandTest {
 
   private int run(String... args) {
     Screen screen = Screen.plain(new PrintWriter(out), new PrintWriter(err));
-    return new RaftoralCli(screen, Map.of()).run(Stream.concat(Stream.of("storm"), Stream.of(args)).toArray(String[]::new));
+    return new RaftoralCli(screen, Map.of())
+        .run(Stream.concat(Stream.of("storm"), Stream.of(args)).toArray(String[]::new));
   }
 
   @Test
@@ -30,7 +31,12 @@ class StormCommandTest {
 
     assertThat(exitCode).as(out + "\n" + err).isZero();
     assertThat(out.toString())
-        .contains("(leader)", "kill -9 all nodes", "150  workflows accepted", " 0  violations\n", "storm: ok");
+        .contains(
+            "(leader)",
+            "kill -9 all nodes",
+            "150  workflows accepted",
+            " 0  violations\n",
+            "storm: ok");
   }
 
   @Test

@@ -16,8 +16,9 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
 /**
- * {@link CheckoutService} behind HTTP: {@code curl -d 1999 localhost:8080/orders/42} pays 1999 cents for order 42, and
- * answers with the receipt. A client that gets no answer, or a 5xx one, asks again: an order is charged once.
+ * {@link CheckoutService} behind HTTP: {@code curl -d 1999 localhost:8080/orders/42} pays 1999
+ * cents for order 42, and answers with the receipt. A client that gets no answer, or a 5xx one,
+ * asks again: an order is charged once.
  */
 public final class CheckoutServer implements AutoCloseable {
   private static final String ORDERS = "/orders/";
@@ -25,9 +26,12 @@ public final class CheckoutServer implements AutoCloseable {
 
   private final CheckoutService service;
   private final HttpServer http;
-  private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor(); // requests wait for workflows
+  private final ExecutorService threads =
+      Executors.newVirtualThreadPerTaskExecutor(); // requests wait for workflows
 
-  /** Serves {@code service} on a port of this machine, 0 for any free one, and closes it in the end. */
+  /**
+   * Serves {@code service} on a port of this machine, 0 for any free one, and closes it in the end.
+   */
   CheckoutServer(CheckoutService service, int port) throws IOException {
     this.service = service;
     this.http = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), 0);
@@ -36,7 +40,10 @@ public final class CheckoutServer implements AutoCloseable {
     http.start();
   }
 
-  /** Runs until SIGTERM. The arguments: this node's name, where it listens, all nodes, its directory, the HTTP port. */
+  /**
+   * Runs until SIGTERM. The arguments: this node's name, where it listens, all nodes, its
+   * directory, the HTTP port.
+   */
   public static void main(String[] args) throws IOException {
     CheckoutService service = new CheckoutService(args[0], args[1], args[2], Path.of(args[3]));
     CheckoutServer server = new CheckoutServer(service, Integer.parseInt(args[4]));

@@ -19,17 +19,22 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /**
- * A Raft node whose log, state machine and network are in memory. Start at {@link #alone}, and follow a command from
- * {@link #propose} through {@link #work}, the ready/advance loop, to {@link #apply} and the client's answer.
+ * A Raft node whose log, state machine and network are in memory. Start at {@link #alone}, and
+ * follow a command from {@link #propose} through {@link #work}, the ready/advance loop, to {@link
+ * #apply} and the client's answer.
  */
 public final class MemoryNode {
-  /** Waits for the entry at some index; should one of another term be applied there, this client's is lost. */
+  /**
+   * Waits for the entry at some index; should one of another term be applied there, this client's
+   * is lost.
+   */
   private record Client(long term, CompletableFuture<Long> answer) {}
 
   final long id;
   final RawNode raft;
   final MemoryLogStorage log;
-  final List<String> state = new ArrayList<>(); // the state machine: all commands, in the order of the log
+  final List<String> state =
+      new ArrayList<>(); // the state machine: all commands, in the order of the log
   private final Map<Long, Client> clients = new HashMap<>(); // by index
   private final Consumer<Message> network;
   private final Consumer<String> out;
@@ -46,7 +51,8 @@ public final class MemoryNode {
     this.log = new MemoryLogStorage(ConfState.ofVoters(voters));
     // Without forwarding, a follower refuses proposals: nothing would report what became of them.
     RaftConfig config = RaftConfig.defaults(id).withForwardProposals(false);
-    // Election timeouts are random. The seed is the id, so that this program does the same each time.
+    // Election timeouts are random. The seed is the id, so that this program does the same each
+    // time.
     this.raft = new RawNode(config, log, new Random(id));
     this.network = network;
     this.out = out;
@@ -64,7 +70,9 @@ public final class MemoryNode {
     out.accept("the client receives: applied at index " + answer.resultNow());
   }
 
-  /** Appends a command to the leader's log. The answer comes when it is applied, and is its index. */
+  /**
+   * Appends a command to the leader's log. The answer comes when it is applied, and is its index.
+   */
   CompletableFuture<Long> propose(String command) {
     ProposalResult result = raft.propose(List.of(command.getBytes(UTF_8)));
     if (!(result instanceof ProposalResult.Appended appended)) {
@@ -75,7 +83,10 @@ public final class MemoryNode {
     return client.answer;
   }
 
-  /** Does what the core wants done, in this order, until it wants nothing. To be called after every input. */
+  /**
+   * Does what the core wants done, in this order, until it wants nothing. To be called after every
+   * input.
+   */
   void work() {
     while (raft.hasReady()) {
       Ready ready = raft.ready();
@@ -86,7 +97,8 @@ public final class MemoryNode {
       log.write(ready.hardState(), ready.snapshot(), ready.entries());
       // 3. Send votes and acknowledgements: they promise what was just written.
       ready.messagesAfterPersist().forEach(network);
-      // 4. Apply what is committed. A snapshot would replace the state before; there are none, as no log is compacted.
+      // 4. Apply what is committed. A snapshot would replace the state before; there are none, as
+      // no log is compacted.
       ready.committedEntries().forEach(this::apply);
       // 5. Say that all this is done. Only now does the core count the writes towards a majority.
       raft.advance(ready);
@@ -95,7 +107,8 @@ public final class MemoryNode {
 
   private void apply(Entry entry) {
     switch (entry) {
-      case Entry.Normal blank when blank.data().length == 0 -> {} // the entry with which a leader begins its term
+      case Entry.Normal blank
+          when blank.data().length == 0 -> {} // the entry with which a leader begins its term
       case Entry.Normal command -> state.add(new String(command.data(), UTF_8));
       case Entry.Membership change -> log.confState(raft.applyConfChange(change));
     }
@@ -103,7 +116,8 @@ public final class MemoryNode {
     if (client != null && client.term == entry.term()) {
       client.answer.complete(entry.index());
     } else if (client != null) {
-      client.answer.completeExceptionally(new IllegalStateException("lost: a newer leader overwrote the entry"));
+      client.answer.completeExceptionally(
+          new IllegalStateException("lost: a newer leader overwrote the entry"));
     }
   }
 }

@@ -9,7 +9,9 @@ import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
-/** Three {@link MemoryNode}s on one thread: the network is a queue, and time passes when we say so. */
+/**
+ * Three {@link MemoryNode}s on one thread: the network is a queue, and time passes when we say so.
+ */
 public final class ThreeNodes {
   final List<MemoryNode> nodes;
   private final Queue<Message> network = new ArrayDeque<>();
@@ -36,7 +38,8 @@ public final class ThreeNodes {
     do {
       nodes.forEach(node -> node.raft.tick()); // in a service: every 100 ms, say
       deliver();
-      leader = nodes.stream().filter(node -> node.raft.status().role() == RoleName.LEADER).findFirst();
+      leader =
+          nodes.stream().filter(node -> node.raft.status().role() == RoleName.LEADER).findFirst();
     } while (leader.isEmpty());
     return leader.get();
   }

@@ -12,13 +12,15 @@ import org.slf4j.LoggerFactory;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * Posts every call, as JSON, to an external server. Any answer of the 2xx kind means that the call was written down. A
- * server that is unreachable, overloaded or broken is asked again for a while, with the same idempotency key; one that
- * answers otherwise has refused. The key is in the body alone: it may hold characters that a header cannot. The header
- * {@value #CALL_HEADER} is another for every call, and tells a call that is posted again from one that was made twice.
+ * Posts every call, as JSON, to an external server. Any answer of the 2xx kind means that the call
+ * was written down. A server that is unreachable, overloaded or broken is asked again for a while,
+ * with the same idempotency key; one that answers otherwise has refused. The key is in the body
+ * alone: it may hold characters that a header cannot. The header {@value #CALL_HEADER} is another
+ * for every call, and tells a call that is posted again from one that was made twice.
  */
 public final class HttpLedger implements Ledger {
   private static final Logger LOG = LoggerFactory.getLogger(HttpLedger.class);
+
   /** Tells an execution from one that was posted again. */
   static final String CALL_HEADER = "Raftoral-Call";
 
@@ -28,7 +30,10 @@ public final class HttpLedger implements Ledger {
 
   private final URI url;
   private final HttpClient client =
-      HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).connectTimeout(REQUEST_TIMEOUT).build();
+      HttpClient.newBuilder()
+          .version(HttpClient.Version.HTTP_1_1)
+          .connectTimeout(REQUEST_TIMEOUT)
+          .build();
 
   /**
    * A ledger behind an address.
@@ -63,7 +68,8 @@ public final class HttpLedger implements Ledger {
         }
         problem = "answered with status " + status;
         if (status < 500 && status != 429) {
-          throw new LedgerRefusedException(url + " " + problem + " to " + call.step() + " of " + call.workflow());
+          throw new LedgerRefusedException(
+              url + " " + problem + " to " + call.step() + " of " + call.workflow());
         }
       } catch (LedgerRefusedException e) {
         throw e;

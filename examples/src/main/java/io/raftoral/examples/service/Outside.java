@@ -8,8 +8,8 @@ import java.util.Locale;
 import java.util.concurrent.CancellationException;
 
 /**
- * The world outside of the annotated samples: whatever is asked for is written to the ledger, and answered with a number.
- * To be called in side effects only.
+ * The world outside of the annotated samples: whatever is asked for is written to the ledger, and
+ * answered with a number. To be called in side effects only.
  */
 public final class Outside {
   private final Ledger ledger;
@@ -19,7 +19,10 @@ public final class Outside {
     this.ledger = ledger;
   }
 
-  /** Does something, and returns its reference. The same operation gets the same one, however often it is tried. */
+  /**
+   * Does something, and returns its reference. The same operation gets the same one, however often
+   * it is tried.
+   */
   public String ask(String what) {
     EffectContext call = Workflow.effect();
     try {

@@ -5,7 +5,8 @@ import java.math.BigDecimal;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How much calls of models may take. Looked at before each call, so those that are under way may exceed it.
+ * How much calls of models may take. Looked at before each call, so those that are under way may
+ * exceed it.
  *
  * @param calls the most that are answered; 0 for any number
  * @param tokens the most of requests and answers together; 0 for any number
@@ -19,7 +20,12 @@ public record Budget(long calls, long tokens, @Nullable BigDecimal cost) {
   public Budget {
     if (calls < 0 || tokens < 0 || cost != null && cost.signum() <= 0) {
       throw new ConfigurationException(
-          "budget limits must not be negative, and a cost limit must not be zero: calls " + calls + ", tokens " + tokens + ", cost " + cost);
+          "budget limits must not be negative, and a cost limit must not be zero: calls "
+              + calls
+              + ", tokens "
+              + tokens
+              + ", cost "
+              + cost);
     }
   }
 
@@ -31,6 +37,8 @@ public record Budget(long calls, long tokens, @Nullable BigDecimal cost) {
     if (tokens > 0 && spent.tokens() >= tokens) {
       return spent.tokens() + " of " + tokens + " tokens";
     }
-    return cost != null && spent.cost().compareTo(cost) >= 0 ? spent.cost().toPlainString() + " of " + cost.toPlainString() : null;
+    return cost != null && spent.cost().compareTo(cost) >= 0
+        ? spent.cost().toPlainString() + " of " + cost.toPlainString()
+        : null;
   }
 }

@@ -7,8 +7,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What calls of models cost, and how much of them there may be. Only the node that asks looks at it, so nodes may have different ones while
- * they are changed.
+ * What calls of models cost, and how much of them there may be. Only the node that asks looks at
+ * it, so nodes may have different ones while they are changed.
  *
  * @param run for each run
  * @param tenant for all runs of a tenant together, null for none
@@ -28,12 +28,22 @@ public record Budgets(Prices prices, Budget run, @Nullable TenantBudget tenant) 
    */
   void check(EffectContext effect) {
     Map<String, Long> counts = effect.counts().sums();
-    check("workflow " + effect.workflowId(), "run", run, Spent.of(counts), counts.containsKey(WITHOUT_USAGE));
+    check(
+        "workflow " + effect.workflowId(),
+        "run",
+        run,
+        Spent.of(counts),
+        counts.containsKey(WITHOUT_USAGE));
     if (tenant != null) {
       String name = tenant.name(effect);
       if (name != null) {
         Spent spent = tenant.spent(name);
-        check("tenant " + name, "tenant", tenant.budget(), spent, spent.calls() > 0 && spent.tokens() == 0);
+        check(
+            "tenant " + name,
+            "tenant",
+            tenant.budget(),
+            spent,
+            spent.calls() > 0 && spent.tokens() == 0);
       }
     }
   }
@@ -47,13 +57,24 @@ public record Budgets(Prices prices, Budget run, @Nullable TenantBudget tenant) 
             : ". The tenant stays blocked until the period ends or the limit is removed";
     if (usageMissing && (costUnknown || budget.tokens() > 0)) {
       throw new BudgetExceededException(
-          who + " received a model response without token usage, so " + property + " cannot be enforced. Make the provider report usage (for"
-              + " OpenAI streams, stream_options.include_usage), or limit only " + property + ".calls" + recovery);
+          who
+              + " received a model response without token usage, so "
+              + property
+              + " cannot be enforced. Make the provider report usage (for"
+              + " OpenAI streams, stream_options.include_usage), or limit only "
+              + property
+              + ".calls"
+              + recovery);
     }
     if (costUnknown) {
       throw new BudgetExceededException(
-          who + " has a cost budget and called model " + spent.unpriced() + ", whose price is not known. Set raftoral.ai.prices for it, or remove "
-              + property + ".cost" + recovery);
+          who
+              + " has a cost budget and called model "
+              + spent.unpriced()
+              + ", whose price is not known. Set raftoral.ai.prices for it, or remove "
+              + property
+              + ".cost"
+              + recovery);
     }
     String usedUp = budget.usedUp(spent);
     if (usedUp != null) {
@@ -62,8 +83,14 @@ public record Budgets(Prices prices, Budget run, @Nullable TenantBudget tenant) 
           String.format(
               Locale.ROOT,
               "%s has exhausted its model budget (%s): it used %d calls, %d tokens and %s%s. Raise %s and restart the run, which"
- + " resumes from this call, or catch this exception in workflow code and finish without the model",
-              who, usedUp, spent.calls(), spent.tokens(), spent.cost().toPlainString(), currency, property));
+                  + " resumes from this call, or catch this exception in workflow code and finish without the model",
+              who,
+              usedUp,
+              spent.calls(),
+              spent.tokens(),
+              spent.cost().toPlainString(),
+              currency,
+              property));
     }
   }
 
@@ -77,15 +104,17 @@ public record Budgets(Prices prices, Budget run, @Nullable TenantBudget tenant) 
     if (tenant != null) {
       String name = tenant.name(effect);
       if (name != null) {
-        tenant.add(name, answer.tokens().reported() ? Spent.of(priced) : estimate(tenant, name, priced));
+        tenant.add(
+            name, answer.tokens().reported() ? Spent.of(priced) : estimate(tenant, name, priced));
       }
     }
     return priced;
   }
 
   /**
-   * Charges a response without usage as the tenant's average call, so that one such response does not block all of its runs for the rest of
-   * the period. Without an average or a price, the response stays unpriced.
+   * Charges a response without usage as the tenant's average call, so that one such response does
+   * not block all of its runs for the rest of the period. Without an average or a price, the
+   * response stays unpriced.
    */
   private Spent estimate(TenantBudget budget, String name, ModelAnswer answer) {
     Spent unknown = Spent.of(answer);
@@ -99,7 +128,12 @@ public record Budgets(Prices prices, Budget run, @Nullable TenantBudget tenant) 
       return unknown;
     }
     Spent average = before.averageCall();
-    boolean estimateCost = answer.cost() == null && prices.priceOf(answer.model()) != null && average.cost().signum() > 0;
-    return estimateCost ? average : new Spent(1, average.tokens(), unknown.cost(), unknown.unpriced());
+    boolean estimateCost =
+        answer.cost() == null
+            && prices.priceOf(answer.model()) != null
+            && average.cost().signum() > 0;
+    return estimateCost
+        ? average
+        : new Spent(1, average.tokens(), unknown.cost(), unknown.unpriced());
   }
 }

@@ -16,7 +16,8 @@ record DirectoryMediaStore(Path directory) implements MediaStore {
   private static final Pattern NAME = Pattern.compile("[0-9a-f]{64}");
 
   /** Windows cannot open a directory to sync it. */
-  private static final boolean SYNCS_DIRECTORIES = !System.getProperty("os.name", "").startsWith("Windows");
+  private static final boolean SYNCS_DIRECTORIES =
+      !System.getProperty("os.name", "").startsWith("Windows");
 
   @Override
   public void put(String name, byte[] bytes) throws IOException {
@@ -46,7 +47,8 @@ record DirectoryMediaStore(Path directory) implements MediaStore {
     Path file = file(name);
     try {
       if (Files.size(file) > LargeMedia.MAX_BYTES) {
-        throw new IOException(file + " exceeds the limit of " + LargeMedia.MAX_BYTES + " bytes for a media object");
+        throw new IOException(
+            file + " exceeds the limit of " + LargeMedia.MAX_BYTES + " bytes for a media object");
       }
       return Optional.of(Files.readAllBytes(file));
     } catch (NoSuchFileException none) {
@@ -55,16 +57,21 @@ record DirectoryMediaStore(Path directory) implements MediaStore {
     }
   }
 
-  /** A missing directory is most likely a missing mount: one that this node made in its place could be read by no other. */
+  /**
+   * A missing directory is most likely a missing mount: one that this node made in its place could
+   * be read by no other.
+   */
   private void checkDirectory() throws IOException {
     if (!Files.isDirectory(directory)) {
-      throw new IOException("there is no directory " + directory + " on this node: mount or create it");
+      throw new IOException(
+          "there is no directory " + directory + " on this node: mount or create it");
     }
   }
 
   private Path file(String name) {
     if (!NAME.matcher(name).matches()) {
-      throw new IllegalArgumentException("a media name must be a SHA-256 hash of 64 hexadecimal digits, but is \"" + name + "\"");
+      throw new IllegalArgumentException(
+          "a media name must be a SHA-256 hash of 64 hexadecimal digits, but is \"" + name + "\"");
     }
     return directory.resolve(name);
   }

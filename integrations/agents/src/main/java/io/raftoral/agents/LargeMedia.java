@@ -25,15 +25,18 @@ import org.slf4j.LoggerFactory;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * Lets what is large travel by reference. The side effect that has got it puts it into a {@link MediaStore}, and records a text such as
- * {@code raftoral-media:bytes:9f86…} in its place, with its SHA-256. Workflow code sees the reference alone, on every node; the side effect
- * that next asks a model fetches the content, checks it, and sends it. So no replica reads the store, and one that is down delays calls and
- * makes no run diverge.
+ * Lets what is large travel by reference. The side effect that has got it puts it into a {@link
+ * MediaStore}, and records a text such as {@code raftoral-media:bytes:9f86…} in its place, with its
+ * SHA-256. Workflow code sees the reference alone, on every node; the side effect that next asks a
+ * model fetches the content, checks it, and sends it. So no replica reads the store, and one that
+ * is down delays calls and makes no run diverge.
  *
- * <p>A model or a tool says whatever somebody makes it say, and a reference among its words would fetch another run's content. So what they
- * say is {@linkplain #escaped escaped} where it enters a run, and {@link #restored} gives the provider the words as they were.
+ * <p>A model or a tool says whatever somebody makes it say, and a reference among its words would
+ * fetch another run's content. So what they say is {@linkplain #escaped escaped} where it enters a
+ * run, and {@link #restored} gives the provider the words as they were.
  *
- * <p>Applications use {@link #put} for what they give to a run and {@link #get} for what it returns, anywhere but in workflow code.
+ * <p>Applications use {@link #put} for what they give to a run and {@link #get} for what it
+ * returns, anywhere but in workflow code.
  */
 public final class LargeMedia {
   /** Without a store: everything stays in the journal, if it fits. */
@@ -48,10 +51,16 @@ public final class LargeMedia {
   /** Texts of more characters are large, and bytes whose Base64 has more. */
   static final int LARGE_CHARS = 64 << 10;
 
-  /** Texts of no more characters stay in the journal even if their outcome does not fit: a reference would save little. */
+  /**
+   * Texts of no more characters stay in the journal even if their outcome does not fit: a reference
+   * would save little.
+   */
   private static final int SMALL_CHARS = 512;
 
-  /** An answer that was paid for is lost if the store does not take it, so that is asked more than once. */
+  /**
+   * An answer that was paid for is lost if the store does not take it, so that is asked more than
+   * once.
+   */
   private static final int PUTS = 3;
 
   private static final Duration PUT_PAUSE = Duration.ofMillis(200);
@@ -59,13 +68,17 @@ public final class LargeMedia {
   private static final String BYTES = "raftoral-media:bytes:";
   private static final String TEXT = "raftoral-media:text:";
   private static final String ESCAPE = "raftoral-media:plain:";
-  private static final Pattern REFERENCE = Pattern.compile("raftoral-media:(bytes|text):[0-9a-f]{64}");
+  private static final Pattern REFERENCE =
+      Pattern.compile("raftoral-media:(bytes|text):[0-9a-f]{64}");
 
   private static final Logger LOG = LoggerFactory.getLogger(LargeMedia.class);
 
   private final @Nullable MediaStore store;
 
-  /** Only side effects look at it, and their outcomes are recorded: so replicas decide alike even while their limits differ. */
+  /**
+   * Only side effects look at it, and their outcomes are recorded: so replicas decide alike even
+   * while their limits differ.
+   */
   private final int fittingBytes;
 
   /** Knows where a value has texts that may be large. */
@@ -120,7 +133,10 @@ public final class LargeMedia {
     return put(new Content(BYTES, bytes));
   }
 
-  /** Keeps a text, for a tool of the workflow class to return in its place. Throws as {@link #put(byte[])} does. */
+  /**
+   * Keeps a text, for a tool of the workflow class to return in its place. Throws as {@link
+   * #put(byte[])} does.
+   */
   public StoredText put(String text) {
     return new StoredText(put(new Content(TEXT, text.getBytes(StandardCharsets.UTF_8))));
   }
@@ -133,7 +149,10 @@ public final class LargeMedia {
    */
   public byte[] get(String reference) {
     if (!isReference(reference)) {
-      throw new IllegalArgumentException("a string of " + reference.length() + " characters is not a media reference: check isReference first");
+      throw new IllegalArgumentException(
+          "a string of "
+              + reference.length()
+              + " characters is not a media reference: check isReference first");
     }
     String name = name(reference);
     MediaStore source = store("read");
@@ -141,18 +160,26 @@ public final class LargeMedia {
     try {
       bytes = source.get(name).orElse(null);
     } catch (IOException | RuntimeException failed) {
-      throw new StoreFailedException("media object " + name + " cannot be read from " + store + ": " + failed, failed);
+      throw new StoreFailedException(
+          "media object " + name + " cannot be read from " + store + ": " + failed, failed);
     }
     if (bytes == null || !sha256(bytes).equals(name)) {
       throw new MediaException(
-          "media object " + name + (bytes == null ? " is not in " : " does not match its hash in ") + store + ": all nodes need the same"
- + " store, which must retain media while conversations refer to them. Restore the object and restart the run",
+          "media object "
+              + name
+              + (bytes == null ? " is not in " : " does not match its hash in ")
+              + store
+              + ": all nodes need the same"
+              + " store, which must retain media while conversations refer to them. Restore the object and restart the run",
           null);
     }
     return bytes;
   }
 
-  /** A text from outside in a form that is not taken for a reference; nearly always the same text. {@link #restored} undoes it. */
+  /**
+   * A text from outside in a form that is not taken for a reference; nearly always the same text.
+   * {@link #restored} undoes it.
+   */
   public static String escaped(String text) {
     return isReference(text) || text.startsWith(ESCAPE) ? ESCAPE + text : text;
   }
@@ -161,19 +188,27 @@ public final class LargeMedia {
     return text.startsWith(ESCAPE) ? text.substring(ESCAPE.length()) : text;
   }
 
-  /** The text whose place a reference has taken, which is Base64 for bytes; any other text as it was said. Throws as {@link #get} does. */
+  /**
+   * The text whose place a reference has taken, which is Base64 for bytes; any other text as it was
+   * said. Throws as {@link #get} does.
+   */
   public String restored(String text) {
     if (!isReference(text)) {
       return unescaped(text);
     }
-    return text.startsWith(BYTES) ? Base64.getEncoder().encodeToString(get(text)) : new String(get(text), StandardCharsets.UTF_8);
+    return text.startsWith(BYTES)
+        ? Base64.getEncoder().encodeToString(get(text))
+        : new String(get(text), StandardCharsets.UTF_8);
   }
 
   /** Changes all texts in lists and maps, as JSON has them; see {@link Places}. */
   public static Object inPlain(Object plain, UnaryOperator<String> change) {
     return switch (plain) {
       case String text -> change.apply(text);
-      case List<?> list -> list.stream().<@Nullable Object>map(each -> each == null ? null : inPlain(each, change)).toList();
+      case List<?> list ->
+          list.stream()
+              .<@Nullable Object>map(each -> each == null ? null : inPlain(each, change))
+              .toList();
       case Map<?, ?> map -> inMap(map, change);
       default -> plain;
     };
@@ -181,15 +216,18 @@ public final class LargeMedia {
 
   static Map<String, @Nullable Object> inMap(Map<?, ?> plain, UnaryOperator<String> change) {
     Map<String, @Nullable Object> changed = new LinkedHashMap<>();
-    plain.forEach((key, value) -> changed.put(String.valueOf(key), value == null ? null : inPlain(value, change)));
+    plain.forEach(
+        (key, value) ->
+            changed.put(String.valueOf(key), value == null ? null : inPlain(value, change)));
     return changed;
   }
 
-  // ---------------------------------------------------------------------------------------------- keeping
+  // ----------------------------------------------------------------------------------------------
+  // keeping
 
   /**
-   * The outcome of a side effect as its journal is to have it. Large media go by reference; texts only if they would not fit, the longest
-   * first, since workflow code may want to read them.
+   * The outcome of a side effect as its journal is to have it. Large media go by reference; texts
+   * only if they would not fit, the longest first, since workflow code may want to read them.
    *
    * @param what says in errors whose outcome it is
    */
@@ -197,21 +235,34 @@ public final class LargeMedia {
     T outcome = places.change(said, LargeMedia::escaped);
     for (int attempt = 1; store != null; attempt++) {
       try {
-        T brief = places.change(outcome, text -> isLarge(text) && (text.startsWith("data:") || decoded(text) != null) ? put(Content.of(text)) : text);
+        T brief =
+            places.change(
+                outcome,
+                text ->
+                    isLarge(text) && (text.startsWith("data:") || decoded(text) != null)
+                        ? put(Content.of(text))
+                        : text);
         for (int chars = LARGE_CHARS; chars >= SMALL_CHARS && !fits(brief); chars /= 2) {
           int longest = chars;
-          brief = places.change(brief, text -> text.length() > longest ? put(Content.of(text)) : text);
+          brief =
+              places.change(brief, text -> text.length() > longest ? put(Content.of(text)) : text);
         }
         return brief;
       } catch (RuntimeException failed) {
         if (fits(outcome)) {
-          LOG.warn("{} stays in the journal because it could not be written to {}", what, store, failed);
+          LOG.warn(
+              "{} stays in the journal because it could not be written to {}", what, store, failed);
           break;
         }
         if (attempt == PUTS || failed instanceof MediaException) {
           throw new MediaException(
-              what + " is too large for the journal, and " + store + " could not store it (" + failed.getMessage() + "). Fix the store and restart"
- + " the run, which repeats this call",
+              what
+                  + " is too large for the journal, and "
+                  + store
+                  + " could not store it ("
+                  + failed.getMessage()
+                  + "). Fix the store and restart"
+                  + " the run, which repeats this call",
               failed);
         }
         Thread.sleep(PUT_PAUSE);
@@ -221,8 +272,8 @@ public final class LargeMedia {
   }
 
   /**
-   * A value of workflow code with references in place of all that is large. Whether there is a side effect depends on the value alone, so
-   * nodes may get a store while runs are open.
+   * A value of workflow code with references in place of all that is large. Whether there is a side
+   * effect depends on the value alone, so nodes may get a store while runs are open.
    */
   <T> T kept(T value, Places<T> places, RetryPolicy retry, Duration timeout) {
     List<String> large = new ArrayList<>();
@@ -235,23 +286,31 @@ public final class LargeMedia {
           return text;
         });
     boolean isKept = !large.isEmpty() && areKept(large, retry, timeout);
-    return isKept ? places.change(value, text -> isLarge(text) ? Content.of(text).reference() : text) : value;
+    return isKept
+        ? places.change(value, text -> isLarge(text) ? Content.of(text).reference() : text)
+        : value;
   }
 
   private boolean areKept(List<String> texts, RetryPolicy retry, Duration timeout) {
     try {
       return Workflow.context()
-          .<Boolean>sideEffect(EFFECT, Boolean.class, effect -> putAll(texts, effect.attempt() >= Math.min(PUTS, retry.maxAttempts())))
+          .<Boolean>sideEffect(
+              EFFECT,
+              Boolean.class,
+              effect -> putAll(texts, effect.attempt() >= Math.min(PUTS, retry.maxAttempts())))
           .withRetry(retry)
           .withTimeout(timeout)
           .call();
     } catch (SideEffectFailedException failed) {
-      // No attempt has said whether they fit, and workflow code must not look at its node's limit. The next run's input is checked anyway.
+      // No attempt has said whether they fit, and workflow code must not look at its node's limit.
+      // The next run's input is checked anyway.
       if (failed.is(TimeoutException.class)) {
         return false;
       }
       throw new MediaException(
-          "messages are too large for the journal, and the media store could not store them (" + failed.failureMessage() + "). Fix the store and restart the run",
+          "messages are too large for the journal, and the media store could not store them ("
+              + failed.failureMessage()
+              + "). Fix the store and restart the run",
           failed);
     }
   }
@@ -267,21 +326,31 @@ public final class LargeMedia {
       if (!mayGiveUp || !fits(texts)) {
         throw failed;
       }
-      LOG.warn("large parts of messages stay in the run because they could not be written to {}", store, failed);
+      LOG.warn(
+          "large parts of messages stay in the run because they could not be written to {}",
+          store,
+          failed);
       return false;
     }
   }
 
   private String put(Content content) {
     if (content.bytes.length > MAX_BYTES) {
-      throw new MediaException("a media object has " + content.bytes.length + " bytes, but the limit is " + MAX_BYTES + ": give the model a URL instead", null);
+      throw new MediaException(
+          "a media object has "
+              + content.bytes.length
+              + " bytes, but the limit is "
+              + MAX_BYTES
+              + ": give the model a URL instead",
+          null);
     }
     String reference = content.reference();
     MediaStore target = store("kept");
     try {
       target.put(name(reference), content.bytes);
     } catch (IOException | RuntimeException failed) {
-      throw new StoreFailedException("a media object cannot be written to " + store + ": " + failed, failed);
+      throw new StoreFailedException(
+          "a media object cannot be written to " + store + ": " + failed, failed);
     }
     return reference;
   }
@@ -289,12 +358,17 @@ public final class LargeMedia {
   private MediaStore store(String done) {
     if (store == null) {
       throw new MediaException(
-          "a media object cannot be " + done + " without a MediaStore: configure the same store on all nodes, as a bean, with raftoral.ai.media.directory, or with"
+          "a media object cannot be "
+              + done
+              + " without a MediaStore: configure the same store on all nodes, as a bean, with raftoral.ai.media.directory, or with"
               + " ModelCalls.withMedia",
           null);
     }
     if (ModelCalls.areRecorded()) {
-      throw new IllegalStateException("a media object would be " + done + " on every node: do it in a @SideEffect method, or outside of the workflow");
+      throw new IllegalStateException(
+          "a media object would be "
+              + done
+              + " on every node: do it in a @SideEffect method, or outside of the workflow");
     }
     return store;
   }
@@ -311,7 +385,9 @@ public final class LargeMedia {
 
     static Content of(String text) {
       byte[] decoded = decoded(text);
-      return decoded == null ? new Content(TEXT, unescaped(text).getBytes(StandardCharsets.UTF_8)) : new Content(BYTES, decoded);
+      return decoded == null
+          ? new Content(TEXT, unescaped(text).getBytes(StandardCharsets.UTF_8))
+          : new Content(BYTES, decoded);
     }
 
     String reference() {

@@ -28,20 +28,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Takes a library's own retries out of a model. They would multiply the attempts of {@link ModelCalls}, keep a side effect busy, and die with
- * its node.
+ * Takes a library's own retries out of a model. They would multiply the attempts of {@link
+ * ModelCalls}, keep a side effect busy, and die with its node.
  *
- * <p>Libraries fix them when a model is built, and have no way to make a changed copy. So this class makes one, field by field: it shares the
- * connections and listeners of the original, which stays as it is for the rest of the application. Only classes of the library are copied,
- * since they keep no state of their own; a model with retries within a class of the application is refused. Decision 0035 has the
- * alternatives.
+ * <p>Libraries fix them when a model is built, and have no way to make a changed copy. So this
+ * class makes one, field by field: it shares the connections and listeners of the original, which
+ * stays as it is for the rest of the application. Only classes of the library are copied, since
+ * they keep no state of their own; a model with retries within a class of the application is
+ * refused. Decision 0035 has the alternatives.
  */
 public final class LibraryRetries {
   /** What LangChain4j's providers call their setting. */
   private static final Set<String> COUNTS = Set.of("maxRetries", "maximumRetries");
 
   /** The clients that OpenAI and Anthropic publish. */
-  private static final List<String> CLIENTS = List.of("com.openai.client.", "com.anthropic.client.");
+  private static final List<String> CLIENTS =
+      List.of("com.openai.client.", "com.anthropic.client.");
 
   /** How deep models are looked for within others. */
   private static final int MAX_DEPTH = 8;
@@ -54,15 +56,22 @@ public final class LibraryRetries {
   private final UnaryOperator<Object> target;
   private final String advice;
 
-  /** The copies of each model by timeout, because every run requests the same few. Empty if the model needs no copy. */
-  private final Map<Object, Map<Duration, Optional<Object>>> copies = Collections.synchronizedMap(new WeakHashMap<>());
+  /**
+   * The copies of each model by timeout, because every run requests the same few. Empty if the
+   * model needs no copy.
+   */
+  private final Map<Object, Map<Duration, Optional<Object>>> copies =
+      Collections.synchronizedMap(new WeakHashMap<>());
 
   /** Models of the application in which no retries were found. */
   private final Set<Identity> checked = ConcurrentHashMap.newKeySet();
 
   private final ReferenceQueue<Object> collected = new ReferenceQueue<>();
 
-  /** A weak key that does not call a model's {@code hashCode}, which may read state that other threads change. */
+  /**
+   * A weak key that does not call a model's {@code hashCode}, which may read state that other
+   * threads change.
+   */
   private static final class Identity extends WeakReference<Object> {
     private final int hash;
 
@@ -74,7 +83,8 @@ public final class LibraryRetries {
     @Override
     public boolean equals(@Nullable Object other) {
       Object model = get();
-      return this == other || model != null && other instanceof Identity that && that.refersTo(model);
+      return this == other
+          || model != null && other instanceof Identity that && that.refersTo(model);
     }
 
     @Override
@@ -88,11 +98,17 @@ public final class LibraryRetries {
    *
    * @param library how the names of its classes begin
    * @param models its interfaces for models
-   * @param setting gives what a field of a model holds without retries, or the same object if it has none
+   * @param setting gives what a field of a model holds without retries, or the same object if it
+   *     has none
    * @param target gives the model behind a proxy, or the same object
    * @param advice how users switch the retries off
    */
-  public LibraryRetries(String library, List<Class<?>> models, UnaryOperator<Object> setting, UnaryOperator<Object> target, String advice) {
+  public LibraryRetries(
+      String library,
+      List<Class<?>> models,
+      UnaryOperator<Object> setting,
+      UnaryOperator<Object> target,
+      String advice) {
     this.library = library;
     this.models = List.copyOf(models);
     this.setting = setting;
@@ -110,7 +126,8 @@ public final class LibraryRetries {
   }
 
   /**
-   * Returns a model that sends one request per call and whose client does not time out before the attempt does.
+   * Returns a model that sends one request per call and whose client does not time out before the
+   * attempt does.
    *
    * @param timeout the timeout of one attempt
    * @throws ConfigurationException if the model has retries that cannot be disabled
@@ -121,15 +138,23 @@ public final class LibraryRetries {
         checkOnce(model, timeout);
         return model;
       }
-      Map<Duration, Optional<Object>> byTimeout = copies.computeIfAbsent(model, any -> new ConcurrentHashMap<>());
+      Map<Duration, Optional<Object>> byTimeout =
+          copies.computeIfAbsent(model, any -> new ConcurrentHashMap<>());
       if (!byTimeout.containsKey(timeout)) {
         Map<Field, Object> changes = changes(model);
         changes.putAll(clientChanges(model, timeout));
-        byTimeout.put(timeout, changes.isEmpty() ? Optional.empty() : Optional.of(FieldCopies.copy(model, changes)));
+        byTimeout.put(
+            timeout,
+            changes.isEmpty() ? Optional.empty() : Optional.of(FieldCopies.copy(model, changes)));
       }
       return byTimeout.getOrDefault(timeout, Optional.empty()).map(kind::cast).orElse(model);
     } catch (ReflectiveOperationException closed) {
-      throw new ConfigurationException("the retries of model " + model.getClass().getName() + " cannot be switched off for workflows: " + advice, closed);
+      throw new ConfigurationException(
+          "the retries of model "
+              + model.getClass().getName()
+              + " cannot be switched off for workflows: "
+              + advice,
+          closed);
     }
   }
 
@@ -149,7 +174,8 @@ public final class LibraryRetries {
   }
 
   /** Looks for retries in what may be a model, or hold some. */
-  private void check(Object outer, @Nullable Object value, Duration timeout, int depth) throws ReflectiveOperationException {
+  private void check(Object outer, @Nullable Object value, Duration timeout, int depth)
+      throws ReflectiveOperationException {
     if (value == null || depth > MAX_DEPTH) {
       return;
     }
@@ -158,7 +184,8 @@ public final class LibraryRetries {
           case Collection<?> all -> leadingModels(all);
           case Map<?, ?> all -> leadingModels(all.values());
           case Object[] all -> Arrays.asList(all);
-          default -> isModel(value) ? partsWithoutRetries(outer, target.apply(value), timeout) : List.of();
+          default ->
+              isModel(value) ? partsWithoutRetries(outer, target.apply(value), timeout) : List.of();
         };
     for (Object each : inner) {
       check(outer, each, timeout, depth + 1);
@@ -180,22 +207,32 @@ public final class LibraryRetries {
         found.add(each);
       }
     } catch (RuntimeException changed) {
-      // The collection is private to the model, whose lock is unknown here. Failing would end the run on this replica alone.
-      LOG.debug("a collection within a model has changed while it was searched for retries", changed);
+      // The collection is private to the model, whose lock is unknown here. Failing would end the
+      // run on this replica alone.
+      LOG.debug(
+          "a collection within a model has changed while it was searched for retries", changed);
     }
     return found;
   }
 
-  private List<@Nullable Object> partsWithoutRetries(Object outer, Object model, Duration timeout) throws ReflectiveOperationException {
+  private List<@Nullable Object> partsWithoutRetries(Object outer, Object model, Duration timeout)
+      throws ReflectiveOperationException {
     if (!changes(model).isEmpty()) {
       throw new ConfigurationException(
-          "model " + outer.getClass().getName() + " wraps a " + libraryClass(model).getSimpleName() + " that retries failed requests itself,"
- + " in addition to the workflow's durable retries; inside an application class this cannot be disabled for workflows only: " + advice);
+          "model "
+              + outer.getClass().getName()
+              + " wraps a "
+              + libraryClass(model).getSimpleName()
+              + " that retries failed requests itself,"
+              + " in addition to the workflow's durable retries; inside an application class this cannot be disabled for workflows only: "
+              + advice);
     }
     if (!clientChanges(model, timeout).isEmpty()) {
       LOG.warn(
           "Model {} wraps a {}, whose client cannot be adjusted for workflows. Disable the client's retries and set its timeout to at least {}",
-          outer.getClass().getName(), libraryClass(model).getSimpleName(), timeout);
+          outer.getClass().getName(),
+          libraryClass(model).getSimpleName(),
+          timeout);
     }
     List<@Nullable Object> parts = new ArrayList<>();
     for (Field each : fields(model.getClass())) {
@@ -224,7 +261,10 @@ public final class LibraryRetries {
           changes.put(field, 0);
         }
       } else if (value != null) {
-        Object without = CLIENTS.stream().anyMatch(field.getType().getName()::startsWith) ? client(field.getType(), value) : setting.apply(value);
+        Object without =
+            CLIENTS.stream().anyMatch(field.getType().getName()::startsWith)
+                ? client(field.getType(), value)
+                : setting.apply(value);
         if (!without.equals(value)) {
           changes.put(field, without);
         }
@@ -233,7 +273,10 @@ public final class LibraryRetries {
     return changes;
   }
 
-  /** Returns the fields that hold a provider's client, with adjusted copies. An unknown client version is left as it is. */
+  /**
+   * Returns the fields that hold a provider's client, with adjusted copies. An unknown client
+   * version is left as it is.
+   */
   private Map<Field, Object> clientChanges(Object model, Duration timeout) {
     Map<Field, Object> changes = new LinkedHashMap<>();
     for (Field field : fields(model.getClass())) {
@@ -243,7 +286,11 @@ public final class LibraryRetries {
           ProviderClients.adjusted(value, timeout).ifPresent(copy -> changes.put(field, copy));
         }
       } catch (ReflectiveOperationException | IllegalArgumentException unsupported) {
-        LOG.warn("Cannot adjust {} for workflows. Disable the client's retries and set its timeout to at least {}", field, timeout, unsupported);
+        LOG.warn(
+            "Cannot adjust {} for workflows. Disable the client's retries and set its timeout to at least {}",
+            field,
+            timeout,
+            unsupported);
       }
     }
     return changes;

@@ -24,13 +24,14 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Objects whose types nobody has declared, as what JSON can say, and back. Libraries for models keep things in maps from texts to
- * objects that they expect to find there again: Anthropic's thinking blocks are records, and Gemini's signatures byte arrays. Jackson alone
- * would bring back maps and texts, and the library would leave them out of the next request without a word.
+ * Objects whose types nobody has declared, as what JSON can say, and back. Libraries for models
+ * keep things in maps from texts to objects that they expect to find there again: Anthropic's
+ * thinking blocks are records, and Gemini's signatures byte arrays. Jackson alone would bring back
+ * maps and texts, and the library would leave them out of the next request without a word.
  *
- * <p>Texts, booleans, {@code int}s, lists and maps are what they are in JSON. Everything else is a map with one key that says what it is,
- * such as {@code {"$long": "5"}} or {@code {"$record": ["com.acme.Thought", {…}]}}. What is neither a value nor a record comes back as its
- * text.
+ * <p>Texts, booleans, {@code int}s, lists and maps are what they are in JSON. Everything else is a
+ * map with one key that says what it is, such as {@code {"$long": "5"}} or {@code {"$record":
+ * ["com.acme.Thought", {…}]}}. What is neither a value nor a record comes back as its text.
  */
 public final class LibraryValues {
   private static final String MARK = "$";
@@ -60,7 +61,8 @@ public final class LibraryValues {
     }
   }
 
-  // ---------------------------------------------------------------------------------------------- writing
+  // ----------------------------------------------------------------------------------------------
+  // writing
 
   /** All entries of a map, plainly. */
   public Map<String, @Nullable Object> writeAll(Map<String, ? extends @Nullable Object> values) {
@@ -74,7 +76,10 @@ public final class LibraryValues {
     return describe(value, 0);
   }
 
-  /** Returns whether {@link #write} records the whole value, without replacing any part of it by its string form. */
+  /**
+   * Returns whether {@link #write} records the whole value, without replacing any part of it by its
+   * string form.
+   */
   public boolean isExact(@Nullable Object value) {
     return isExact(value, 0);
   }
@@ -86,7 +91,8 @@ public final class LibraryValues {
           switch (value) {
             case Optional<?> optional -> optional.stream().toList();
             case Collection<?> all -> all;
-            case Map<?, ?> map -> Stream.concat(map.keySet().stream(), map.values().stream()).toList();
+            case Map<?, ?> map ->
+                Stream.concat(map.keySet().stream(), map.values().stream()).toList();
             case Record named -> components(named).values();
             case null, default -> List.of();
           };
@@ -121,7 +127,11 @@ public final class LibraryValues {
       case Character character -> marked("char", character.toString());
       case BigDecimal number -> marked("decimal", number.toString());
       case BigInteger number -> marked("integer", number.toString());
-      case byte[] bytes -> marked("bytes", Objects.requireNonNullElseGet(reference(bytes), () -> Base64.getEncoder().encodeToString(bytes)));
+      case byte[] bytes ->
+          marked(
+              "bytes",
+              Objects.requireNonNullElseGet(
+                  reference(bytes), () -> Base64.getEncoder().encodeToString(bytes)));
       case Instant time -> marked("instant", time.toString());
       case Duration time -> marked("duration", time.toString());
       case URI uri -> marked("uri", uri.toString());
@@ -130,15 +140,20 @@ public final class LibraryValues {
       case Set<?> set -> marked("set", all(set, depth));
       case Collection<?> list -> all(list, depth);
       case Map<?, ?> map -> map(map, depth);
-      case Enum<?> constant -> marked("enum", List.of(constant.getDeclaringClass().getName(), constant.name()));
+      case Enum<?> constant ->
+          marked("enum", List.of(constant.getDeclaringClass().getName(), constant.name()));
       case Record named -> record(named, depth);
       default -> throw new NoValueException(value);
     };
   }
 
-  /** Where a library expects bytes, a {@linkplain LargeMedia reference} to them is in its ASCII. Null for other bytes. */
+  /**
+   * Where a library expects bytes, a {@linkplain LargeMedia reference} to them is in its ASCII.
+   * Null for other bytes.
+   */
   public static @Nullable String reference(byte[] bytes) {
-    String ascii = bytes.length < MAX_REFERENCE_BYTES ? new String(bytes, StandardCharsets.US_ASCII) : "";
+    String ascii =
+        bytes.length < MAX_REFERENCE_BYTES ? new String(bytes, StandardCharsets.US_ASCII) : "";
     return LargeMedia.isReferenceToBytes(ascii) ? ascii : null;
   }
 
@@ -155,13 +170,16 @@ public final class LibraryValues {
   }
 
   private Map<String, @Nullable Object> map(Map<?, ?> map, int depth) {
-    if (map.keySet().stream().allMatch(key -> key instanceof String text && !text.startsWith(MARK))) {
+    if (map.keySet().stream()
+        .allMatch(key -> key instanceof String text && !text.startsWith(MARK))) {
       Map<String, @Nullable Object> plain = new LinkedHashMap<>();
       map.forEach((key, value) -> plain.put(String.valueOf(key), describe(value, depth + 1)));
       return plain;
     }
     List<List<@Nullable Object>> entries = new ArrayList<>();
-    map.forEach((key, value) -> entries.add(Arrays.asList(describe(key, depth + 1), describe(value, depth + 1))));
+    map.forEach(
+        (key, value) ->
+            entries.add(Arrays.asList(describe(key, depth + 1), describe(value, depth + 1))));
     return marked("map", entries);
   }
 
@@ -187,7 +205,8 @@ public final class LibraryValues {
     return components;
   }
 
-  // ---------------------------------------------------------------------------------------------- reading
+  // ----------------------------------------------------------------------------------------------
+  // reading
 
   /** The opposite of {@link #writeAll}, without what is null there. */
   public Map<String, Object> readAll(Map<String, ? extends @Nullable Object> plain) {
@@ -245,7 +264,10 @@ public final class LibraryValues {
       case "decimal" -> new BigDecimal(text);
       case "integer" -> new BigInteger(text);
       // A reference, escaped or not, has colons, and Base64 has none.
-      case "bytes" -> text.contains(":") ? text.getBytes(StandardCharsets.US_ASCII) : Base64.getDecoder().decode(text);
+      case "bytes" ->
+          text.contains(":")
+              ? text.getBytes(StandardCharsets.US_ASCII)
+              : Base64.getDecoder().decode(text);
       case "instant" -> Instant.parse(text);
       case "duration" -> Duration.parse(text);
       case "uri" -> URI.create(text);
@@ -254,12 +276,17 @@ public final class LibraryValues {
       case "set" -> new LinkedHashSet<>(each(value));
       case "map" -> {
         Map<@Nullable Object, @Nullable Object> map = new LinkedHashMap<>();
-        ((List<?>) value).forEach(entry -> map.put(read(((List<?>) entry).getFirst()), read(((List<?>) entry).getLast())));
+        ((List<?>) value)
+            .forEach(
+                entry ->
+                    map.put(read(((List<?>) entry).getFirst()), read(((List<?>) entry).getLast())));
         yield map;
       }
       case "enum" -> constant((List<?>) value);
       case "record" -> record((List<?>) value);
-      default -> throw new IllegalStateException("a recorded response contains a value of an unknown kind, " + kind);
+      default ->
+          throw new IllegalStateException(
+              "a recorded response contains a value of an unknown kind, " + kind);
     };
   }
 
@@ -283,9 +310,12 @@ public final class LibraryValues {
     }
     try {
       Constructor<?> constructor =
-          found(type).getDeclaredConstructor(Arrays.stream(declared).map(RecordComponent::getType).toArray(Class<?>[]::new));
+          found(type)
+              .getDeclaredConstructor(
+                  Arrays.stream(declared).map(RecordComponent::getType).toArray(Class<?>[]::new));
       constructor.setAccessible(true);
-      return constructor.newInstance(Arrays.stream(declared).map(each -> read(components.get(each.getName()))).toArray());
+      return constructor.newInstance(
+          Arrays.stream(declared).map(each -> read(components.get(each.getName()))).toArray());
     } catch (ReflectiveOperationException | IllegalArgumentException changed) {
       throw gone(type, changed);
     }
@@ -305,8 +335,10 @@ public final class LibraryValues {
 
   private static IllegalStateException gone(String what, @Nullable Throwable cause) {
     return new IllegalStateException(
-        "a recorded response contains a " + what + ", which is missing or different in this version of the library: run the nodes with"
- + " the version that wrote it until the run has ended",
+        "a recorded response contains a "
+            + what
+            + ", which is missing or different in this version of the library: run the nodes with"
+            + " the version that wrote it until the run has ended",
         cause);
   }
 }

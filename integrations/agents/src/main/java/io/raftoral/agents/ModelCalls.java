@@ -16,9 +16,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Asks models as a workflow does: each answer is recorded, so that it is asked for once, whatever happens to nodes. A call that is under way
- * when its node dies is repeated, for models change nothing. One that fails is tried again after durable waits, which are as long as the
- * provider says.
+ * Asks models as a workflow does: each answer is recorded, so that it is asked for once, whatever
+ * happens to nodes. A call that is under way when its node dies is repeated, for models change
+ * nothing. One that fails is tried again after durable waits, which are as long as the provider
+ * says.
  *
  * @param retry how often, and how long to wait where the provider does not say
  * @param timeout of an attempt
@@ -26,14 +27,21 @@ import org.slf4j.LoggerFactory;
  * @param listener is told each answer once, with its cost, by the node that has asked; for metrics
  * @param media where that goes which is too large for a journal
  */
-public record ModelCalls(RetryPolicy retry, Duration timeout, Budgets budgets, Consumer<ModelAnswer> listener, LargeMedia media) {
+public record ModelCalls(
+    RetryPolicy retry,
+    Duration timeout,
+    Budgets budgets,
+    Consumer<ModelAnswer> listener,
+    LargeMedia media) {
   /** The name of the side effect. */
   public static final String EFFECT = "model";
 
   /** Twelve attempts within some twenty minutes, of which each may take ten. */
   public static final ModelCalls DEFAULT =
       new ModelCalls(
-          new RetryPolicy(12, Duration.ofSeconds(1), Duration.ofMinutes(5), List.of(), List.of(), 0.2), Duration.ofMinutes(10));
+          new RetryPolicy(
+              12, Duration.ofSeconds(1), Duration.ofMinutes(5), List.of(), List.of(), 0.2),
+          Duration.ofMinutes(10));
 
   private static final Logger LOG = LoggerFactory.getLogger(ModelCalls.class);
 
@@ -42,14 +50,19 @@ public record ModelCalls(RetryPolicy retry, Duration timeout, Budgets budgets, C
 
   /** Leaves alone what no repetition can mend. */
   public ModelCalls {
-    List<String> hopeless = List.of(ModelRefusedException.class.getName(), BudgetExceededException.class.getName(), MediaException.class.getName());
-    retry = new RetryPolicy(
-        retry.maxAttempts(),
-        retry.initialBackoff(),
-        retry.maxBackoff(),
-        Stream.concat(retry.nonRetryable().stream(), hopeless.stream()).distinct().toList(),
-        retry.notExecuted(),
-        retry.jitter());
+    List<String> hopeless =
+        List.of(
+            ModelRefusedException.class.getName(),
+            BudgetExceededException.class.getName(),
+            MediaException.class.getName());
+    retry =
+        new RetryPolicy(
+            retry.maxAttempts(),
+            retry.initialBackoff(),
+            retry.maxBackoff(),
+            Stream.concat(retry.nonRetryable().stream(), hopeless.stream()).distinct().toList(),
+            retry.notExecuted(),
+            retry.jitter());
   }
 
   /** Calls without budgets. */
@@ -72,29 +85,41 @@ public record ModelCalls(RetryPolicy retry, Duration timeout, Budgets budgets, C
     return new ModelCalls(retry, timeout, budgets, listener, LargeMedia.in(store));
   }
 
-  /** The same with a store, for nodes that were given another {@code NodeBuilder.maxPayloadBytes}. */
+  /**
+   * The same with a store, for nodes that were given another {@code NodeBuilder.maxPayloadBytes}.
+   */
   public ModelCalls withMedia(MediaStore store, int maxPayloadBytes) {
     return new ModelCalls(retry, timeout, budgets, listener, LargeMedia.in(store, maxPayloadBytes));
   }
 
-  /** Messages that workflow code has, with references in place of what is large. A side effect keeps that, if there is any. */
+  /**
+   * Messages that workflow code has, with references in place of what is large. A side effect keeps
+   * that, if there is any.
+   */
   public <T> T keep(T messages, LargeMedia.Places<T> places) {
     return media.kept(messages, places, retry, timeout);
   }
 
   /**
-   * Whether a call belongs to a workflow: its own code runs on this thread, and not that of a side effect, which is recorded as a whole.
+   * Whether a call belongs to a workflow: its own code runs on this thread, and not that of a side
+   * effect, which is recorded as a whole.
    */
   public static boolean areRecorded() {
     return Workflow.isRunning() && !Workflow.isEffect();
   }
 
-  /** Whether a side effect of the application's own runs on this thread: what fails there is not repeated durably, call by call. */
+  /**
+   * Whether a side effect of the application's own runs on this thread: what fails there is not
+   * repeated durably, call by call.
+   */
   public static boolean areRepeatedByCaller() {
     return Workflow.isEffect() && !Workflow.effect().effect().equals(EFFECT);
   }
 
-  /** Asks a model whose answer the caller counts: others who see the call on this thread do not count it again. */
+  /**
+   * Asks a model whose answer the caller counts: others who see the call on this thread do not
+   * count it again.
+   */
   public static <T extends @Nullable Object> T countedByCaller(Supplier<T> call) {
     if (areCountedByCaller()) {
       return call.get();
@@ -130,18 +155,22 @@ public record ModelCalls(RetryPolicy retry, Duration timeout, Budgets budgets, C
   }
 
   /**
-   * Asks the model, or takes its answer from the journal. What it says meanwhile can be heard by {@link AnswerStream}.
+   * Asks the model, or takes its answer from the journal. What it says meanwhile can be heard by
+   * {@link AnswerStream}.
    *
    * @param news what the model has not seen before, for people who look at the run
    * @param call runs on the node that acts for the workflow
    * @throws SideEffectFailedException if the last attempt has failed, or a budget is used up
-   * @throws MediaException if the answer is too large to be kept, or the store lacks a medium of the request
+   * @throws MediaException if the answer is too large to be kept, or the store lacks a medium of
+   *     the request
    */
   public ModelAnswer askAloud(List<ModelInput> news, StreamedCall call) {
     try {
       return Workflow.context()
           .<ModelAnswer>sideEffect(
-              EFFECT, ModelAnswer.class, attempt -> attempt(attempt, () -> call.call(new LiveAnswer(attempt.progress()))))
+              EFFECT,
+              ModelAnswer.class,
+              attempt -> attempt(attempt, () -> call.call(new LiveAnswer(attempt.progress()))))
           .withRetry(retry)
           .withTimeout(timeout)
           .withRecordedInput(ModelInput.brief(news))
@@ -165,7 +194,10 @@ public record ModelCalls(RetryPolicy retry, Duration timeout, Budgets budgets, C
     } catch (Exception failed) {
       throw ProviderFailure.of(failed).told(failed);
     }
-    return media.fitted("the response of model " + answer.model() + " to workflow " + effect.workflowId(), answer, ModelAnswer::change);
+    return media.fitted(
+        "the response of model " + answer.model() + " to workflow " + effect.workflowId(),
+        answer,
+        ModelAnswer::change);
   }
 
   private ModelAnswer answered(EffectContext effect, ModelAnswer answer) {
@@ -179,7 +211,8 @@ public record ModelCalls(RetryPolicy retry, Duration timeout, Budgets budgets, C
   }
 
   /**
-   * Asks a model within a side effect of the workflow's own, which is recorded as a whole: the answer is not, but what it costs counts.
+   * Asks a model within a side effect of the workflow's own, which is recorded as a whole: the
+   * answer is not, but what it costs counts.
    *
    * @param effect which asks
    * @return takes the answer, on any thread

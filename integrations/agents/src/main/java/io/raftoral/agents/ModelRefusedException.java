@@ -1,6 +1,9 @@
 package io.raftoral.agents;
 
-/** A model call failed in a way that a retry cannot fix, such as a wrong API key, an unknown model or a tool call over the token limit. */
+/**
+ * A model call failed in a way that a retry cannot fix, such as a wrong API key, an unknown model
+ * or a tool call over the token limit.
+ */
 public final class ModelRefusedException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
@@ -10,7 +13,12 @@ public final class ModelRefusedException extends RuntimeException {
    * @param status HTTP's
    */
   public ModelRefusedException(int status, Throwable cause) {
-    super("the provider rejected the request with status " + status + ", which is not retryable: " + cause, cause);
+    super(
+        "the provider rejected the request with status "
+            + status
+            + ", which is not retryable: "
+            + cause,
+        cause);
   }
 
   ModelRefusedException(UnusableAnswerException cause) {

@@ -16,24 +16,42 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How much the runs of a tenant may take together in a day or month (UTC). A workflow adds it up, one for each tenant and period: so the
- * sum survives as runs do, and the console shows it. Nodes have to register {@link #SPENDING}.
+ * How much the runs of a tenant may take together in a day or month (UTC). A workflow adds it up,
+ * one for each tenant and period: so the sum survives as runs do, and the console shows it. Nodes
+ * have to register {@link #SPENDING}.
  *
- * @param header of the runs, that says whose they are; one without it has no tenant, and only a budget of its own
+ * @param header of the runs, that says whose they are; one without it has no tenant, and only a
+ *     budget of its own
  * @param client of the cluster, asked for when the first model is called
  */
-public record TenantBudget(Budget budget, Period period, String header, Supplier<RaftoralClient> client) {
+public record TenantBudget(
+    Budget budget, Period period, String header, Supplier<RaftoralClient> client) {
   /** Adds up what a tenant has spent until a period is over; its result is the sum. */
   public static final WorkflowType<Account, Spent> SPENDING =
-      WorkflowType.of("raftoral-spending", 1, Account.class, Spent.class, (context, account) -> {
-        ReplicatedVar<Spent> spent = context.replicated(TenantBudget.SPENT, Spent.class, account.before());
-        context.onUpdate(TenantBudget.ADD, Spent.class, Spent.class, more -> {
-          spent.set(spent.get().plus(more));
-          return spent.get();
-        });
-        boolean isLong = context.await(() -> spent.get().calls() - account.before().calls() >= TenantBudget.MAX_CALLS, account.until());
-        return isLong ? context.continueAsNew(new Account(spent.get(), account.until())) : spent.get();
-      });
+      WorkflowType.of(
+          "raftoral-spending",
+          1,
+          Account.class,
+          Spent.class,
+          (context, account) -> {
+            ReplicatedVar<Spent> spent =
+                context.replicated(TenantBudget.SPENT, Spent.class, account.before());
+            context.onUpdate(
+                TenantBudget.ADD,
+                Spent.class,
+                Spent.class,
+                more -> {
+                  spent.set(spent.get().plus(more));
+                  return spent.get();
+                });
+            boolean isLong =
+                context.await(
+                    () -> spent.get().calls() - account.before().calls() >= TenantBudget.MAX_CALLS,
+                    account.until());
+            return isLong
+                ? context.continueAsNew(new Account(spent.get(), account.until()))
+                : spent.get();
+          });
 
   private static final String SPENT = "spent";
   private static final String ADD = "add";
@@ -107,11 +125,16 @@ public record TenantBudget(Budget budget, Period period, String header, Supplier
           throw refused;
         }
         Instant until = period.end(today).atStartOfDay(ZoneOffset.UTC).toInstant().plus(GRACE);
-        sum = client.get().start(SPENDING, id, new Account(Spent.NOTHING, until)).update(ADD, Spent.class, more);
+        sum =
+            client
+                .get()
+                .start(SPENDING, id, new Account(Spent.NOTHING, until))
+                .update(ADD, Spent.class, more);
       }
       LOG.debug("tenant {} has spent {}", tenant, sum);
     } catch (RaftoralException failed) {
-      LOG.warn("tenant {} has spent {}, which could not be added to its account", tenant, more, failed);
+      LOG.warn(
+          "tenant {} has spent {}, which could not be added to its account", tenant, more, failed);
     }
   }
 }

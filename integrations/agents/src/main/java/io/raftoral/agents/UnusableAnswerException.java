@@ -7,8 +7,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The provider responded, but the response must not be recorded as the model's answer. The attempt fails, and the tokens that the response
- * reports still count against the budgets.
+ * The provider responded, but the response must not be recorded as the model's answer. The attempt
+ * fails, and the tokens that the response reports still count against the budgets.
  */
 public final class UnusableAnswerException extends RuntimeException {
   private static final long serialVersionUID = 1L;
@@ -16,12 +16,29 @@ public final class UnusableAnswerException extends RuntimeException {
   /** Finish reasons for output that a token limit or a content filter cut off. */
   private static final Set<String> CUT_OFF =
       Set.of(
-          "length", "max_tokens", "model_length", "model_context_window_exceeded", "content_filter", "content_filtered", "guardrail_intervened",
-          "refusal", "safety", "recitation", "blocklist", "prohibited_content", "spii");
+          "length",
+          "max_tokens",
+          "model_length",
+          "model_context_window_exceeded",
+          "content_filter",
+          "content_filtered",
+          "guardrail_intervened",
+          "refusal",
+          "safety",
+          "recitation",
+          "blocklist",
+          "prohibited_content",
+          "spii");
 
   /** Finish reasons by which a provider reports its own failure in a successful HTTP response. */
   private static final Set<String> FAILED =
-      Set.of("error", "insufficient_system_resource", "malformed_function_call", "malformed_tool_use", "malformed_model_output", "malformed_response");
+      Set.of(
+          "error",
+          "insufficient_system_resource",
+          "malformed_function_call",
+          "malformed_tool_use",
+          "malformed_model_output",
+          "malformed_response");
 
   private static final Logger LOG = LoggerFactory.getLogger(UnusableAnswerException.class);
 
@@ -44,33 +61,47 @@ public final class UnusableAnswerException extends RuntimeException {
   }
 
   /**
-   * Returns the answer if it is complete. Text that a token limit or a content filter cut off is accepted: the provider ended it deliberately,
-   * and the caller can read the finish reason.
+   * Returns the answer if it is complete. Text that a token limit or a content filter cut off is
+   * accepted: the provider ended it deliberately, and the caller can read the finish reason.
    *
-   * @param streamed whether the answer was assembled from a stream, where only a finish reason shows that nothing is missing
-   * @throws UnusableAnswerException if the answer has no message, is truncated, or requests a tool call that was cut off
+   * @param streamed whether the answer was assembled from a stream, where only a finish reason
+   *     shows that nothing is missing
+   * @throws UnusableAnswerException if the answer has no message, is truncated, or requests a tool
+   *     call that was cut off
    */
   public static ModelAnswer requireComplete(ModelAnswer answer, boolean streamed) {
     if (answer.messages().isEmpty()) {
       throw new UnusableAnswerException(answer, "has no choices", true);
     }
     for (ModelAnswer.Message message : answer.messages()) {
-      String finish = message.finish() == null ? "" : message.finish().strip().toLowerCase(Locale.ROOT);
+      String finish =
+          message.finish() == null ? "" : message.finish().strip().toLowerCase(Locale.ROOT);
       if (streamed && finish.isEmpty()) {
-        throw new UnusableAnswerException(answer, "is truncated: the stream ended without a finish reason", true);
+        throw new UnusableAnswerException(
+            answer, "is truncated: the stream ended without a finish reason", true);
       }
       // LangChain4j reports all provider failures as OTHER.
-      if (FAILED.contains(finish) || (finish.equals("other") && isEmpty(message.text()) && message.tools().isEmpty())) {
-        throw new UnusableAnswerException(answer, "is incomplete: the provider ended it with finish reason " + message.finish(), true);
+      if (FAILED.contains(finish)
+          || (finish.equals("other") && isEmpty(message.text()) && message.tools().isEmpty())) {
+        throw new UnusableAnswerException(
+            answer,
+            "is incomplete: the provider ended it with finish reason " + message.finish(),
+            true);
       }
       if (CUT_OFF.contains(finish)) {
         if (!message.tools().isEmpty()) {
           throw nonRetryable(
               answer,
-              "was cut off with finish reason " + message.finish() + " while it requested tool " + message.tools().getLast().name()
+              "was cut off with finish reason "
+                  + message.finish()
+                  + " while it requested tool "
+                  + message.tools().getLast().name()
                   + ", so no tool was called. Raise the output token limit or change the prompt, then restart the run");
         }
-        LOG.warn("The response of model {} was cut off with finish reason {}", answer.displayName(), message.finish());
+        LOG.warn(
+            "The response of model {} was cut off with finish reason {}",
+            answer.displayName(),
+            message.finish());
       }
     }
     return answer;

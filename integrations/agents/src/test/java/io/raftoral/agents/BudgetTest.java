@@ -69,7 +69,9 @@ class BudgetTest {
             try {
               var _ = calls().ask(List.of(), this::say);
             } catch (SideEffectFailedException failed) {
-              return failed.is(BudgetExceededException.class) ? "stopped before question " + question : "failed";
+              return failed.is(BudgetExceededException.class)
+                  ? "stopped before question " + question
+                  : "failed";
             }
             return context.continueAsNew(question + 1);
           });
@@ -82,7 +84,8 @@ class BudgetTest {
           String.class,
           String.class,
           (context, input) -> {
-            String asked = context.<String>sideEffect("questions", String.class, effect -> inEffect()).call();
+            String asked =
+                context.<String>sideEffect("questions", String.class, effect -> inEffect()).call();
             try {
               var _ = calls().ask(List.of(), this::say);
               return asked + ", and one more";
@@ -93,10 +96,17 @@ class BudgetTest {
 
   @RegisterExtension
   final SimulatedCluster cluster =
-      SimulatedCluster.of(3).register(agent).register(talk).register(batch).register(TenantBudget.SPENDING).build();
+      SimulatedCluster.of(3)
+          .register(agent)
+          .register(talk)
+          .register(batch)
+          .register(TenantBudget.SPENDING)
+          .build();
 
   private ModelCalls calls() {
-    return ModelCalls.DEFAULT.withBudgets(new Budgets(prices, budget, null)).withListener(answer -> cost = cost.add(Spent.of(answer).cost()));
+    return ModelCalls.DEFAULT
+        .withBudgets(new Budgets(prices, budget, null))
+        .withListener(answer -> cost = cost.add(Spent.of(answer).cost()));
   }
 
   private String inEffect() {
@@ -111,7 +121,8 @@ class BudgetTest {
 
   private ModelAnswer say() {
     asked.incrementAndGet();
-    return new ModelAnswer("m-small-2027-01-31", "", new Tokens(1_000, 100, 1_100, 400, 0), List.of(), Map.of());
+    return new ModelAnswer(
+        "m-small-2027-01-31", "", new Tokens(1_000, 100, 1_100, 400, 0), List.of(), Map.of());
   }
 
   @Test
@@ -119,7 +130,8 @@ class BudgetTest {
     budget = new Budget(3, 0, null);
     assertThatThrownBy(() -> cluster.start(agent, "a", "").result())
         .isInstanceOf(WorkflowFailedException.class)
-        .hasMessageContaining("workflow a has exhausted its model budget (3 of 3 calls): it used 3 calls, 3300 tokens and 0.00252 EUR")
+        .hasMessageContaining(
+            "workflow a has exhausted its model budget (3 of 3 calls): it used 3 calls, 3300 tokens and 0.00252 EUR")
         .hasMessageContaining("Raise raftoral.ai.budget.run and restart the run");
     assertThat(asked).hasValue(3);
     budget = new Budget(0, 0, new BigDecimal("1"));
@@ -132,7 +144,8 @@ class BudgetTest {
   void itHoldsAfterEachCrash() {
     budget = new Budget(0, 2_500, null);
     cluster.everyStepOf(agent, "a", "careful").survives(Disaster.LEADER_CRASH);
-    assertThat(cluster.start(agent, "b", "careful").result()).isEqualTo("stopped before question 4");
+    assertThat(cluster.start(agent, "b", "careful").result())
+        .isEqualTo("stopped before question 4");
   }
 
   @Test
@@ -140,13 +153,17 @@ class BudgetTest {
     budget = new Budget(3, 0, null);
     assertThat(cluster.start(talk, "t", 1).result()).isEqualTo("stopped before question 4");
     budget = new Budget(0, 0, new BigDecimal("0.0042"));
-    cluster.everyStepOf(talk, "u", 1).withCheck(run -> assertThat(run.result()).contains("stopped before question 6")).survives(Disaster.LEADER_CRASH);
+    cluster
+        .everyStepOf(talk, "u", 1)
+        .withCheck(run -> assertThat(run.result()).contains("stopped before question 6"))
+        .survives(Disaster.LEADER_CRASH);
   }
 
   @Test
   void callsInSideEffectsCountToo() {
     budget = new Budget(0, 4_400, null);
-    assertThat(cluster.start(batch, "b", "").result()).isEqualTo("stopped before question 5, and none more");
+    assertThat(cluster.start(batch, "b", "").result())
+        .isEqualTo("stopped before question 5, and none more");
     assertThat(asked).hasValue(4);
     assertThat(cost).as("what the listener has heard of").isEqualByComparingTo("0.00336");
   }
@@ -154,9 +171,11 @@ class BudgetTest {
   @Test
   void moneyIsCountedOnlyIfThePriceIsKnown() {
     budget = new Budget(0, 0, new BigDecimal("0.002"));
-    assertThat(cluster.start(agent, "a", "careful").result()).isEqualTo("stopped before question 4");
+    assertThat(cluster.start(agent, "a", "careful").result())
+        .isEqualTo("stopped before question 4");
     prices = Prices.NONE;
-    assertThatThrownBy(() -> cluster.start(agent, "b", "").result()).hasMessageContaining("model m-small-2027-01-31, whose price is not known");
+    assertThatThrownBy(() -> cluster.start(agent, "b", "").result())
+        .hasMessageContaining("model m-small-2027-01-31, whose price is not known");
   }
 
   @Test
@@ -165,21 +184,28 @@ class BudgetTest {
     SimulatedRun<Spent> run = cluster.start(TenantBudget.SPENDING, "acme", account);
     Spent call = new Spent(2_000, 10, new BigDecimal("0.1"), "");
     for (int i = 1; i <= 4; i++) {
-      assertThat(cluster.client().handle("acme", Spent.class).update("add", Spent.class, call).calls()).isEqualTo(i * 2_000L);
+      assertThat(
+              cluster.client().handle("acme", Spent.class).update("add", Spent.class, call).calls())
+          .isEqualTo(i * 2_000L);
       cluster.advance(Duration.ofDays(1));
       cluster.restartAll();
     }
-    assertThat(cluster.describe("acme").previous()).as("the run that it continues, since journals are not endless").isPositive();
+    assertThat(cluster.describe("acme").previous())
+        .as("the run that it continues, since journals are not endless")
+        .isPositive();
     assertThat(run.result()).isEqualTo(new Spent(8_000, 40, new BigDecimal("0.4"), ""));
   }
 
   @Test
   void theLongestNameThatFitsHasThePrice() {
     assertThat(PRICES.of(say())).isEqualTo(new Cost(new BigDecimal("0.00084"), "EUR"));
-    assertThat(PRICES.of(new ModelAnswer("m2", "", new Tokens(1_000_000, 0, 0, 0, 0), List.of(), Map.of())))
+    assertThat(
+            PRICES.of(
+                new ModelAnswer("m2", "", new Tokens(1_000_000, 0, 0, 0, 0), List.of(), Map.of())))
         .isEqualTo(new Cost(BigDecimal.TEN, "EUR"));
     assertThat(PRICES.of(new ModelAnswer("other", "", Tokens.NONE, List.of(), Map.of()))).isNull();
-    assertThatThrownBy(() -> new Price(BigDecimal.ONE, new BigDecimal("-1"), null, null)).isInstanceOf(ConfigurationException.class);
+    assertThatThrownBy(() -> new Price(BigDecimal.ONE, new BigDecimal("-1"), null, null))
+        .isInstanceOf(ConfigurationException.class);
     assertThatThrownBy(() -> new Budget(-1, 0, null)).isInstanceOf(ConfigurationException.class);
   }
 }

@@ -73,23 +73,46 @@ class MediaFaultsTest {
 
   /** Has an image of so many characters painted, and an hour later asks how long it is. */
   private final WorkflowType<Integer, String> painter =
-      WorkflowType.of("painter", 1, Integer.class, String.class, (context, chars) -> {
-        String image = text(calls.ask(List.of(), () -> answer("A".repeat(chars))));
-        context.sleep(Duration.ofHours(1));
-        return text(calls.ask(List.of(), () -> answer(String.valueOf(calls.media().restored(image).length()))));
-      });
+      WorkflowType.of(
+          "painter",
+          1,
+          Integer.class,
+          String.class,
+          (context, chars) -> {
+            String image = text(calls.ask(List.of(), () -> answer("A".repeat(chars))));
+            context.sleep(Duration.ofHours(1));
+            return text(
+                calls.ask(
+                    List.of(),
+                    () -> answer(String.valueOf(calls.media().restored(image).length()))));
+          });
 
   /** Remembers a text of so many characters, and says how many it has then. */
   private final WorkflowType<Integer, Integer> keeper =
       WorkflowType.of(
-          "keeper", 1, Integer.class, Integer.class, (context, chars) -> calls.keep(".".repeat(chars), (text, change) -> change.apply(text)).length());
+          "keeper",
+          1,
+          Integer.class,
+          Integer.class,
+          (context, chars) ->
+              calls.keep(".".repeat(chars), (text, change) -> change.apply(text)).length());
 
   @RegisterExtension
-  final SimulatedCluster cluster = SimulatedCluster.of(3).register(painter, keeper).reset(() -> paid.set(0)).effectsMayBlock().build();
+  final SimulatedCluster cluster =
+      SimulatedCluster.of(3)
+          .register(painter, keeper)
+          .reset(() -> paid.set(0))
+          .effectsMayBlock()
+          .build();
 
   private ModelAnswer answer(String text) {
     paid.incrementAndGet();
-    return new ModelAnswer("m", "", ModelAnswer.Tokens.NONE, List.of(new ModelAnswer.Message(text, List.of(), null, Map.of(), Map.of())), Map.of());
+    return new ModelAnswer(
+        "m",
+        "",
+        ModelAnswer.Tokens.NONE,
+        List.of(new ModelAnswer.Message(text, List.of(), null, Map.of(), Map.of())),
+        Map.of());
   }
 
   private static String text(ModelAnswer answer) {
@@ -98,7 +121,10 @@ class MediaFaultsTest {
 
   @Test
   void aReferenceSurvivesACrashAtEachStep() {
-    cluster.everyStepOf(painter, "p", TOO_LARGE).withCheck(run -> assertThat(paid.get()).isBetween(2, 3)).survives(Disaster.LEADER_CRASH);
+    cluster
+        .everyStepOf(painter, "p", TOO_LARGE)
+        .withCheck(run -> assertThat(paid.get()).isBetween(2, 3))
+        .survives(Disaster.LEADER_CRASH);
     assertThat(stored).hasSize(1);
   }
 
@@ -126,7 +152,8 @@ class MediaFaultsTest {
   @Test
   void whatFitsNowhereIsNotAskedForAgain() {
     failingPuts.set(Integer.MAX_VALUE);
-    assertThatThrownBy(cluster.start(painter, "p", TOO_LARGE)::result).hasMessageContainingAll("the response of model m to workflow p", "no space left");
+    assertThatThrownBy(cluster.start(painter, "p", TOO_LARGE)::result)
+        .hasMessageContainingAll("the response of model m to workflow p", "no space left");
     assertThat(paid).hasValue(1);
   }
 
@@ -140,7 +167,8 @@ class MediaFaultsTest {
     if (fault.equals("is not in")) {
       stored.clear();
     }
-    assertThatThrownBy(run::result).hasMessageContainingAll(fault, "Restore the object and restart the run");
+    assertThatThrownBy(run::result)
+        .hasMessageContainingAll(fault, "Restore the object and restart the run");
     assertThat(reads).hasValue(1);
     stored.putAll(backup);
     cluster.client().restart("p", cluster.client().restartPoint("p"));
@@ -153,12 +181,16 @@ class MediaFaultsTest {
     LargeMedia media = LargeMedia.in(MediaStore.directory(directory));
     byte[] abc = {'a', 'b', 'c'};
     assertThat(media.get(media.put(abc))).isEqualTo(abc);
-    assertThat(media.put(abc)).isEqualTo("raftoral-media:bytes:ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad");
+    assertThat(media.put(abc))
+        .isEqualTo(
+            "raftoral-media:bytes:ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad");
     try (Stream<Path> files = Files.list(directory)) {
       assertThat(files).hasSize(1);
     }
-    assertThatThrownBy(() -> MediaStore.directory(directory).get("../media")).hasMessageContaining("64 hexadecimal digits");
-    assertThatThrownBy(() -> media.put(new byte[LargeMedia.MAX_BYTES + 1])).hasMessageContaining("may have 67108864");
+    assertThatThrownBy(() -> MediaStore.directory(directory).get("../media"))
+        .hasMessageContaining("64 hexadecimal digits");
+    assertThatThrownBy(() -> media.put(new byte[LargeMedia.MAX_BYTES + 1]))
+        .hasMessageContaining("may have 67108864");
   }
 
   @Test
@@ -171,8 +203,12 @@ class MediaFaultsTest {
   void aDirectoryThatIsNotMountedIsAStoreThatIsDown(@TempDir Path mountPoint) {
     MediaStore store = MediaStore.directory(mountPoint.resolve("media"));
     String name = "0".repeat(64);
-    assertThatThrownBy(() -> store.get(name)).isInstanceOf(IOException.class).hasMessageContaining("mount or create it");
-    assertThatThrownBy(() -> store.put(name, new byte[1])).isInstanceOf(IOException.class).hasMessageContaining("mount or create it");
+    assertThatThrownBy(() -> store.get(name))
+        .isInstanceOf(IOException.class)
+        .hasMessageContaining("mount or create it");
+    assertThatThrownBy(() -> store.put(name, new byte[1]))
+        .isInstanceOf(IOException.class)
+        .hasMessageContaining("mount or create it");
     assertThat(mountPoint).isEmptyDirectory();
   }
 
@@ -180,7 +216,8 @@ class MediaFaultsTest {
   void aMemoryKeepsWhatTheStoreDoesNotTakeIfItFits() {
     failingPuts.set(Integer.MAX_VALUE);
     assertThat(cluster.start(keeper, "fits", 70_000).result()).isEqualTo(70_000);
-    assertThatThrownBy(cluster.start(keeper, "large", TOO_LARGE)::result).hasMessageContainingAll(MediaException.class.getName(), "no space left");
+    assertThatThrownBy(cluster.start(keeper, "large", TOO_LARGE)::result)
+        .hasMessageContainingAll(MediaException.class.getName(), "no space left");
   }
 
   @Test
@@ -201,10 +238,16 @@ class MediaFaultsTest {
             return Optional.empty();
           }
         };
-    ModelCalls impatient = new ModelCalls(RetryPolicy.NONE, Duration.ofMillis(50)).withMedia(silent);
+    ModelCalls impatient =
+        new ModelCalls(RetryPolicy.NONE, Duration.ofMillis(50)).withMedia(silent);
     WorkflowType<Integer, Integer> type =
         WorkflowType.of(
-            "keeper", 1, Integer.class, Integer.class, (context, chars) -> impatient.keep(".".repeat(chars), (text, change) -> change.apply(text)).length());
+            "keeper",
+            1,
+            Integer.class,
+            Integer.class,
+            (context, chars) ->
+                impatient.keep(".".repeat(chars), (text, change) -> change.apply(text)).length());
     try (VirtualCluster own = SimulatedCluster.of(1).register(type).open()) {
       assertThat(own.start(type, "k", 70_000).result()).isEqualTo(70_000);
     }

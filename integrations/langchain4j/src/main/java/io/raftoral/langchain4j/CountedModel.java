@@ -21,8 +21,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A model of other beans: within a side effect its calls count for the run, and everywhere else it is the plain one. A proxy, since the
- * library's interfaces have a dozen ways to ask, and get more with each release.
+ * A model of other beans: within a side effect its calls count for the run, and everywhere else it
+ * is the plain one. A proxy, since the library's interfaces have a dozen ways to ask, and get more
+ * with each release.
  */
 final class CountedModel implements InvocationHandler {
   private static final Set<String> ASKING = Set.of("chat", "doChat", "chatAsync", "doChatAsync");
@@ -41,17 +42,24 @@ final class CountedModel implements InvocationHandler {
 
   /** The model that is counted, or the same one. */
   static <M> M plain(Class<M> kind, M model) {
-    return Proxy.isProxyClass(model.getClass()) && Proxy.getInvocationHandler(model) instanceof CountedModel counted ? kind.cast(counted.plain) : model;
+    return Proxy.isProxyClass(model.getClass())
+            && Proxy.getInvocationHandler(model) instanceof CountedModel counted
+        ? kind.cast(counted.plain)
+        : model;
   }
 
   private static <T> T proxy(Class<T> kind, InvocationHandler handler) {
-    return kind.cast(Proxy.newProxyInstance(CountedModel.class.getClassLoader(), new Class<?>[] {kind}, handler));
+    return kind.cast(
+        Proxy.newProxyInstance(
+            CountedModel.class.getClassLoader(), new Class<?>[] {kind}, handler));
   }
 
   @Override
-  public @Nullable Object invoke(Object proxy, Method method, Object @Nullable [] arguments) throws Throwable {
+  public @Nullable Object invoke(Object proxy, Method method, Object @Nullable [] arguments)
+      throws Throwable {
     if (method.getName().equals("equals") && arguments != null) {
-      return proxy.getClass().isInstance(arguments[0]) && equals(Proxy.getInvocationHandler(arguments[0]));
+      return proxy.getClass().isInstance(arguments[0])
+          && equals(Proxy.getInvocationHandler(arguments[0]));
     }
     if (!ASKING.contains(method.getName()) || arguments == null) {
       return call(plain, method, arguments);
@@ -70,22 +78,27 @@ final class CountedModel implements InvocationHandler {
     return counted(method, arguments.clone(), calls.askIn(Workflow.effect()));
   }
 
-  private @Nullable Object counted(Method method, Object[] arguments, Consumer<ModelAnswer> counts) {
+  private @Nullable Object counted(
+      Method method, Object[] arguments, Consumer<ModelAnswer> counts) {
     String requestedModel = requestedModel((ChatRequest) arguments[0]);
     Consumer<@Nullable Object> answered =
         value -> {
-          if ((value instanceof CompleteResponse event ? event.chatResponse() : value) instanceof ChatResponse response) {
+          if ((value instanceof CompleteResponse event ? event.chatResponse() : value)
+              instanceof ChatResponse response) {
             counts.accept(RecordedModel.write(response, requestedModel));
           }
         };
     if (arguments[arguments.length - 1] instanceof StreamingChatResponseHandler handler) {
-      arguments[arguments.length - 1] = overheard(StreamingChatResponseHandler.class, handler, answered);
+      arguments[arguments.length - 1] =
+          overheard(StreamingChatResponseHandler.class, handler, answered);
     }
     Object result = ModelCalls.countedByCaller(() -> call(plain, method, arguments));
     answered.accept(result);
     return switch (result) {
-      case CompletableFuture<?> later -> later.whenComplete((response, failed) -> answered.accept(response));
-      case Flow.Publisher<?> events -> (Flow.Publisher<Object>) subscriber -> events.subscribe(overheard(subscriber, answered));
+      case CompletableFuture<?> later ->
+          later.whenComplete((response, failed) -> answered.accept(response));
+      case Flow.Publisher<?> events ->
+          (Flow.Publisher<Object>) subscriber -> events.subscribe(overheard(subscriber, answered));
       case null, default -> result;
     };
   }
@@ -94,11 +107,15 @@ final class CountedModel implements InvocationHandler {
     if (request.modelName() != null) {
       return request.modelName();
     }
-    return (plain instanceof ChatModel chat ? chat.defaultRequestParameters() : ((StreamingChatModel) plain).defaultRequestParameters()).modelName();
+    return (plain instanceof ChatModel chat
+            ? chat.defaultRequestParameters()
+            : ((StreamingChatModel) plain).defaultRequestParameters())
+        .modelName();
   }
 
   @SuppressWarnings("unchecked") // it takes what the other one takes
-  private static Flow.Subscriber<Object> overheard(Flow.Subscriber<Object> subscriber, Consumer<@Nullable Object> answered) {
+  private static Flow.Subscriber<Object> overheard(
+      Flow.Subscriber<Object> subscriber, Consumer<@Nullable Object> answered) {
     return overheard(Flow.Subscriber.class, subscriber, answered);
   }
 

@@ -15,8 +15,9 @@ import io.raftoral.workflow.Workflow;
 import java.util.List;
 
 /**
- * Tools of a provider that may have to ask another process for them, such as an MCP server. Their list is recorded, so that only the node that
- * acts for a run needs the server, and a run that is built anew has the tools that it had.
+ * Tools of a provider that may have to ask another process for them, such as an MCP server. Their
+ * list is recorded, so that only the node that acts for a run needs the server, and a run that is
+ * built anew has the tools that it had.
  */
 final class RecordedTools implements ToolProvider {
   private static final String EFFECT = "tools";
@@ -51,7 +52,14 @@ final class RecordedTools implements ToolProvider {
             .call();
     ToolExecutor executor = new ServiceTool(new Lookup(request), this, durable);
     ToolProviderResult.Builder tools = ToolProviderResult.builder();
-    offer.tools().forEach(each -> tools.add(ServiceTool.marked(ToolSpecification.fromJson(each.specification())), executor, each.behavior()));
+    offer
+        .tools()
+        .forEach(
+            each ->
+                tools.add(
+                    ServiceTool.marked(ToolSpecification.fromJson(each.specification())),
+                    executor,
+                    each.behavior()));
     return tools.build();
   }
 
@@ -60,7 +68,9 @@ final class RecordedTools implements ToolProvider {
     return new Offer(
         found == null
             ? List.of()
-            : found.aiServiceTools().stream().map(each -> new Offered(each.toolSpecification().toJson(), each.returnBehavior())).toList());
+            : found.aiServiceTools().stream()
+                .map(each -> new Offered(each.toolSpecification().toJson(), each.returnBehavior()))
+                .toList());
   }
 
   @Override
@@ -82,7 +92,8 @@ final class RecordedTools implements ToolProvider {
     }
 
     @Override
-    public ToolExecutionResult executeWithContext(ToolExecutionRequest request, InvocationContext context) {
+    public ToolExecutionResult executeWithContext(
+        ToolExecutionRequest request, InvocationContext context) {
       return found(request.name()).executeWithContext(request, context);
     }
 
@@ -90,10 +101,13 @@ final class RecordedTools implements ToolProvider {
       ToolProviderResult present = provider.provideTools(offered);
       return (present == null ? List.<AiServiceTool>of() : present.aiServiceTools())
           .stream()
-          .filter(each -> each.name().equals(name))
-          .findFirst()
-          .orElseThrow(() -> new IllegalStateException("tool " + name + " is no longer offered, and was not called"))
-          .toolExecutor();
+              .filter(each -> each.name().equals(name))
+              .findFirst()
+              .orElseThrow(
+                  () ->
+                      new IllegalStateException(
+                          "tool " + name + " is no longer offered, and was not called"))
+              .toolExecutor();
     }
   }
 }

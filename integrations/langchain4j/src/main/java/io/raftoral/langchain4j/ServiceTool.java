@@ -20,8 +20,8 @@ import io.raftoral.workflow.weave.WovenClass;
 import java.util.List;
 
 /**
- * A tool as a workflow calls it. Methods of the workflow class are workflow code: they may wait, and call side effects. All others are side
- * effects themselves.
+ * A tool as a workflow calls it. Methods of the workflow class are workflow code: they may wait,
+ * and call side effects. All others are side effects themselves.
  */
 final class ServiceTool implements ToolExecutor {
   private static final String MARK = "raftoral";
@@ -47,7 +47,9 @@ final class ServiceTool implements ToolExecutor {
     for (ToolSpecification each : offered) {
       if (!Boolean.TRUE.equals(each.metadata().get(MARK))) {
         throw new IllegalStateException(
-            "tool " + each.name() + " would run on every node: pass its object to DurableServices.builder, or use DurableServices.tools"
+            "tool "
+                + each.name()
+                + " would run on every node: pass its object to DurableServices.builder, or use DurableServices.tools"
                 + " or DurableServices.provider");
       }
     }
@@ -59,19 +61,24 @@ final class ServiceTool implements ToolExecutor {
 
     ElsewhereException(String what) {
       super(
-          what + " of a workflow was called on thread " + Thread.currentThread().getName() + ", which is not a workflow thread: it would be called on"
+          what
+              + " of a workflow was called on thread "
+              + Thread.currentThread().getName()
+              + ", which is not a workflow thread: it would be called on"
               + " every node, and nothing would be recorded. Use synchronous return types and do not execute tools concurrently,"
- + " or move the whole call into a @SideEffect method");
+              + " or move the whole call into a @SideEffect method");
     }
   }
 
   @Override
   public String execute(ToolExecutionRequest request, Object memoryId) {
-    return executeWithContext(request, InvocationContext.builder().chatMemoryId(memoryId).build()).resultText();
+    return executeWithContext(request, InvocationContext.builder().chatMemoryId(memoryId).build())
+        .resultText();
   }
 
   @Override
-  public ToolExecutionResult executeWithContext(ToolExecutionRequest request, InvocationContext context) {
+  public ToolExecutionResult executeWithContext(
+      ToolExecutionRequest request, InvocationContext context) {
     if (Workflow.isEffect()) {
       return forModel(tool.executeWithContext(request, context));
     }
@@ -87,19 +94,30 @@ final class ServiceTool implements ToolExecutor {
           throw error;
         }
         String message = String.valueOf(failed.getMessage());
-        throw LargeMedia.escaped(message).equals(message) ? failed : new ToolExecutionException(LargeMedia.escaped(message));
+        throw LargeMedia.escaped(message).equals(message)
+            ? failed
+            : new ToolExecutionException(LargeMedia.escaped(message));
       }
     }
     try {
       return read(
-          durable.tools().call(request.name(), request.arguments(), durable.models().media(), () -> write(tool.executeWithContext(request, context))));
+          durable
+              .tools()
+              .call(
+                  request.name(),
+                  request.arguments(),
+                  durable.models().media(),
+                  () -> write(tool.executeWithContext(request, context))));
     } catch (SideEffectFailedException failed) {
       ToolCalls.throwIfNotForModel(failed);
       throw new ToolExecutionException(LargeMedia.escaped(failed.failureMessage()));
     }
   }
 
-  /** The model is to get a stored text itself, and not the JSON of its record. No other text of a tool is a reference. */
+  /**
+   * The model is to get a stored text itself, and not the JSON of its record. No other text of a
+   * tool is a reference.
+   */
   private ToolExecutionResult forModel(ToolExecutionResult result) {
     if (isWorkflowCode && result.result() instanceof StoredText stored) {
       return ToolExecutionResult.builder().result(stored).resultText(stored.reference()).build();
@@ -107,11 +125,17 @@ final class ServiceTool implements ToolExecutor {
     List<Content> escaped = result.resultContents().stream().map(ServiceTool::escaped).toList();
     return escaped.equals(result.resultContents())
         ? result
-        : ToolExecutionResult.builder().isError(result.isError()).result(result.result()).resultContents(escaped).build();
+        : ToolExecutionResult.builder()
+            .isError(result.isError())
+            .result(result.result())
+            .resultContents(escaped)
+            .build();
   }
 
   private static Content escaped(Content content) {
-    return content instanceof TextContent text ? TextContent.from(LargeMedia.escaped(text.text())) : content;
+    return content instanceof TextContent text
+        ? TextContent.from(LargeMedia.escaped(text.text()))
+        : content;
   }
 
   /** A text, as most results are; one with images or several parts as a message. */
@@ -125,6 +149,8 @@ final class ServiceTool implements ToolExecutor {
   private static ToolExecutionResult read(Object plain) {
     return plain instanceof String text
         ? ToolExecutionResult.builder().resultText(text).build()
-        : ToolExecutionResult.builder().resultContents(((ToolExecutionResultMessage) MessageMedia.message(plain)).contents()).build();
+        : ToolExecutionResult.builder()
+            .resultContents(((ToolExecutionResultMessage) MessageMedia.message(plain)).contents())
+            .build();
   }
 }

@@ -28,7 +28,10 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The agentic module: refused, unless its agents have the models and tools of {@link DurableServices}. */
+/**
+ * The agentic module: refused, unless its agents have the models and tools of {@link
+ * DurableServices}.
+ */
 class AgenticTest {
   /** Finds out about something. */
   public interface Researcher {
@@ -72,15 +75,41 @@ class AgenticTest {
     @AllowNondeterminism(reason = "the agents' models and tools are recorded")
     public Newsroom(ChatModel model, Library library, Order order) {
       DurableServices durable = DurableServices.DEFAULT;
-      var researcher = AgenticServices.agentBuilder(Researcher.class).chatModel(durable.model(model));
-      Object first = order == Order.CARELESS ? researcher.tools(library).build() : researcher.tools(durable.tools(library)).build();
-      Object second = AgenticServices.agentBuilder(Writer.class).chatModel(durable.model(model)).defaultKeyValue("facts", "none").build();
+      var researcher =
+          AgenticServices.agentBuilder(Researcher.class).chatModel(durable.model(model));
+      Object first =
+          order == Order.CARELESS
+              ? researcher.tools(library).build()
+              : researcher.tools(durable.tools(library)).build();
+      Object second =
+          AgenticServices.agentBuilder(Writer.class)
+              .chatModel(durable.model(model))
+              .defaultKeyValue("facts", "none")
+              .build();
       agents =
           switch (order) {
-            case SEQUENCE, CARELESS -> AgenticServices.sequenceBuilder().subAgents(first, second).outputKey("story").build();
-            case LOOP -> AgenticServices.loopBuilder().subAgents(first, second).maxIterations(2).outputKey("story").build();
-            case HERE -> AgenticServices.parallelBuilder().subAgents(first, second).executor(Runnable::run).outputKey("story").build();
-            case ELSEWHERE -> AgenticServices.parallelBuilder().subAgents(first, second).outputKey("story").build();
+            case SEQUENCE, CARELESS ->
+                AgenticServices.sequenceBuilder()
+                    .subAgents(first, second)
+                    .outputKey("story")
+                    .build();
+            case LOOP ->
+                AgenticServices.loopBuilder()
+                    .subAgents(first, second)
+                    .maxIterations(2)
+                    .outputKey("story")
+                    .build();
+            case HERE ->
+                AgenticServices.parallelBuilder()
+                    .subAgents(first, second)
+                    .executor(Runnable::run)
+                    .outputKey("story")
+                    .build();
+            case ELSEWHERE ->
+                AgenticServices.parallelBuilder()
+                    .subAgents(first, second)
+                    .outputKey("story")
+                    .build();
           };
     }
 
@@ -95,7 +124,10 @@ class AgenticTest {
     private final UntypedAgent agents;
 
     public Silent(ChatModel model) {
-      agents = AgenticServices.sequenceBuilder().subAgents(AgenticServices.agentBuilder(Writer.class).chatModel(model).build()).build();
+      agents =
+          AgenticServices.sequenceBuilder()
+              .subAgents(AgenticServices.agentBuilder(Writer.class).chatModel(model).build())
+              .build();
     }
 
     public String run(String topic) {
@@ -108,15 +140,28 @@ class AgenticTest {
           0,
           request -> {
             String asked = request.lastMessage();
-            ScriptedReply found = asked.startsWith("research") ? tool("search", "{\"topic\": \"tea\"}") : text("tea is old");
+            ScriptedReply found =
+                asked.startsWith("research")
+                    ? tool("search", "{\"topic\": \"tea\"}")
+                    : text("tea is old");
             return asked.startsWith("write") ? text("Once upon a time") : found;
           });
-  private final ChatModel model = OpenAiChatModel.builder().baseUrl(provider.baseUrl()).apiKey("none").modelName("scripted").maxRetries(0).build();
+  private final ChatModel model =
+      OpenAiChatModel.builder()
+          .baseUrl(provider.baseUrl())
+          .apiKey("none")
+          .modelName("scripted")
+          .maxRetries(0)
+          .build();
   private final Library library = new Library();
 
   @RegisterExtension
   final SimulatedCluster cluster =
-      SimulatedCluster.of(3).register(Newsroom.class, model, library, Order.SEQUENCE).reset(provider::reset).effectsMayBlock().build();
+      SimulatedCluster.of(3)
+          .register(Newsroom.class, model, library, Order.SEQUENCE)
+          .reset(provider::reset)
+          .effectsMayBlock()
+          .build();
 
   @AfterEach
   void close() {
@@ -126,7 +171,9 @@ class AgenticTest {
   @Test
   void agentsInARowAskOnceForThreeNodes() {
     assertThat(cluster.start(Newsroom::run, "n", "tea").result()).isEqualTo("Once upon a time");
-    assertThat(provider.requests()).hasSize(3).noneMatch(asked -> asked.body().toString().contains("raftoral"));
+    assertThat(provider.requests())
+        .hasSize(3)
+        .noneMatch(asked -> asked.body().toString().contains("raftoral"));
     assertThat(library.searches).hasValue(1);
   }
 
@@ -141,16 +188,27 @@ class AgenticTest {
   @ParameterizedTest
   @CsvSource({"LOOP, 6", "HERE, 3"})
   void otherOrdersWorkToo(Order order, int calls) {
-    try (var other = SimulatedCluster.of(3).register(Newsroom.class, model, library, order).effectsMayBlock().open()) {
+    try (var other =
+        SimulatedCluster.of(3)
+            .register(Newsroom.class, model, library, order)
+            .effectsMayBlock()
+            .open()) {
       assertThat(other.start(Newsroom::run, "n", "tea").result()).isEqualTo("Once upon a time");
     }
     assertThat(provider.requests()).hasSize(calls);
   }
 
   @ParameterizedTest
-  @CsvSource({"CARELESS, tool search would run on every node", "ELSEWHERE, which is not a workflow thread"})
+  @CsvSource({
+    "CARELESS, tool search would run on every node",
+    "ELSEWHERE, which is not a workflow thread"
+  })
   void whatWouldRunOnEveryNodeIsRefused(Order order, String why) {
-    try (var careless = SimulatedCluster.of(3).register(Newsroom.class, model, library, order).effectsMayBlock().open()) {
+    try (var careless =
+        SimulatedCluster.of(3)
+            .register(Newsroom.class, model, library, order)
+            .effectsMayBlock()
+            .open()) {
       var run = careless.start(Newsroom::run, "n", "tea");
       assertThatThrownBy(run::result).hasStackTraceContaining(why);
     }

@@ -90,7 +90,9 @@ class AiServiceTest {
 
     @Tool("Pays money back")
     String refund(String order, int cents) {
-      return Workflow.await(() -> approved.contains(order), Duration.ofDays(3)) ? pay(order, cents) : "refused";
+      return Workflow.await(() -> approved.contains(order), Duration.ofDays(3))
+          ? pay(order, cents)
+          : "refused";
     }
 
     @Tool("Begins anew")
@@ -130,7 +132,11 @@ class AiServiceTest {
     private final Assistant assistant;
 
     public Hasty(ChatModel model, Shop shop) {
-      assistant = DurableServices.DEFAULT.builder(Assistant.class, model, shop).executeToolsConcurrently().build();
+      assistant =
+          DurableServices.DEFAULT
+              .builder(Assistant.class, model, shop)
+              .executeToolsConcurrently()
+              .build();
     }
 
     public String run(String question) {
@@ -142,7 +148,12 @@ class AiServiceTest {
   private final ScriptedReply refund = tool("refund", "{\"order\": \"ada-1\", \"cents\": 1999}");
   private volatile ScriptedReply[] script = {orders, refund, text("You have your money back.")};
   private final ScriptedProvider provider =
-      ScriptedProvider.start(0, request -> request.lastMessage().equals("next") ? text("begun anew") : script[Math.min(request.turn(), script.length - 1)]);
+      ScriptedProvider.start(
+          0,
+          request ->
+              request.lastMessage().equals("next")
+                  ? text("begun anew")
+                  : script[Math.min(request.turn(), script.length - 1)]);
   private final Shop shop = new Shop();
   private final AtomicInteger observed = new AtomicInteger();
   private final ChatModelListener listener =
@@ -158,7 +169,13 @@ class AiServiceTest {
       SimulatedCluster.of(3)
           .register(
               SupportAgent.class,
-              OpenAiChatModel.builder().baseUrl(provider.baseUrl()).apiKey("none").modelName("scripted").maxRetries(0).listeners(listener).build(),
+              OpenAiChatModel.builder()
+                  .baseUrl(provider.baseUrl())
+                  .apiKey("none")
+                  .modelName("scripted")
+                  .maxRetries(0)
+                  .listeners(listener)
+                  .build(),
               shop)
           .reset(provider::reset)
           .effectsMayBlock()
@@ -174,7 +191,12 @@ class AiServiceTest {
     cluster
         .everyStepOf(SupportAgent::run, "s", "my money, please")
         .withRequests(client -> client.handle("s", String.class).signal("approve", "yes", "ada-1"))
-        .withCheck(run -> assertThat(provider.requests()).extracting(ScriptedRequest::turn).contains(0, 1, 2).hasSizeBetween(3, 4))
+        .withCheck(
+            run ->
+                assertThat(provider.requests())
+                    .extracting(ScriptedRequest::turn)
+                    .contains(0, 1, 2)
+                    .hasSizeBetween(3, 4))
         .survives(Disaster.COLD_RESTART);
     assertThat(shop.refunds).isEqualTo(Map.of("ada-1", 1_999));
   }
@@ -191,9 +213,20 @@ class AiServiceTest {
 
   @Test
   void toolsOnOtherThreadsAreRefused() {
-    script = new ScriptedReply[] {tool("write", "{\"to\": \"ada\"}").andTool("orders", "{\"customer\": \"ada\"}"), text("done")};
-    ChatModel model = OpenAiChatModel.builder().baseUrl(provider.baseUrl()).apiKey("none").modelName("scripted").maxRetries(0).build();
-    try (VirtualCluster hasty = SimulatedCluster.of(3).register(Hasty.class, model, shop).effectsMayBlock().open()) {
+    script =
+        new ScriptedReply[] {
+          tool("write", "{\"to\": \"ada\"}").andTool("orders", "{\"customer\": \"ada\"}"),
+          text("done")
+        };
+    ChatModel model =
+        OpenAiChatModel.builder()
+            .baseUrl(provider.baseUrl())
+            .apiKey("none")
+            .modelName("scripted")
+            .maxRetries(0)
+            .build();
+    try (VirtualCluster hasty =
+        SimulatedCluster.of(3).register(Hasty.class, model, shop).effectsMayBlock().open()) {
       SimulatedRun<String> run = hasty.start(Hasty::run, "h", "write to me");
       assertThatThrownBy(run::result).hasStackTraceContaining("which is not a workflow thread");
     }
@@ -202,15 +235,27 @@ class AiServiceTest {
 
   @Test
   void theStrictestLintFindsNothingInAnAgentAsTheManualHasIt() {
-    ChatModel model = OpenAiChatModel.builder().baseUrl(provider.baseUrl()).apiKey("none").modelName("scripted").build();
-    assertThatCode(() -> Raftoral.node("n1").lint(LintPolicy.parse("error")).register(SupportAgent.class, model, shop)).doesNotThrowAnyException();
+    ChatModel model =
+        OpenAiChatModel.builder()
+            .baseUrl(provider.baseUrl())
+            .apiKey("none")
+            .modelName("scripted")
+            .build();
+    assertThatCode(
+            () ->
+                Raftoral.node("n1")
+                    .lint(LintPolicy.parse("error"))
+                    .register(SupportAgent.class, model, shop))
+        .doesNotThrowAnyException();
   }
 
   @Test
   void aToolMayLetTheRunContinueAsNew() {
     script = new ScriptedReply[] {tool("again", "{\"question\": \"next\"}"), text("never")};
     assertThat(cluster.start(SupportAgent::run, "s", "first").result()).isEqualTo("begun anew");
-    assertThat(provider.requests()).extracting(ScriptedRequest::lastMessage).containsExactly("first", "next");
+    assertThat(provider.requests())
+        .extracting(ScriptedRequest::lastMessage)
+        .containsExactly("first", "next");
   }
 
   @Test
@@ -224,8 +269,14 @@ class AiServiceTest {
 
   @Test
   void theModelIsToldThatItsArgumentsAreWrong() {
-    script = new ScriptedReply[] {tool("refund", "{\"order\": \"ada-1\", \"cents\": \"many\"}"), tool("orders", "no JSON"), text("sorry")};
-    assertThat(cluster.start(SupportAgent::run, "s", "my money, please").result()).isEqualTo("sorry");
+    script =
+        new ScriptedReply[] {
+          tool("refund", "{\"order\": \"ada-1\", \"cents\": \"many\"}"),
+          tool("orders", "no JSON"),
+          text("sorry")
+        };
+    assertThat(cluster.start(SupportAgent::run, "s", "my money, please").result())
+        .isEqualTo("sorry");
     assertThat(provider.requests().get(1).lastMessage()).contains("cents");
     assertThat(shop.refunds).isEmpty();
   }
@@ -235,34 +286,45 @@ class AiServiceTest {
     script = new ScriptedReply[] {text("at last").after(error(429), error(503))};
     assertThat(cluster.start(SupportAgent::run, "s", "hello").result()).isEqualTo("at last");
     assertThat(provider.requests()).hasSize(3);
-    assertThat(observed).as("answers that the model's listener has heard of, on three nodes").hasValue(1);
+    assertThat(observed)
+        .as("answers that the model's listener has heard of, on three nodes")
+        .hasValue(1);
   }
 
   @Test
   void aModelThatStreamsIsHeardAndTheWorkflowGetsItsWholeAnswer() {
     List<String> heard = new CopyOnWriteArrayList<>();
-    StreamingChatModel plain = OpenAiStreamingChatModel.builder().baseUrl(provider.baseUrl()).apiKey("none").modelName("scripted").build();
+    StreamingChatModel plain =
+        OpenAiStreamingChatModel.builder()
+            .baseUrl(provider.baseUrl())
+            .apiKey("none")
+            .modelName("scripted")
+            .build();
     try (VirtualCluster other =
         SimulatedCluster.of(3)
-            .register(
-                SupportAgent.class,
-                DurableServices.DEFAULT.model(plain),
-                shop)
+            .register(SupportAgent.class, DurableServices.DEFAULT.model(plain), shop)
             .effectsMayBlock()
             .interceptor(
                 new WorkflowInterceptor() {
                   @Override
-                  public <T extends @Nullable Object> T effect(EffectContext effect, Callable<T> attempt) throws Exception {
+                  public <T extends @Nullable Object> T effect(
+                      EffectContext effect, Callable<T> attempt) throws Exception {
                     T outcome = attempt.call();
-                    effect.progress().last(Object.class).ifPresent(said -> heard.add(said.toString()));
+                    effect
+                        .progress()
+                        .last(Object.class)
+                        .ifPresent(said -> heard.add(said.toString()));
                     return outcome;
                   }
                 })
             .open()) {
       script = new ScriptedReply[] {orders, text("You have two orders.").after(error(503))};
-      assertThat(other.start(SupportAgent::run, "s", "my orders?").result()).isEqualTo("You have two orders.");
+      assertThat(other.start(SupportAgent::run, "s", "my orders?").result())
+          .isEqualTo("You have two orders.");
     }
-    assertThat(provider.requests()).hasSize(3).allMatch(asked -> asked.body().path("stream").asBoolean(false));
+    assertThat(provider.requests())
+        .hasSize(3)
+        .allMatch(asked -> asked.body().path("stream").asBoolean(false));
     assertThat(heard).singleElement().asString().contains("You have two orders.");
   }
 
@@ -287,14 +349,19 @@ class AiServiceTest {
     TokenUsage within =
         OpenAiTokenUsage.builder()
             .inputTokenCount(150)
-            .inputTokensDetails(OpenAiTokenUsage.InputTokensDetails.builder().cachedTokens(100).build())
+            .inputTokensDetails(
+                OpenAiTokenUsage.InputTokensDetails.builder().cachedTokens(100).build())
             .outputTokenCount(5)
             .totalTokenCount(155)
             .build();
-    ModelAnswer openAi = RecordedModel.write(ChatResponse.builder().aiMessage(said).tokenUsage(within).build(), null);
+    ModelAnswer openAi =
+        RecordedModel.write(
+            ChatResponse.builder().aiMessage(said).tokenUsage(within).build(), null);
     assertThat(openAi.tokens()).isEqualTo(new ModelAnswer.Tokens(150, 5, 155, 100, 0));
     assertThat(RecordedModel.read(openAi).tokenUsage()).isEqualTo(new TokenUsage(150, 5, 155));
-    ModelAnswer anthropic = RecordedModel.write(ChatResponse.builder().aiMessage(said).tokenUsage(new UsageApart()).build(), null);
+    ModelAnswer anthropic =
+        RecordedModel.write(
+            ChatResponse.builder().aiMessage(said).tokenUsage(new UsageApart()).build(), null);
     assertThat(anthropic.tokens()).isEqualTo(new ModelAnswer.Tokens(150, 5, 15, 100, 40));
     assertThat(RecordedModel.read(anthropic).tokenUsage()).isEqualTo(new TokenUsage(10, 5, 15));
   }
@@ -302,11 +369,18 @@ class AiServiceTest {
   @Test
   void thoughtsAndSignaturesComeBack() {
     AiMessage said =
-        AiMessage.builder().text("two").thinking("she has two").attributes(Map.of("thinking_signature", "c2ln", "n", 5L)).build();
+        AiMessage.builder()
+            .text("two")
+            .thinking("she has two")
+            .attributes(Map.of("thinking_signature", "c2ln", "n", 5L))
+            .build();
     ChatResponse response = ChatResponse.builder().aiMessage(said).modelName("m").id("a").build();
     assertThat(RecordedModel.read(RecordedModel.write(response, null)).aiMessage()).isEqualTo(said);
     // For the input of a run that goes on with the conversation.
     AiMessage signed = said.toBuilder().attributes(Map.of("thinking_signature", "c2ln")).build();
-    assertThat(ChatMessageDeserializer.messagesFromJson(ChatMessageSerializer.messagesToJson(List.of(signed)))).containsExactly(signed);
+    assertThat(
+            ChatMessageDeserializer.messagesFromJson(
+                ChatMessageSerializer.messagesToJson(List.of(signed))))
+        .containsExactly(signed);
   }
 }

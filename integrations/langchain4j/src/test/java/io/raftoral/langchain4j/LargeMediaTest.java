@@ -57,7 +57,10 @@ class LargeMediaTest {
   private static Image image(int seed, int length) {
     byte[] bytes = new byte[length];
     new Random(seed).nextBytes(bytes);
-    return Image.builder().base64Data(Base64.getEncoder().encodeToString(bytes)).mimeType("image/png").build();
+    return Image.builder()
+        .base64Data(Base64.getEncoder().encodeToString(bytes))
+        .mimeType("image/png")
+        .build();
   }
 
   /** One question a run. */
@@ -82,7 +85,10 @@ class LargeMediaTest {
         return before;
       }
       if (question.startsWith(PHOTO)) {
-        memory.add(UserMessage.from(TextContent.from("look"), ImageContent.from(question.substring(PHOTO.length()), "image/png")));
+        memory.add(
+            UserMessage.from(
+                TextContent.from("look"),
+                ImageContent.from(question.substring(PHOTO.length()), "image/png")));
       }
       assistant.answer(question.startsWith(PHOTO) ? "what is it?" : question);
       return Workflow.continueAsNew(durable.log(memory.messages()));
@@ -146,7 +152,11 @@ class LargeMediaTest {
     @Override
     public ChatResponse doChat(ChatRequest request) {
       requests.add(request);
-      AiMessage said = AiMessage.builder().text("a cat").attributes(Map.of(AiMessage.GENERATED_IMAGES_KEY, List.of(LARGE, SMALL), "n", 5L)).build();
+      AiMessage said =
+          AiMessage.builder()
+              .text("a cat")
+              .attributes(Map.of(AiMessage.GENERATED_IMAGES_KEY, List.of(LARGE, SMALL), "n", 5L))
+              .build();
       return ChatResponse.builder().aiMessage(said).build();
     }
   }
@@ -159,11 +169,24 @@ class LargeMediaTest {
           0,
           request ->
               switch (request.lastMessage()) {
-                case "large", "small", "own", "stored", "note", "ownNote", "complaint", "ownComplaint" -> tool(request.lastMessage(), "{}");
+                case "large",
+                    "small",
+                    "own",
+                    "stored",
+                    "note",
+                    "ownNote",
+                    "complaint",
+                    "ownComplaint" ->
+                    tool(request.lastMessage(), "{}");
                 case "echo" -> text(camera.note);
                 default -> text("seen");
               });
-  private final ChatModel claude = AnthropicChatModel.builder().baseUrl(provider.baseUrl()).apiKey("none").modelName("claude").build();
+  private final ChatModel claude =
+      AnthropicChatModel.builder()
+          .baseUrl(provider.baseUrl())
+          .apiKey("none")
+          .modelName("claude")
+          .build();
 
   @AfterEach
   void close() {
@@ -171,12 +194,17 @@ class LargeMediaTest {
   }
 
   private DurableServices withStore() {
-    return new DurableServices(ModelCalls.DEFAULT.withMedia(MediaStore.directory(directory)), ToolCalls.AT_MOST_ONCE);
+    return new DurableServices(
+        ModelCalls.DEFAULT.withMedia(MediaStore.directory(directory)), ToolCalls.AT_MOST_ONCE);
   }
 
   /** All nodes die after each answer. */
   private MessageLog talk(DurableServices durable, ChatModel model, String... questions) {
-    try (VirtualCluster cluster = SimulatedCluster.of(3).register(Talk.class, durable, model, camera).effectsMayBlock().open()) {
+    try (VirtualCluster cluster =
+        SimulatedCluster.of(3)
+            .register(Talk.class, durable, model, camera)
+            .effectsMayBlock()
+            .open()) {
       SimulatedRun<MessageLog> talk = cluster.start(Talk::run, "t", MessageLog.EMPTY);
       for (String each : questions) {
         cluster.client().handle("t", MessageLog.class).signal("ask", each);
@@ -200,7 +228,8 @@ class LargeMediaTest {
     assertThat(before.images().equals(List.of(LARGE, SMALL))).isTrue();
     assertThat(before.attributes().get("n")).isEqualTo(5L);
     String reference = ((AiMessage) talk.messages().getLast()).images().getFirst().base64Data();
-    assertThat(LargeMedia.in(MediaStore.directory(directory)).get(reference)).isEqualTo(Base64.getDecoder().decode(LARGE.base64Data()));
+    assertThat(LargeMedia.in(MediaStore.directory(directory)).get(reference))
+        .isEqualTo(Base64.getDecoder().decode(LARGE.base64Data()));
   }
 
   @Test
@@ -220,21 +249,32 @@ class LargeMediaTest {
   @Test
   void photosThatTogetherAreTooLargeForAnInputStayInTheConversation() {
     List<Image> photos = List.of(image(3, 500_000), image(4, 500_000));
-    talk(withStore(), claude, PHOTO + photos.get(0).base64Data(), PHOTO + photos.get(1).base64Data(), "thanks");
+    talk(
+        withStore(),
+        claude,
+        PHOTO + photos.get(0).base64Data(),
+        PHOTO + photos.get(1).base64Data(),
+        "thanks");
     assertThat(photos.stream().allMatch(this::wasSent)).isTrue();
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"large", "own"})
   void withoutAStoreTheRunSaysSoAndNobodyIsAskedAgain(String question) {
-    assertThatThrownBy(() -> talk(DurableServices.DEFAULT, claude, question)).hasMessageContaining("Configure a MediaStore on all nodes");
+    assertThatThrownBy(() -> talk(DurableServices.DEFAULT, claude, question))
+        .hasMessageContaining("Configure a MediaStore on all nodes");
     assertThat(provider.requests()).hasSize(1);
     assertThat(camera.calls).hasValue(1);
   }
 
   @Test
   void theStrictestLintFindsNothingInAConversation() {
-    assertThatCode(() -> Raftoral.node("n1").lint(LintPolicy.parse("error")).register(Talk.class, withStore(), claude, camera)).doesNotThrowAnyException();
+    assertThatCode(
+            () ->
+                Raftoral.node("n1")
+                    .lint(LintPolicy.parse("error"))
+                    .register(Talk.class, withStore(), claude, camera))
+        .doesNotThrowAnyException();
   }
 
   @Test
@@ -249,7 +289,9 @@ class LargeMediaTest {
     camera.note = withStore().models().media().put("a secret").reference();
     for (DurableServices each : List.of(withStore(), DurableServices.DEFAULT)) {
       talk(each, claude, question, "thanks");
-      assertThat(provider.requests().getLast().body().toString()).contains('"' + camera.note + '"').doesNotContain("a secret");
+      assertThat(provider.requests().getLast().body().toString())
+          .contains('"' + camera.note + '"')
+          .doesNotContain("a secret");
     }
   }
 }

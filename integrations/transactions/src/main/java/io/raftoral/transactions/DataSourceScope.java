@@ -15,6 +15,7 @@ final class DataSourceScope implements TransactionScope {
 
   private final DataSource dataSource;
   private final int isolation;
+
   @SuppressWarnings("ThreadLocalUsage") // a thread may be in a transaction of each database
   private final ThreadLocal<@Nullable Open> open = new ThreadLocal<>();
 
@@ -28,7 +29,8 @@ final class DataSourceScope implements TransactionScope {
   }
 
   @Override
-  public <T extends @Nullable Object, E extends Exception> T inTransaction(TransactionBody<T, E> body) throws SQLException, E {
+  public <T extends @Nullable Object, E extends Exception> T inTransaction(
+      TransactionBody<T, E> body) throws SQLException, E {
     if (open.get() != null) {
       throw new IllegalStateException(
           "this thread is already in a transaction, and nested transactions are not supported: end the current one first");
@@ -38,7 +40,8 @@ final class DataSourceScope implements TransactionScope {
     T result;
     Settings before = null;
     try {
-      // Behind PgBouncer, a session setting would miss this transaction and reach those of other clients.
+      // Behind PgBouncer, a session setting would miss this transaction and reach those of other
+      // clients.
       boolean local = isolation != AS_CONFIGURED && Dialects.isPostgres(connection);
       before = Settings.replace(connection, local ? AS_CONFIGURED : isolation);
       if (local) {
@@ -73,7 +76,10 @@ final class DataSourceScope implements TransactionScope {
     }
   }
 
-  /** Changes nothing about how the transaction has ended: a connection that is broken by now is its pool's concern. */
+  /**
+   * Changes nothing about how the transaction has ended: a connection that is broken by now is its
+   * pool's concern.
+   */
   private static void giveBack(Connection connection, @Nullable Settings before) {
     try (connection) {
       if (before != null) {
@@ -103,7 +109,9 @@ final class DataSourceScope implements TransactionScope {
     Open current = open.get();
     if (current == null) {
       throw new IllegalStateException(
-          "thread " + Thread.currentThread().getName() + " is not in a transaction of this Transactions instance: use transactions.inTransaction(…) or"
+          "thread "
+              + Thread.currentThread().getName()
+              + " is not in a transaction of this Transactions instance: use transactions.inTransaction(…) or"
               + " once(…), or joining(connection) for a transaction of your own");
     }
     return current;
@@ -113,7 +121,9 @@ final class DataSourceScope implements TransactionScope {
   private record Settings(boolean autoCommit, int isolation) {
     static Settings replace(Connection connection, int wanted) throws SQLException {
       Settings before =
-          new Settings(connection.getAutoCommit(), wanted == AS_CONFIGURED ? AS_CONFIGURED : connection.getTransactionIsolation());
+          new Settings(
+              connection.getAutoCommit(),
+              wanted == AS_CONFIGURED ? AS_CONFIGURED : connection.getTransactionIsolation());
       if (wanted != before.isolation) {
         connection.setTransactionIsolation(wanted);
       }

@@ -15,12 +15,16 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Brings workflows that committed transactions have asked for to a cluster; see {@link Transactions#dispatch}. It locks some rows, asks
- * for their workflows, and deletes them. If it dies in between, the locks end with it, and another node asks again: the cluster knows
- * the workflow by its id, and does not start it twice as long as it keeps the run.
+ * Brings workflows that committed transactions have asked for to a cluster; see {@link
+ * Transactions#dispatch}. It locks some rows, asks for their workflows, and deletes them. If it
+ * dies in between, the locks end with it, and another node asks again: the cluster knows the
+ * workflow by its id, and does not start it twice as long as it keeps the run.
  */
 public final class StartDispatcher implements AutoCloseable {
-  /** How many starts are on their way at once, in one transaction of this node. If its connection is cut, they are all sent again. */
+  /**
+   * How many starts are on their way at once, in one transaction of this node. If its connection is
+   * cut, they are all sent again.
+   */
   private static final int BATCH = 20;
 
   /** How soon it looks again after something new, and how seldom if nothing comes. */
@@ -28,7 +32,10 @@ public final class StartDispatcher implements AutoCloseable {
 
   private static final long LONGEST_PAUSE_MS = 1_000;
 
-  /** How long nodes may take to register a type that none of them knows, or to declare a queue, as in an upgrade. */
+  /**
+   * How long nodes may take to register a type that none of them knows, or to declare a queue, as
+   * in an upgrade.
+   */
   private static final Duration UPGRADE_PATIENCE = Duration.ofMinutes(10);
 
   private static final Duration LONGEST_POSTPONEMENT = Duration.ofMinutes(1);
@@ -60,7 +67,8 @@ public final class StartDispatcher implements AutoCloseable {
   private record Answer(StartTable.Row row, @Nullable String problem, boolean forGood) {}
 
   StartDispatcher(DataSource database, RaftoralClient client, StartOutbox outbox) {
-    // At a higher level MySQL and MariaDB would lock the places of new rows too, and with them the transactions that insert those.
+    // At a higher level MySQL and MariaDB would lock the places of new rows too, and with them the
+    // transactions that insert those.
     scope = new DataSourceScope(database, Connection.TRANSACTION_READ_COMMITTED);
     this.client = client;
     this.outbox = outbox;
@@ -95,20 +103,28 @@ public final class StartDispatcher implements AutoCloseable {
         }
       } catch (SQLException | RuntimeException failed) {
         if (!failing && !closed) {
-          Transactions.LOG.warn("transactional workflow starts are delayed because raftoral_starts cannot be read; retrying", failed);
+          Transactions.LOG.warn(
+              "transactional workflow starts are delayed because raftoral_starts cannot be read; retrying",
+              failed);
         }
         failing = true;
         pauseMs = LONGEST_PAUSE_MS;
       }
       try {
-        pauseMs = bell.await(seen, pauseMs) == seen ? Math.min(LONGEST_PAUSE_MS, 2 * pauseMs) : SHORTEST_PAUSE_MS;
+        pauseMs =
+            bell.await(seen, pauseMs) == seen
+                ? Math.min(LONGEST_PAUSE_MS, 2 * pauseMs)
+                : SHORTEST_PAUSE_MS;
       } catch (InterruptedException stopped) {
         return;
       }
     }
   }
 
-  /** Counts this cluster's starts, and warns of a missing migration or of starts that no cluster takes. */
+  /**
+   * Counts this cluster's starts, and warns of a missing migration or of starts that no cluster
+   * takes.
+   */
   private StartCounts inspect(Connection connection) throws SQLException {
     ClusterIdentity cluster = lookup.cluster();
     StartOutbox.Filter own = outbox.visible(connection, cluster);
@@ -133,7 +149,8 @@ public final class StartDispatcher implements AutoCloseable {
 
   /** Sends starts that are due; returns whether there may be more. */
   private boolean dispatch(Connection connection) throws SQLException {
-    List<StartTable.Row> rows = StartTable.due(connection, outbox.dispatchable(connection, lookup.cluster()), BATCH);
+    List<StartTable.Row> rows =
+        StartTable.due(connection, outbox.dispatchable(connection, lookup.cluster()), BATCH);
     List<Future<Answer>> sent = new ArrayList<>();
     for (StartTable.Row each : rows) {
       sent.add(senders.submit(() -> send(each)));
@@ -145,7 +162,9 @@ public final class StartDispatcher implements AutoCloseable {
         started.add(answer.row());
       } else if (answer.forGood()) {
         Transactions.LOG.warn(
-            "workflow \"{}\" was started in a transaction, but the cluster rejected it: {}", answer.row().workflowId(), answer.problem());
+            "workflow \"{}\" was started in a transaction, but the cluster rejected it: {}",
+            answer.row().workflowId(),
+            answer.problem());
         StartTable.fail(connection, answer.row(), answer.problem());
       } else {
         StartTable.postpone(connection, answer.row(), answer.problem(), pause(answer.row()));
@@ -163,7 +182,9 @@ public final class StartDispatcher implements AutoCloseable {
       return new Answer(row, null, false);
     } catch (RefusedException refused) {
       // To a start, UNKNOWN_WORKFLOW says that its queue is not there.
-      boolean isMissing = refused.code() == RefusedException.Code.UNKNOWN_TYPE || refused.code() == RefusedException.Code.UNKNOWN_WORKFLOW;
+      boolean isMissing =
+          refused.code() == RefusedException.Code.UNKNOWN_TYPE
+              || refused.code() == RefusedException.Code.UNKNOWN_WORKFLOW;
       boolean mayCome = isMissing && age(row).compareTo(UPGRADE_PATIENCE) < 0;
       return new Answer(row, refused.getMessage(), !refused.retryable() && !mayCome);
     } catch (RuntimeException failed) {

@@ -7,8 +7,8 @@ import io.micrometer.core.instrument.binder.MeterBinder;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Meters for workflows that committed transactions have asked for; {@code docs/transactions.md} lists them. Needs {@code
- * io.micrometer:micrometer-core}.
+ * Meters for workflows that committed transactions have asked for; {@code docs/transactions.md}
+ * lists them. Needs {@code io.micrometer:micrometer-core}.
  */
 public final class StartMetrics implements MeterBinder {
   private final StartDispatcher starts;
@@ -26,7 +26,11 @@ public final class StartMetrics implements MeterBinder {
     Gauge.builder("raftoral.transactions.starts.failed", starts, each -> each.counts().failed())
         .description("Transactional workflow starts that the cluster rejected permanently")
         .register(registry);
-    TimeGauge.builder("raftoral.transactions.starts.oldest", starts, TimeUnit.MILLISECONDS, each -> each.counts().oldest().toMillis())
+    TimeGauge.builder(
+            "raftoral.transactions.starts.oldest",
+            starts,
+            TimeUnit.MILLISECONDS,
+            each -> each.counts().oldest().toMillis())
         .description("Age of the oldest pending workflow start")
         .register(registry);
   }

@@ -8,20 +8,28 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The key of a step's row: the operation key {@code CLUSTER-ID/WORKFLOW/RUN/POSITION} in ASCII, with all other characters as {@code
- * %XX}. Databases compare and order texts in many ways; these they all tell apart.
+ * The key of a step's row: the operation key {@code CLUSTER-ID/WORKFLOW/RUN/POSITION} in ASCII,
+ * with all other characters as {@code %XX}. Databases compare and order texts in many ways; these
+ * they all tell apart.
  */
 final class StepKey {
-  /** How long the column is. Ids of workflows have 256 bytes at most, which are three characters each at worst. */
+  /**
+   * How long the column is. Ids of workflows have 256 bytes at most, which are three characters
+   * each at worst.
+   */
   private static final int MAX_LENGTH = 1024;
 
   private static final Pattern PARTS = Pattern.compile("([^/]*)/(.*)/(\\d+)/[^/]*");
 
   /** The run whose side effect has made a row. */
   record Run(String cluster, String workflowId, long number) {
-    /** Whether the run belongs to this cluster. Keys of runs that began under release 0.1.0 have no cluster ID. */
+    /**
+     * Whether the run belongs to this cluster. Keys of runs that began under release 0.1.0 have no
+     * cluster ID.
+     */
     boolean isOf(ClusterIdentity owner) {
-      return cluster.equals(owner.name()) || !owner.id().isEmpty() && cluster.equals(owner.name() + "-" + owner.id());
+      return cluster.equals(owner.name())
+          || !owner.id().isEmpty() && cluster.equals(owner.name() + "-" + owner.id());
     }
   }
 
@@ -33,12 +41,20 @@ final class StepKey {
       if (each > ' ' && each < 0x7f && each != '%' && each != '+') {
         key.append((char) each);
       } else {
-        key.append('%').append(Character.forDigit(each >> 4 & 0xf, 16)).append(Character.forDigit(each & 0xf, 16));
+        key.append('%')
+            .append(Character.forDigit(each >> 4 & 0xf, 16))
+            .append(Character.forDigit(each & 0xf, 16));
       }
     }
     if (key.length() > MAX_LENGTH) {
       throw new ConfigurationException(
-          "the operation key " + operationKey + " has " + key.length() + " characters, but at most " + MAX_LENGTH + " can be stored");
+          "the operation key "
+              + operationKey
+              + " has "
+              + key.length()
+              + " characters, but at most "
+              + MAX_LENGTH
+              + " can be stored");
     }
     return key.toString();
   }

@@ -19,7 +19,10 @@ final class Tables {
   /** How long another node may take to create them. */
   private static final Duration OTHERS_TIME = Duration.ofSeconds(10);
 
-  /** Applies the migrations that are missing; another node may do the same at the same time. Requires auto-commit. */
+  /**
+   * Applies the migrations that are missing; another node may do the same at the same time.
+   * Requires auto-commit.
+   */
   static void create(Connection connection) throws SQLException {
     if (!exist(connection)) {
       createInitial(connection);
@@ -30,9 +33,12 @@ final class Tables {
     try (Statement alter = connection.createStatement()) {
       alter.execute(migration(connection, "-2"));
     } catch (SQLException | IllegalStateException failed) {
-      // The tables work without the columns, and an application that only uses existing tables may lack the right to alter them.
+      // The tables work without the columns, and an application that only uses existing tables may
+      // lack the right to alter them.
       if (!hasClusterColumns(connection)) {
-        Transactions.LOG.warn("the cluster columns could not be added to raftoral_starts: run migration 2 as the table's owner", failed);
+        Transactions.LOG.warn(
+            "the cluster columns could not be added to raftoral_starts: run migration 2 as the table's owner",
+            failed);
       }
     }
   }
@@ -56,7 +62,10 @@ final class Tables {
     }
   }
 
-  /** Whether migration 2 was applied. Does not name the columns, because an error would abort a PostgreSQL transaction. */
+  /**
+   * Whether migration 2 was applied. Does not name the columns, because an error would abort a
+   * PostgreSQL transaction.
+   */
   static boolean hasClusterColumns(Connection connection) throws SQLException {
     try (Statement query = connection.createStatement();
         ResultSet none = query.executeQuery("SELECT * FROM raftoral_starts WHERE 1 = 0")) {
@@ -92,11 +101,18 @@ final class Tables {
           case "h2" -> "h2" + suffix + ".sql";
           default ->
               throw new IllegalStateException(
-                  "there is no migration for " + product + ": adapt postgresql.sql of the artifact raftoral-transactions, and run it");
+                  "there is no migration for "
+                      + product
+                      + ": adapt postgresql.sql of the artifact raftoral-transactions, and run it");
         };
     try (InputStream stream = Tables.class.getResourceAsStream(file)) {
       if (stream == null) {
-        throw new IllegalStateException("the file " + file + " is missing from the package of " + Tables.class + ": include it when shading jars");
+        throw new IllegalStateException(
+            "the file "
+                + file
+                + " is missing from the package of "
+                + Tables.class
+                + ": include it when shading jars");
       }
       return new String(stream.readAllBytes(), StandardCharsets.UTF_8);
     } catch (IOException broken) {

@@ -24,8 +24,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Workflows and an application's own database. {@link #once} makes the rows of a side effect exactly once; {@code start(…)} starts a
- * workflow if and only if a transaction commits. Safe for use by several threads; one for each database is enough.
+ * Workflows and an application's own database. {@link #once} makes the rows of a side effect
+ * exactly once; {@code start(…)} starts a workflow if and only if a transaction commits. Safe for
+ * use by several threads; one for each database is enough.
  *
  * <pre>{@code
  * @SideEffect private Receipt book(Order order) {
@@ -33,22 +34,32 @@ import org.slf4j.LoggerFactory;
  * }
  * }</pre>
  *
- * <p>Needs the tables {@code raftoral_steps} and {@code raftoral_starts}, for which this artifact has two migrations per database in this
- * package: {@code postgresql.sql} and {@code postgresql-2.sql}, and likewise for {@code mariadb} and {@code h2}. The database must make
+ * <p>Needs the tables {@code raftoral_steps} and {@code raftoral_starts}, for which this artifact
+ * has two migrations per database in this package: {@code postgresql.sql} and {@code
+ * postgresql-2.sql}, and likewise for {@code mariadb} and {@code h2}. The database must make
  * commits durable before it acknowledges them.
  */
 public final class Transactions extends WorkflowStarts {
-  /** How long a transaction that meets deadlocks or lost connections is run again, unless told otherwise. */
+  /**
+   * How long a transaction that meets deadlocks or lost connections is run again, unless told
+   * otherwise.
+   */
   public static final Duration DEFAULT_PATIENCE = Duration.ofSeconds(30);
 
-  /** The longest outcome or input, in bytes of JSON, unless told otherwise: what nodes accept by default. */
+  /**
+   * The longest outcome or input, in bytes of JSON, unless told otherwise: what nodes accept by
+   * default.
+   */
   public static final int DEFAULT_MAX_PAYLOAD_BYTES = 1 << 20;
 
   static final Logger LOG = LoggerFactory.getLogger(Transactions.class);
 
   private static final int MAX_CLUSTER_NAME = 256;
 
-  /** The least time for which a cancellation or timeout waits for a commit, even with little patience for retries. */
+  /**
+   * The least time for which a cancellation or timeout waits for a commit, even with little
+   * patience for retries.
+   */
   private static final Duration MIN_COMMIT_GRACE = DEFAULT_PATIENCE;
 
   private final DataSource database;
@@ -58,7 +69,13 @@ public final class Transactions extends WorkflowStarts {
   private final Envelopes envelopes;
   private final StartOutbox outbox;
 
-  private Transactions(DataSource database, TransactionScope scope, Duration patience, int maxPayloadBytes, StartOutbox outbox, Envelopes envelopes) {
+  private Transactions(
+      DataSource database,
+      TransactionScope scope,
+      Duration patience,
+      int maxPayloadBytes,
+      StartOutbox outbox,
+      Envelopes envelopes) {
     this.outbox = outbox;
     this.database = database;
     this.scope = scope;
@@ -74,33 +91,55 @@ public final class Transactions extends WorkflowStarts {
 
   /** Transactions that a framework begins and ends, on connections of this database. */
   public static Transactions of(DataSource database, TransactionScope scope) {
-    return new Transactions(database, scope, DEFAULT_PATIENCE, DEFAULT_MAX_PAYLOAD_BYTES, new StartOutbox(ClusterIdentity.UNKNOWN), Envelopes.NONE);
+    return new Transactions(
+        database,
+        scope,
+        DEFAULT_PATIENCE,
+        DEFAULT_MAX_PAYLOAD_BYTES,
+        new StartOutbox(ClusterIdentity.UNKNOWN),
+        Envelopes.NONE);
   }
 
   /**
-   * Returns a copy whose transactions run at an isolation level, such as {@link Connection#TRANSACTION_SERIALIZABLE}. The default is the
-   * level of the database's connections.
+   * Returns a copy whose transactions run at an isolation level, such as {@link
+   * Connection#TRANSACTION_SERIALIZABLE}. The default is the level of the database's connections.
    *
    * @throws ConfigurationException if a custom {@link TransactionScope} does not support this
    */
   public Transactions withIsolation(int level) {
-    return new Transactions(database, scope.withIsolation(level), patience, maxPayloadBytes, outbox, envelopes);
+    return new Transactions(
+        database, scope.withIsolation(level), patience, maxPayloadBytes, outbox, envelopes);
   }
 
   /**
-   * Returns a copy whose workflow starts belong to the named cluster. Without this, the name is taken from the client passed to {@link
-   * #dispatch}, and any cluster that shares the table may take a start recorded before that call.
+   * Returns a copy whose workflow starts belong to the named cluster. Without this, the name is
+   * taken from the client passed to {@link #dispatch}, and any cluster that shares the table may
+   * take a start recorded before that call.
    *
    * @param name the cluster's name, of 1 to 256 characters
    */
   public Transactions withCluster(String name) {
     if (name.isBlank() || name.length() > MAX_CLUSTER_NAME) {
-      throw new ConfigurationException("a cluster name must have 1 to " + MAX_CLUSTER_NAME + " characters, but is \"" + name + "\"");
+      throw new ConfigurationException(
+          "a cluster name must have 1 to "
+              + MAX_CLUSTER_NAME
+              + " characters, but is \""
+              + name
+              + "\"");
     }
-    return new Transactions(database, scope, patience, maxPayloadBytes, new StartOutbox(new ClusterIdentity(name, "")), envelopes);
+    return new Transactions(
+        database,
+        scope,
+        patience,
+        maxPayloadBytes,
+        new StartOutbox(new ClusterIdentity(name, "")),
+        envelopes);
   }
 
-  /** Transactions that are run again for so long after a deadlock, a serialization failure or a lost connection. */
+  /**
+   * Transactions that are run again for so long after a deadlock, a serialization failure or a lost
+   * connection.
+   */
   public Transactions withPatience(Duration changed) {
     if (changed.isNegative()) {
       throw new ConfigurationException("patience must not be negative, but is " + changed);
@@ -108,44 +147,60 @@ public final class Transactions extends WorkflowStarts {
     return new Transactions(database, scope, changed, maxPayloadBytes, outbox, envelopes);
   }
 
-  /** Transactions with another limit for outcomes and inputs; make it that of {@code NodeBuilder.maxPayloadBytes}. */
+  /**
+   * Transactions with another limit for outcomes and inputs; make it that of {@code
+   * NodeBuilder.maxPayloadBytes}.
+   */
   public Transactions withMaxPayloadBytes(int changed) {
     return new Transactions(database, scope, patience, changed, outbox, envelopes);
   }
 
-  /** Transactions that encrypt outcomes and inputs in their tables, as {@code NodeBuilder.valueCodec} does elsewhere. */
+  /**
+   * Transactions that encrypt outcomes and inputs in their tables, as {@code
+   * NodeBuilder.valueCodec} does elsewhere.
+   */
   public Transactions withValueCodec(ValueCodec codec) {
-    return new Transactions(database, scope, patience, maxPayloadBytes, outbox, Envelopes.of(codec));
+    return new Transactions(
+        database, scope, patience, maxPayloadBytes, outbox, Envelopes.of(codec));
   }
 
   /**
-   * Makes the step of the side effect that runs on this thread: its rows, and the outcome under the effect's operation key, are one
-   * transaction. If that has committed before, in whichever attempt and on whichever node, the recorded outcome is returned and the
-   * body does not run. If it is under way elsewhere, this waits for its end.
+   * Makes the step of the side effect that runs on this thread: its rows, and the outcome under the
+   * effect's operation key, are one transaction. If that has committed before, in whichever attempt
+   * and on whichever node, the recorded outcome is returned and the body does not run. If it is
+   * under way elsewhere, this waits for its end.
    *
-   * <p>After a deadlock, a serialization failure or a lost connection the body is run again, for at most {@link #withPatience}. So it
-   * should do nothing but read and write this database. Any other exception rolls back and reaches the caller; it is not recorded, and
-   * the effect's next attempt runs the body again.
+   * <p>After a deadlock, a serialization failure or a lost connection the body is run again, for at
+   * most {@link #withPatience}. So it should do nothing but read and write this database. Any other
+   * exception rolls back and reaches the caller; it is not recorded, and the effect's next attempt
+   * runs the body again.
    *
-   * <p>If the {@linkplain #withValueCodec value codec} is unavailable, the transaction is rolled back. This method then waits for the codec,
-   * for as long as the side effect may run, and runs the body again.
+   * <p>If the {@linkplain #withValueCodec value codec} is unavailable, the transaction is rolled
+   * back. This method then waits for the codec, for as long as the side effect may run, and runs
+   * the body again.
    *
-   * <p>A cancellation or timeout rolls the transaction back unless its commit has begun; then the workflow waits for the commit. If the
-   * commit or an after-commit hook throws, this method checks by the key whether the transaction committed, and returns the outcome if so.
+   * <p>A cancellation or timeout rolls the transaction back unless its commit has begun; then the
+   * workflow waits for the commit. If the commit or an after-commit hook throws, this method checks
+   * by the key whether the transaction committed, and returns the outcome if so.
    *
    * @param type the outcome's class; {@code Void.class} for none
-   * @throws IllegalStateException outside a side effect, in a second call of one effect, which would have the same key, or on a thread
-   *     that is in a transaction
-   * @throws LimitExceededException if the outcome is too long, and {@link io.raftoral.workflow.PayloadException} if it is no JSON; the
-   *     transaction is rolled back
+   * @throws IllegalStateException outside a side effect, in a second call of one effect, which
+   *     would have the same key, or on a thread that is in a transaction
+   * @throws LimitExceededException if the outcome is too long, and {@link
+   *     io.raftoral.workflow.PayloadException} if it is no JSON; the transaction is rolled back
    * @throws TransactionFailedException if the database refuses the transaction
    */
-  public <T extends @Nullable Object, E extends Exception> T once(Class<? super T> type, TransactionBody<T, E> body) throws E {
+  public <T extends @Nullable Object, E extends Exception> T once(
+      Class<? super T> type, TransactionBody<T, E> body) throws E {
     return step(effect(), type, body);
   }
 
-  /** Makes a step whose outcome has type arguments, such as a list of items; see {@link #once(Class, TransactionBody)}. */
-  public <T extends @Nullable Object, E extends Exception> T once(TypeRef<T> type, TransactionBody<T, E> body) throws E {
+  /**
+   * Makes a step whose outcome has type arguments, such as a list of items; see {@link #once(Class,
+   * TransactionBody)}.
+   */
+  public <T extends @Nullable Object, E extends Exception> T once(
+      TypeRef<T> type, TransactionBody<T, E> body) throws E {
     return step(effect(), type.type(), body);
   }
 
@@ -154,19 +209,23 @@ public final class Transactions extends WorkflowStarts {
       return Workflow.effect();
     } catch (IllegalStateException outside) {
       throw new IllegalStateException(
-          "no side effect runs on thread " + Thread.currentThread().getName() + ", so once(…) has no operation key to commit with: call"
+          "no side effect runs on thread "
+              + Thread.currentThread().getName()
+              + ", so once(…) has no operation key to commit with: call"
               + " it in a side effect, on the thread that runs it; inTransaction(…) needs no key",
           outside);
     }
   }
 
   /** Makes the step of an execution of a side effect. */
-  <T extends @Nullable Object, E extends Exception> T step(EffectContext effect, Type type, TransactionBody<T, E> body) throws E {
+  <T extends @Nullable Object, E extends Exception> T step(
+      EffectContext effect, Type type, TransactionBody<T, E> body) throws E {
     String name = "effect " + effect.effect() + " of workflow \"" + effect.workflowId() + "\"";
     if (!EffectUses.isFirst(effect, database)) {
       throw new IllegalStateException(
-          name + " has already run its transaction: a second one would have the same operation key and return the first one's outcome;"
- + " merge them, or use two side effects");
+          name
+              + " has already run its transaction: a second one would have the same operation key and return the first one's outcome;"
+              + " merge them, or use two side effects");
     }
     String key = StepKey.of(effect.operationKey());
     CodecWait codec = new CodecWait(envelopes, name);
@@ -181,8 +240,12 @@ public final class Transactions extends WorkflowStarts {
         return attempt(effect, claiming, key, name, type, body);
       } catch (CommitResolution.InDoubt unknown) {
         throw new TransactionFailedException(
-            "the transaction of " + name + " may have committed: its commit failed, and the database did not confirm the outcome within "
-                + patience + "; the effect's next attempt resolves it: " + unknown.getMessage(),
+            "the transaction of "
+                + name
+                + " may have committed: its commit failed, and the database did not confirm the outcome within "
+                + patience
+                + "; the effect's next attempt resolves it: "
+                + unknown.getMessage(),
             unknown.getCause());
       } catch (KnownKey known) {
         StepTable.Step step = find(key, name, again);
@@ -190,7 +253,8 @@ public final class Transactions extends WorkflowStarts {
           return recorded(step, name, type);
         }
       } catch (KeyInUse waited) {
-        // To wait for another node is no failure, and takes as long as its transaction does, or this effect may.
+        // To wait for another node is no failure, and takes as long as its transaction does, or
+        // this effect may.
         again = new Patience(patience);
         if (!again.pause()) {
           throw explained("the transaction of " + name, waited.timeout);
@@ -211,8 +275,16 @@ public final class Transactions extends WorkflowStarts {
 
   /** Runs one transaction of a step, and resolves its commit if that throws. */
   private <T extends @Nullable Object, E extends Exception> T attempt(
-      EffectContext effect, boolean claiming, String key, String name, Type type, TransactionBody<T, E> body) throws SQLException, E {
-    try (StepCommit commit = new StepCommit(effect, name, patience.compareTo(MIN_COMMIT_GRACE) > 0 ? patience : MIN_COMMIT_GRACE)) {
+      EffectContext effect,
+      boolean claiming,
+      String key,
+      String name,
+      Type type,
+      TransactionBody<T, E> body)
+      throws SQLException, E {
+    try (StepCommit commit =
+        new StepCommit(
+            effect, name, patience.compareTo(MIN_COMMIT_GRACE) > 0 ? patience : MIN_COMMIT_GRACE)) {
       try {
         T outcome =
             scope.inTransaction(
@@ -223,13 +295,15 @@ public final class Transactions extends WorkflowStarts {
         commit.succeeded();
         return outcome;
       } catch (Exception failed) {
-        StepTable.Step step = commit.hasBegun() ? CommitResolution.resolve(scope, key, patience) : null;
+        StepTable.Step step =
+            commit.hasBegun() ? CommitResolution.resolve(scope, key, patience) : null;
         if (step == null) {
           throw failed;
         }
         commit.succeeded();
         if (!(failed instanceof KnownKey)) {
-          // An exception's message may quote values, which stay out of the log when they are encrypted.
+          // An exception's message may quote values, which stay out of the log when they are
+          // encrypted.
           LOG.warn(
               "the transaction of {} has committed, although its commit or an after-commit hook threw {}",
               name,
@@ -245,7 +319,10 @@ public final class Transactions extends WorkflowStarts {
     return !mayPass(failed) || !again.pause();
   }
 
-  /** Whether a step has committed that nobody can have made: in a cluster that was restored from an older backup. */
+  /**
+   * Whether a step has committed that nobody can have made: in a cluster that was restored from an
+   * older backup.
+   */
   private boolean isRecorded(String key) {
     try {
       return scope.inTransaction(connection -> StepTable.find(connection, key)) != null;
@@ -254,9 +331,18 @@ public final class Transactions extends WorkflowStarts {
     }
   }
 
-  /** Makes a step that has not begun before: its key is taken at its end, which saves two messages and a version of the row. */
+  /**
+   * Makes a step that has not begun before: its key is taken at its end, which saves two messages
+   * and a version of the row.
+   */
   private <T extends @Nullable Object, E extends Exception> T unclaimed(
-      Connection connection, StepCommit commit, String key, String name, Type type, TransactionBody<T, E> body) throws SQLException, E {
+      Connection connection,
+      StepCommit commit,
+      String key,
+      String name,
+      Type type,
+      TransactionBody<T, E> body)
+      throws SQLException, E {
     T outcome = body.run(BodyConnection.ofStep(connection));
     String sealed = envelopes.seal(json("the outcome of " + name, type, outcome));
     commit.begin();
@@ -268,7 +354,13 @@ public final class Transactions extends WorkflowStarts {
 
   /** Takes the step's key first, and waits if somebody else has it. */
   private <T extends @Nullable Object, E extends Exception> T claimed(
-      Connection connection, StepCommit commit, String key, String name, Type type, TransactionBody<T, E> body) throws SQLException, E {
+      Connection connection,
+      StepCommit commit,
+      String key,
+      String name,
+      Type type,
+      TransactionBody<T, E> body)
+      throws SQLException, E {
     try {
       if (!StepTable.claim(connection, key)) {
         throw new KnownKey();
@@ -283,8 +375,10 @@ public final class Transactions extends WorkflowStarts {
     String json = json("the outcome of " + name, type, outcome);
     if (!StepTable.complete(connection, key, envelopes.seal(json))) {
       throw new IllegalStateException(
-          "the transaction of " + name + " ended before its body returned: the body continued after a deadlock, or ended it with its own"
- + " statement; its later changes were rolled back");
+          "the transaction of "
+              + name
+              + " ended before its body returned: the body continued after a deadlock, or ended it with its own"
+              + " statement; its later changes were rolled back");
     }
     commit.begin();
     return outcome;
@@ -295,10 +389,18 @@ public final class Transactions extends WorkflowStarts {
   }
 
   private String checked(String what, String json) {
-    int bytes = json.length() > maxPayloadBytes ? json.length() : json.getBytes(StandardCharsets.UTF_8).length;
+    int bytes =
+        json.length() > maxPayloadBytes
+            ? json.length()
+            : json.getBytes(StandardCharsets.UTF_8).length;
     if (bytes > maxPayloadBytes) {
       throw new LimitExceededException(
-          what + " has " + bytes + " bytes, but the limit is " + maxPayloadBytes + ": store large data in your own tables; nothing was committed");
+          what
+              + " has "
+              + bytes
+              + " bytes, but the limit is "
+              + maxPayloadBytes
+              + ": store large data in your own tables; nothing was committed");
     }
     return json;
   }
@@ -316,20 +418,34 @@ public final class Transactions extends WorkflowStarts {
     }
   }
 
-  @SuppressWarnings({"unchecked", "NullAway", "TypeParameterUnusedInFormals"}) // what was recorded has the type that it was recorded with
+  @SuppressWarnings({
+    "unchecked",
+    "NullAway",
+    "TypeParameterUnusedInFormals"
+  }) // what was recorded has the type that it was recorded with
   private <T extends @Nullable Object> T recorded(StepTable.Step step, String name, Type type) {
     String outcome = step.outcome();
     if (outcome == null) {
       throw new IllegalStateException(
-          "the body of " + name + " ended its own transaction and then failed, so some of its rows are committed: repair them, and"
+          "the body of "
+              + name
+              + " ended its own transaction and then failed, so some of its rows are committed: repair them, and"
               + " delete its row in raftoral_steps to run it again");
     }
     String what = "the recorded outcome of " + name;
-    return (T) Payloads.ofRequests().decode(what, type, new CodecWait(envelopes, name).decrypt(what, outcome.getBytes(StandardCharsets.UTF_8)));
+    return (T)
+        Payloads.ofRequests()
+            .decode(
+                what,
+                type,
+                new CodecWait(envelopes, name)
+                    .decrypt(what, outcome.getBytes(StandardCharsets.UTF_8)));
   }
 
   private boolean mayPass(Exception failure) {
-    return SqlFailures.mayPass(failure) || scope.mayPass(failure) || CodecWait.isEncryptionFailure(failure);
+    return SqlFailures.mayPass(failure)
+        || scope.mayPass(failure)
+        || CodecWait.isEncryptionFailure(failure);
   }
 
   private static TransactionFailedException explained(String what, Exception failed) {
@@ -337,17 +453,19 @@ public final class Transactions extends WorkflowStarts {
         SqlFailures.isMissingTable(failed)
             ? "; if a table raftoral_… is missing, run the migration of the artifact raftoral-transactions, or call createTables()"
             : "";
-    return new TransactionFailedException(what + " has failed: " + failed.getMessage() + advice, failed);
+    return new TransactionFailedException(
+        what + " has failed: " + failed.getMessage() + advice, failed);
   }
 
   /**
-   * Runs a body in a transaction, outside of side effects, such as in the handler of a request that stores an order and {@code
-   * start(…)}s its workflow. Runs it once, whatever happens.
+   * Runs a body in a transaction, outside of side effects, such as in the handler of a request that
+   * stores an order and {@code start(…)}s its workflow. Runs it once, whatever happens.
    *
-   * @throws TransactionFailedException if the database refuses it, or has rolled it back after an error that the body caught; after a
-   *     lost connection it may have committed all the same
+   * @throws TransactionFailedException if the database refuses it, or has rolled it back after an
+   *     error that the body caught; after a lost connection it may have committed all the same
    */
-  public <T extends @Nullable Object, E extends Exception> T inTransaction(TransactionBody<T, E> body) throws E {
+  public <T extends @Nullable Object, E extends Exception> T inTransaction(
+      TransactionBody<T, E> body) throws E {
     try {
       return scope.inTransaction(connection -> BodyConnection.runChecked(connection, body));
     } catch (SQLException failed) {
@@ -355,7 +473,10 @@ public final class Transactions extends WorkflowStarts {
     }
   }
 
-  /** Creates or upgrades the tables. Meant for tests and prototypes; a service normally runs the SQL files with its own migrations. */
+  /**
+   * Creates or upgrades the tables. Meant for tests and prototypes; a service normally runs the SQL
+   * files with its own migrations.
+   */
   public void createTables() {
     try (Connection connection = database.getConnection()) {
       // Probing for a missing table would abort an open PostgreSQL transaction.
@@ -367,13 +488,14 @@ public final class Transactions extends WorkflowStarts {
         connection.setAutoCommit(autoCommit);
       }
     } catch (SQLException failed) {
-      throw new TransactionFailedException("the tables for transactions cannot be created: " + failed.getMessage(), failed);
+      throw new TransactionFailedException(
+          "the tables for transactions cannot be created: " + failed.getMessage(), failed);
     }
   }
 
   /**
-   * Starts workflows if and only if a transaction commits that the application has begun by itself on this connection. The cluster gets
-   * them within a second after that.
+   * Starts workflows if and only if a transaction commits that the application has begun by itself
+   * on this connection. The cluster gets them within a second after that.
    */
   public WorkflowStarts joining(Connection connection) {
     return new WorkflowStarts() {
@@ -383,9 +505,12 @@ public final class Transactions extends WorkflowStarts {
         try {
           if (connection.getAutoCommit()) {
             throw new IllegalStateException(
-                "the start of workflow \"" + id + "\" would commit outside of a transaction: call setAutoCommit(false) on its connection first");
+                "the start of workflow \""
+                    + id
+                    + "\" would commit outside of a transaction: call setAutoCommit(false) on its connection first");
           }
-          StartTable.insert(connection, outbox, type, id, envelopes.seal(input), options, envelopes);
+          StartTable.insert(
+              connection, outbox, type, id, envelopes.seal(input), options, envelopes);
         } catch (SQLException failed) {
           throw explained("the start of workflow \"" + id + "\"", failed);
         }
@@ -400,7 +525,8 @@ public final class Transactions extends WorkflowStarts {
     try {
       scope.<@Nullable Void, RuntimeException>join(
           connection -> {
-            StartTable.insert(connection, outbox, type, id, envelopes.seal(input), options, envelopes);
+            StartTable.insert(
+                connection, outbox, type, id, envelopes.seal(input), options, envelopes);
             return null;
           });
     } catch (SQLException failed) {
@@ -410,11 +536,13 @@ public final class Transactions extends WorkflowStarts {
   }
 
   /**
-   * Brings workflows that transactions have started to a cluster, from now on until the result is closed. Every node of a service does
-   * this for all: each start is taken by one of them, and by another one if that dies.
+   * Brings workflows that transactions have started to a cluster, from now on until the result is
+   * closed. Every node of a service does this for all: each start is taken by one of them, and by
+   * another one if that dies.
    *
-   * <p>The dispatcher takes the starts of the client's cluster and those that name no cluster. Unless {@link #withCluster} was used, this
-   * call waits up to five seconds for the cluster's name.
+   * <p>The dispatcher takes the starts of the client's cluster and those that name no cluster.
+   * Unless {@link #withCluster} was used, this call waits up to five seconds for the cluster's
+   * name.
    *
    * @param client stays open when the result is closed
    */
@@ -424,28 +552,40 @@ public final class Transactions extends WorkflowStarts {
 
   /** Starts that the cluster has refused for good, the newest first, at most a thousand. */
   public List<FailedStart> failedStarts() {
-    return query("failed starts", connection -> StartTable.failed(connection, outbox.visible(connection, outbox.cluster())));
+    return query(
+        "failed starts",
+        connection -> StartTable.failed(connection, outbox.visible(connection, outbox.cluster())));
   }
 
-  /** Has failed starts of a workflow tried again, after their cause was removed; returns how many there are. */
+  /**
+   * Has failed starts of a workflow tried again, after their cause was removed; returns how many
+   * there are.
+   */
   public int retryFailedStarts(String workflowId) {
     int found =
-        query("failed starts", connection -> StartTable.retry(connection, outbox.visible(connection, outbox.cluster()), workflowId));
+        query(
+            "failed starts",
+            connection ->
+                StartTable.retry(
+                    connection, outbox.visible(connection, outbox.cluster()), workflowId));
     outbox.bell().ring();
     return found;
   }
 
   /**
-   * Deletes recorded steps that nobody can ask for again, those of runs that ended before the oldest backup of the cluster that may
-   * still be restored, and at least an hour ago: a restored cluster asks again with the same keys. Call it periodically.
-   * Steps of other clusters are kept, even if those have the same name.
+   * Deletes recorded steps that nobody can ask for again, those of runs that ended before the
+   * oldest backup of the cluster that may still be restored, and at least an hour ago: a restored
+   * cluster asks again with the same keys. Call it periodically. Steps of other clusters are kept,
+   * even if those have the same name.
    *
    * @param oldestBackup when it was taken; the present if there are no backups
    * @return how many were deleted
    */
   public long purgeSteps(RaftoralClient client, Instant oldestBackup) {
     try {
-      return new StepPurge(new DataSourceScope(database, DataSourceScope.AS_CONFIGURED), client, oldestBackup).run();
+      return new StepPurge(
+              new DataSourceScope(database, DataSourceScope.AS_CONFIGURED), client, oldestBackup)
+          .run();
     } catch (SQLException failed) {
       throw explained("the purge of steps", failed);
     }
@@ -468,7 +608,10 @@ public final class Transactions extends WorkflowStarts {
     }
   }
 
-  /** Rolls back a transaction that has waited for another one with its key for as long as the database lets it. */
+  /**
+   * Rolls back a transaction that has waited for another one with its key for as long as the
+   * database lets it.
+   */
   private static final class KeyInUse extends RuntimeException {
     private static final long serialVersionUID = 1L;
     private final SQLException timeout;

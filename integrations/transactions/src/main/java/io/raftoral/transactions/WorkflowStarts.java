@@ -13,11 +13,12 @@ import java.util.ServiceLoader;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Starts workflows if and only if a transaction commits. The start is a row of that transaction; a {@link StartDispatcher} on any node
- * brings it to the cluster soon after. So there is no result to wait for here: {@code client.find(Checkout.class, id)} has it.
+ * Starts workflows if and only if a transaction commits. The start is a row of that transaction; a
+ * {@link StartDispatcher} on any node brings it to the cluster soon after. So there is no result to
+ * wait for here: {@code client.find(Checkout.class, id)} has it.
  *
- * <p>Each id stands for one run, as with {@code RaftoralClient.start}. If it belongs to a run of another type or input, the start is
- * kept as {@linkplain Transactions#failedStarts failed}.
+ * <p>Each id stands for one run, as with {@code RaftoralClient.start}. If it belongs to a run of
+ * another type or input, the start is kept as {@linkplain Transactions#failedStarts failed}.
  */
 public abstract class WorkflowStarts {
   private static final int MAX_ID_BYTES = 256;
@@ -44,7 +45,14 @@ public abstract class WorkflowStarts {
     int bytes = id.getBytes(StandardCharsets.UTF_8).length;
     if (bytes == 0 || bytes > MAX_ID_BYTES) {
       throw new ConfigurationException(
-          "a workflow ID must have 1 to " + MAX_ID_BYTES + " bytes, but has " + bytes + ": \"" + id + "\" of workflow type " + type);
+          "a workflow ID must have 1 to "
+              + MAX_ID_BYTES
+              + " bytes, but has "
+              + bytes
+              + ": \""
+              + id
+              + "\" of workflow type "
+              + type);
     }
     record(type, id, inputJson, StartOptions.DEFAULT);
   }
@@ -54,7 +62,10 @@ public abstract class WorkflowStarts {
     start(type.name(), id, json(id, type.inputType(), input));
   }
 
-  /** Starts a run of a workflow class by its entry method, such as {@code Checkout::run}: the compiler checks the types. */
+  /**
+   * Starts a run of a workflow class by its entry method, such as {@code Checkout::run}: the
+   * compiler checks the types.
+   */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   public final <W, R extends @Nullable Object> void start(Entry.None<W, R> entry, String id) {
     startBy(entry, id);
@@ -62,21 +73,27 @@ public abstract class WorkflowStarts {
 
   /** Starts a run by an entry method with one parameter. */
   @SuppressWarnings("overloads") // a method reference says which one is meant
-  public final <W, A extends @Nullable Object, R extends @Nullable Object> void start(Entry.One<W, A, R> entry, String id, A input) {
+  public final <W, A extends @Nullable Object, R extends @Nullable Object> void start(
+      Entry.One<W, A, R> entry, String id, A input) {
     startBy(entry, id, input);
   }
 
   /** Starts a run by an entry method with two parameters. */
   @SuppressWarnings("overloads") // a method reference says which one is meant
-  public final <W, A extends @Nullable Object, B extends @Nullable Object, R extends @Nullable Object> void start(
-      Entry.Two<W, A, B, R> entry, String id, A first, B second) {
+  public final <
+          W, A extends @Nullable Object, B extends @Nullable Object, R extends @Nullable Object>
+      void start(Entry.Two<W, A, B, R> entry, String id, A first, B second) {
     startBy(entry, id, first, second);
   }
 
   /** Starts a run by an entry method with three parameters. */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   public final <
-          W, A extends @Nullable Object, B extends @Nullable Object, C extends @Nullable Object, R extends @Nullable Object>
+          W,
+          A extends @Nullable Object,
+          B extends @Nullable Object,
+          C extends @Nullable Object,
+          R extends @Nullable Object>
       void start(Entry.Three<W, A, B, C, R> entry, String id, A first, B second, C third) {
     startBy(entry, id, first, second, third);
   }
@@ -89,7 +106,8 @@ public abstract class WorkflowStarts {
 
   /** Starts a run by an entry method with one parameter that returns nothing. */
   @SuppressWarnings("overloads") // a method reference says which one is meant
-  public final <W, A extends @Nullable Object> void start(Entry.OneVoid<W, A> entry, String id, A input) {
+  public final <W, A extends @Nullable Object> void start(
+      Entry.OneVoid<W, A> entry, String id, A input) {
     startBy(entry, id, input);
   }
 
@@ -102,8 +120,9 @@ public abstract class WorkflowStarts {
 
   /** Starts a run by an entry method with three parameters that returns nothing. */
   @SuppressWarnings("overloads") // a method reference says which one is meant
-  public final <W, A extends @Nullable Object, B extends @Nullable Object, C extends @Nullable Object> void start(
-      Entry.ThreeVoid<W, A, B, C> entry, String id, A first, B second, C third) {
+  public final <
+          W, A extends @Nullable Object, B extends @Nullable Object, C extends @Nullable Object>
+      void start(Entry.ThreeVoid<W, A, B, C> entry, String id, A first, B second, C third) {
     startBy(entry, id, first, second, third);
   }
 
@@ -113,7 +132,8 @@ public abstract class WorkflowStarts {
   }
 
   private static String json(String id, Type type, @Nullable Object input) {
-    return Payloads.text(Payloads.ofRequests().encode("the input of workflow \"" + id + "\"", type, input));
+    return Payloads.text(
+        Payloads.ofRequests().encode("the input of workflow \"" + id + "\"", type, input));
   }
 
   /** What references to entry methods mean; looked up when the first one is used. */
@@ -122,6 +142,9 @@ public abstract class WorkflowStarts {
         ServiceLoader.load(AnnotatedClasses.class, AnnotatedClasses.class.getClassLoader())
             .findFirst()
             .or(() -> ServiceLoader.load(AnnotatedClasses.class).findFirst())
-            .orElseThrow(() -> new ConfigurationException("keep the META-INF/services files when shading jars"));
+            .orElseThrow(
+                () ->
+                    new ConfigurationException(
+                        "keep the META-INF/services files when shading jars"));
   }
 }

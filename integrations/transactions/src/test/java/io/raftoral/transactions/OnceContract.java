@@ -88,7 +88,19 @@ abstract class OnceContract {
   }
 
   static EffectContext effect(String operationKey, boolean mayHaveBegun) {
-    return new EffectContext("o-1", "book", 1, operationKey, operationKey, 1, "n1", EffectProgress.NONE, "shop", Map.of(), mayHaveBegun, EffectCounts.NONE);
+    return new EffectContext(
+        "o-1",
+        "book",
+        1,
+        operationKey,
+        operationKey,
+        1,
+        "n1",
+        EffectProgress.NONE,
+        "shop",
+        Map.of(),
+        mayHaveBegun,
+        EffectCounts.NONE);
   }
 
   /** What the engine says of the next execution with a key. */
@@ -123,7 +135,9 @@ abstract class OnceContract {
   @Test
   void keysThatDifferInCaseAccentsOrSpacesAreDifferentSteps() {
     String end = newKey();
-    List<String> keys = List.of("a/O ", "a/o ", "a/ö ", "a/o", "a/o%20", "a/o+", "a/\u0000", "a/" + "ö".repeat(128));
+    List<String> keys =
+        List.of(
+            "a/O ", "a/o ", "a/ö ", "a/o", "a/o%20", "a/o+", "a/\u0000", "a/" + "ö".repeat(128));
     for (String each : keys) {
       book(each + end);
     }
@@ -133,12 +147,21 @@ abstract class OnceContract {
   @Test
   void outcomesMayBeNullAndLong() {
     String none = newKey();
-    assertThat(transactions.<@Nullable Void, RuntimeException>step(effect(none), Void.class, connection -> null)).isNull();
-    assertThat(transactions.<@Nullable Void, RuntimeException>step(effect(none), Void.class, connection -> fail())).isNull();
+    assertThat(
+            transactions.<@Nullable Void, RuntimeException>step(
+                effect(none), Void.class, connection -> null))
+        .isNull();
+    assertThat(
+            transactions.<@Nullable Void, RuntimeException>step(
+                effect(none), Void.class, connection -> fail()))
+        .isNull();
     String key = newKey();
     String text = "päckchen 📦 \u0000 ".repeat(40_000);
     transactions.step(effect(key), String.class, connection -> text);
-    assertThat(transactions.<String, RuntimeException>step(effect(key), String.class, connection -> fail())).isEqualTo(text);
+    assertThat(
+            transactions.<String, RuntimeException>step(
+                effect(key), String.class, connection -> fail()))
+        .isEqualTo(text);
   }
 
   @SuppressWarnings("TypeParameterUnusedInFormals") // never returns
@@ -227,7 +250,10 @@ abstract class OnceContract {
     assertThat(payments()).isEqualTo(1);
   }
 
-  /** Asks for a step that another node is making, on connections that give up early, and with little patience. */
+  /**
+   * Asks for a step that another node is making, on connections that give up early, and with little
+   * patience.
+   */
   final void waitsForAnotherNodeBeyondTimeouts(DataSource limited) throws Exception {
     String key = newKey();
     CountDownLatch inside = new CountDownLatch(1);
@@ -244,7 +270,9 @@ abstract class OnceContract {
                       return pay(connection);
                     }));
     inside.await(10, TimeUnit.SECONDS);
-    Transactions brief = Transactions.of(new FaultySource(limited, askedOften::countDown)).withPatience(Duration.ofMillis(100));
+    Transactions brief =
+        Transactions.of(new FaultySource(limited, askedOften::countDown))
+            .withPatience(Duration.ofMillis(100));
     assertThat(brief.step(effect(key), Receipt.class, this::pay)).isEqualTo(first.get());
     assertThat(payments()).isEqualTo(1);
   }
@@ -303,7 +331,8 @@ abstract class OnceContract {
   void aLostCommitResponseIsResolvedEvenWithoutRetries() {
     source.atNextCommit(FaultySource.Fault.ANSWER_LOST);
     Transactions noRetries = transactions.withPatience(Duration.ZERO);
-    assertThat(noRetries.step(effect(newKey()), Receipt.class, this::pay)).isEqualTo(new Receipt("o-1 of body 1", 500));
+    assertThat(noRetries.step(effect(newKey()), Receipt.class, this::pay))
+        .isEqualTo(new Receipt("o-1 of body 1", 500));
     assertThat(payments()).isEqualTo(1);
   }
 
@@ -313,13 +342,15 @@ abstract class OnceContract {
     source.atNextCommit(FaultySource.Fault.ANSWER_LOST);
     assertThatThrownBy(
             () ->
-                transactions.withPatience(Duration.ofMillis(50)).step(
-                    effect(key),
-                    Receipt.class,
-                    connection -> {
-                      source.nextAreDead(Integer.MAX_VALUE);
-                      return pay(connection);
-                    }))
+                transactions
+                    .withPatience(Duration.ofMillis(50))
+                    .step(
+                        effect(key),
+                        Receipt.class,
+                        connection -> {
+                          source.nextAreDead(Integer.MAX_VALUE);
+                          return pay(connection);
+                        }))
         .isInstanceOf(TransactionFailedException.class)
         .hasMessageContaining("may have committed");
     source.nextAreDead(0);
@@ -350,8 +381,11 @@ abstract class OnceContract {
           connection.setTransactionIsolation(Connection.TRANSACTION_SERIALIZABLE);
           return pay(connection);
         };
-    assertThatThrownBy(() -> transactions.step(effect(newKey()), Receipt.class, serializable)).hasMessageContaining("withIsolation");
-    transactions.withIsolation(Connection.TRANSACTION_SERIALIZABLE).step(effect(newKey()), Receipt.class, serializable);
+    assertThatThrownBy(() -> transactions.step(effect(newKey()), Receipt.class, serializable))
+        .hasMessageContaining("withIsolation");
+    transactions
+        .withIsolation(Connection.TRANSACTION_SERIALIZABLE)
+        .step(effect(newKey()), Receipt.class, serializable);
     assertThat(payments()).isEqualTo(1);
   }
 
@@ -363,9 +397,12 @@ abstract class OnceContract {
       TransactionBody<Receipt, Exception> body =
           connection -> {
             Receipt receipt = pay(connection);
-            Database.update(connection, "UPDATE accounts SET cents = 0 WHERE name = '" + names.getFirst() + "'");
+            Database.update(
+                connection,
+                "UPDATE accounts SET cents = 0 WHERE name = '" + names.getFirst() + "'");
             bothHaveOne.await(10, TimeUnit.SECONDS);
-            try (PreparedStatement second = connection.prepareStatement("UPDATE accounts SET cents = 0 WHERE name = ?")) {
+            try (PreparedStatement second =
+                connection.prepareStatement("UPDATE accounts SET cents = 0 WHERE name = ?")) {
               second.setString(1, names.getLast());
               second.executeUpdate();
             } catch (SQLException deadlock) {
@@ -381,7 +418,9 @@ abstract class OnceContract {
         assertThat(each.get().order()).doesNotStartWith("caught 40");
         committed++;
       } catch (ExecutionException failed) {
-        assertThat(failed).hasCauseInstanceOf(TransactionFailedException.class).hasMessageContaining("nothing was committed");
+        assertThat(failed)
+            .hasCauseInstanceOf(TransactionFailedException.class)
+            .hasMessageContaining("nothing was committed");
       }
     }
     assertThat(payments()).isEqualTo(committed);
@@ -424,7 +463,8 @@ abstract class OnceContract {
     Future<Integer> there = threads.submit(transfer("ann", "bob", bothHaveOne));
     Future<Integer> back = threads.submit(transfer("bob", "ann", bothHaveOne));
     assertThat(there.get() + back.get()).as("runs of both").isGreaterThan(2);
-    assertThat(database.number("SELECT sum(cents) FROM accounts WHERE cents = 1000")).isEqualTo(2000);
+    assertThat(database.number("SELECT sum(cents) FROM accounts WHERE cents = 1000"))
+        .isEqualTo(2000);
     assertThat(payments()).isEqualTo(2);
   }
 
@@ -436,11 +476,13 @@ abstract class OnceContract {
             Integer.class,
             connection -> {
               int run = runs.incrementAndGet();
-              Database.update(connection, "UPDATE accounts SET cents = cents - 10 WHERE name = '" + from + "'");
+              Database.update(
+                  connection, "UPDATE accounts SET cents = cents - 10 WHERE name = '" + from + "'");
               if (run == 1) {
                 bothHaveOne.await(10, TimeUnit.SECONDS);
               }
-              Database.update(connection, "UPDATE accounts SET cents = cents + 10 WHERE name = '" + to + "'");
+              Database.update(
+                  connection, "UPDATE accounts SET cents = cents + 10 WHERE name = '" + to + "'");
               pay(connection);
               return run;
             });
@@ -460,11 +502,15 @@ abstract class OnceContract {
                       effect(newKey()),
                       Integer.class,
                       connection -> {
-                        long cents = Database.read(connection, "SELECT cents FROM accounts WHERE name = 'ann'");
+                        long cents =
+                            Database.read(
+                                connection, "SELECT cents FROM accounts WHERE name = 'ann'");
                         if (runs.incrementAndGet() == 1) {
                           haveRead.await(10, TimeUnit.SECONDS);
                         }
-                        Database.update(connection, "UPDATE accounts SET cents = " + (cents + 1) + " WHERE name = 'ann'");
+                        Database.update(
+                            connection,
+                            "UPDATE accounts SET cents = " + (cents + 1) + " WHERE name = 'ann'");
                         return runs.get();
                       })));
     }
@@ -514,7 +560,10 @@ abstract class OnceContract {
     assertThat(payments()).isZero();
   }
 
-  /** As after a deadlock that the body ignores: in MariaDB its next statement begins another transaction. */
+  /**
+   * As after a deadlock that the body ignores: in MariaDB its next statement begins another
+   * transaction.
+   */
   @Test
   void whatABodyDoesAfterItsTransactionIsRolledBack() {
     String key = newKey();
@@ -549,7 +598,9 @@ abstract class OnceContract {
                       throw new IllegalArgumentException("half done");
                     }))
         .hasMessage("half done");
-    assertThatThrownBy(() -> book(key)).isInstanceOf(IllegalStateException.class).hasMessageContaining("repair them");
+    assertThatThrownBy(() -> book(key))
+        .isInstanceOf(IllegalStateException.class)
+        .hasMessageContaining("repair them");
     assertThat(payments()).isEqualTo(1);
   }
 
@@ -595,7 +646,8 @@ abstract class OnceContract {
       List<Integer> levels = new ArrayList<>();
       int before = only.getTransactionIsolation();
       DataSource pool = new OneConnection(only);
-      Transactions strict = Transactions.of(pool).withIsolation(Connection.TRANSACTION_SERIALIZABLE);
+      Transactions strict =
+          Transactions.of(pool).withIsolation(Connection.TRANSACTION_SERIALIZABLE);
       strict.<@Nullable Void, RuntimeException>step(
           effect(newKey()),
           Void.class,
@@ -617,7 +669,9 @@ abstract class OnceContract {
   @Test
   void aTransactionInsideOfAnotherOneIsRefused() {
     assertThatThrownBy(
-            () -> transactions.inTransaction(connection -> transactions.step(effect(newKey()), Receipt.class, this::pay)))
+            () ->
+                transactions.inTransaction(
+                    connection -> transactions.step(effect(newKey()), Receipt.class, this::pay)))
         .isInstanceOf(IllegalStateException.class)
         .hasMessageContaining("already in a transaction");
     assertThat(payments()).isZero();

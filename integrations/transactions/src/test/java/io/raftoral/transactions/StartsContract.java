@@ -42,7 +42,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** What starts inside of transactions promise on every database. */
 @Timeout(120)
-@TestInstance(TestInstance.Lifecycle.PER_CLASS) // classes run side by side, each with a node of its own
+@TestInstance(
+    TestInstance.Lifecycle.PER_CLASS) // classes run side by side, each with a node of its own
 abstract class StartsContract {
   record Order(String id, int cents) {}
 
@@ -58,22 +59,39 @@ abstract class StartsContract {
       WorkflowType.of("double", 1, Integer.class, Integer.class, (context, number) -> 2 * number);
 
   private static final WorkflowType<String, String> PATIENT =
-      WorkflowType.of("patient", 1, String.class, String.class, (context, text) -> text + context.receive("word", String.class));
+      WorkflowType.of(
+          "patient",
+          1,
+          String.class,
+          String.class,
+          (context, text) -> text + context.receive("word", String.class));
 
   /** What steps of workflows commit to. */
   private @Nullable Transactions steps;
 
   private final WorkflowType<String, Integer> stepping =
-      WorkflowType.of("steps", 1, String.class, Integer.class, (context, wait) -> {
-        int sum = 0;
-        for (int i = 0; i < 3; i++) {
-          sum += context.sideEffect("step", Integer.class, effect -> Objects.requireNonNull(steps).once(Integer.class, connection -> 1)).call();
-        }
-        if (!wait.isEmpty()) {
-          context.receive("end", String.class);
-        }
-        return sum;
-      });
+      WorkflowType.of(
+          "steps",
+          1,
+          String.class,
+          Integer.class,
+          (context, wait) -> {
+            int sum = 0;
+            for (int i = 0; i < 3; i++) {
+              sum +=
+                  context
+                      .sideEffect(
+                          "step",
+                          Integer.class,
+                          effect ->
+                              Objects.requireNonNull(steps).once(Integer.class, connection -> 1))
+                      .call();
+            }
+            if (!wait.isEmpty()) {
+              context.receive("end", String.class);
+            }
+            return sum;
+          });
 
   private RaftoralNode node;
   private RaftoralClient client;
@@ -86,9 +104,16 @@ abstract class StartsContract {
   @BeforeAll
   void startNode(@TempDir Path directory) {
     node =
-        Raftoral.node("n1").cluster("starts").listen("127.0.0.1:0").peers("n1=127.0.0.1:0").dataDir(directory)
+        Raftoral.node("n1")
+            .cluster("starts")
+            .listen("127.0.0.1:0")
+            .peers("n1=127.0.0.1:0")
+            .dataDir(directory)
             .electionTimeout(Duration.ofMillis(100))
-            .register(Checkout.class).register(DOUBLE).register(PATIENT).register(stepping)
+            .register(Checkout.class)
+            .register(DOUBLE)
+            .register(PATIENT)
+            .register(stepping)
             .start();
     client = node.client();
   }
@@ -104,7 +129,11 @@ abstract class StartsContract {
     transactions = Transactions.of(source());
     transactions.createTables();
     steps = transactions;
-    database.execute("DELETE FROM raftoral_steps", "DELETE FROM raftoral_starts", "DROP TABLE IF EXISTS orders", "CREATE TABLE orders (id varchar(100))");
+    database.execute(
+        "DELETE FROM raftoral_steps",
+        "DELETE FROM raftoral_starts",
+        "DROP TABLE IF EXISTS orders",
+        "CREATE TABLE orders (id varchar(100))");
   }
 
   private void order(Connection connection, String id) throws SQLException {
@@ -113,11 +142,16 @@ abstract class StartsContract {
   }
 
   private Set<String> ids(String prefix) {
-    return client.stream(RunFilter.ALL).map(run -> run.workflowId()).filter(id -> id.startsWith(prefix)).collect(Collectors.toSet());
+    return client.stream(RunFilter.ALL)
+        .map(run -> run.workflowId())
+        .filter(id -> id.startsWith(prefix))
+        .collect(Collectors.toSet());
   }
 
   private void awaitAllSent() {
-    await().atMost(Duration.ofSeconds(60)).until(() -> database.number("SELECT count(*) FROM raftoral_starts") == 0);
+    await()
+        .atMost(Duration.ofSeconds(60))
+        .until(() -> database.number("SELECT count(*) FROM raftoral_starts") == 0);
   }
 
   @Test
@@ -161,7 +195,8 @@ abstract class StartsContract {
 
   @Test
   void severalNodesShareManyStarts() {
-    Set<String> wanted = IntStream.range(0, 350).mapToObj(number -> "many-" + number).collect(Collectors.toSet());
+    Set<String> wanted =
+        IntStream.range(0, 350).mapToObj(number -> "many-" + number).collect(Collectors.toSet());
     try (StartDispatcher one = transactions.dispatch(client);
         StartDispatcher two = Transactions.of(source()).dispatch(client)) {
       wanted.forEach(
@@ -175,7 +210,8 @@ abstract class StartsContract {
       assertThat(one.counts().failed() + two.counts().failed()).isZero();
     }
     assertThat(ids("many-")).isEqualTo(wanted);
-    assertThat(client.stream(RunFilter.ALL).filter(run -> run.workflowId().startsWith("many-"))).hasSize(350);
+    assertThat(client.stream(RunFilter.ALL).filter(run -> run.workflowId().startsWith("many-")))
+        .hasSize(350);
   }
 
   @Test
@@ -226,7 +262,9 @@ abstract class StartsContract {
     try (StartDispatcher dispatcher = transactions.dispatch(client)) {
       transactions.<@Nullable Void, RuntimeException>inTransaction(
           connection -> {
-            transactions.with(StartOptions.DEFAULT.withQueue("of-tomorrow")).start(DOUBLE, "queued", 4);
+            transactions
+                .with(StartOptions.DEFAULT.withQueue("of-tomorrow"))
+                .start(DOUBLE, "queued", 4);
             return null;
           });
       await().until(() -> database.number("SELECT count(problem) FROM raftoral_starts") == 1);
@@ -242,7 +280,8 @@ abstract class StartsContract {
   void aQueueThatDoesNotComeAndADeduplicationKeyInUseFailTheirStarts() {
     client.queues().put("carts", QueueLimits.atMost(1));
     client.queues().pause("carts");
-    StartOptions once = StartOptions.DEFAULT.withQueue(QueueEntry.in("carts").withDeduplicationKey("cart-7"));
+    StartOptions once =
+        StartOptions.DEFAULT.withQueue(QueueEntry.in("carts").withDeduplicationKey("cart-7"));
     client.with(once).start(DOUBLE, "cart-first", 1);
     transactions.<@Nullable Void, RuntimeException>inTransaction(
         connection -> {
@@ -255,8 +294,13 @@ abstract class StartsContract {
       await().until(() -> transactions.failedStarts().size() == 2);
     }
     assertThat(transactions.failedStarts())
-        .anyMatch(failed -> failed.workflowId().equals("cart-second") && failed.problem().contains("deduplication key"))
-        .anyMatch(failed -> failed.workflowId().equals("cart-lost") && failed.problem().contains("no queue"));
+        .anyMatch(
+            failed ->
+                failed.workflowId().equals("cart-second")
+                    && failed.problem().contains("deduplication key"))
+        .anyMatch(
+            failed ->
+                failed.workflowId().equals("cart-lost") && failed.problem().contains("no queue"));
   }
 
   @Test
@@ -275,7 +319,11 @@ abstract class StartsContract {
         });
     try (StartDispatcher dispatcher = transactions.dispatch(client)) {
       await().until(() -> ids("of-").equals(Set.of("of-now")));
-      await().until(() -> database.number("SELECT count(*) FROM raftoral_starts WHERE problem IS NOT NULL") == 1);
+      await()
+          .until(
+              () ->
+                  database.number("SELECT count(*) FROM raftoral_starts WHERE problem IS NOT NULL")
+                      == 1);
       assertThat(dispatcher.counts().failed()).isZero();
     }
   }
@@ -285,12 +333,17 @@ abstract class StartsContract {
     client.start(PATIENT, "patient", "a ").signal("word", "first");
     assertThat(client.handle("patient", String.class).result()).isEqualTo("a first");
     StartOptions again =
-        StartOptions.DEFAULT.withIdReuse(IdReuse.IF_ENDED).withSignal("word", "second").withTimeout(Duration.ofHours(1));
+        StartOptions.DEFAULT
+            .withIdReuse(IdReuse.IF_ENDED)
+            .withSignal("word", "second")
+            .withTimeout(Duration.ofHours(1));
     try (StartDispatcher dispatcher = transactions.dispatch(client)) {
       transactions.<@Nullable Void, RuntimeException>inTransaction(
           connection -> {
             transactions.with(again).start(PATIENT, "patient", "a ");
-            transactions.with(StartOptions.DEFAULT.withHeader("tenant", "blue")).start(Checkout::run, "blue", new Order("b", 1));
+            transactions
+                .with(StartOptions.DEFAULT.withHeader("tenant", "blue"))
+                .start(Checkout::run, "blue", new Order("b", 1));
             return null;
           });
       awaitAllSent();
@@ -321,7 +374,9 @@ abstract class StartsContract {
   @Test
   void aStepStartsWorkflowsOnceWithItsRows() {
     for (int run = 0; run < 2; run++) {
-      EffectContext effect = new EffectContext("o-1", "ship", 1, "k", "starts/step/1/" + this, 1, "n1", EffectProgress.NONE);
+      EffectContext effect =
+          new EffectContext(
+              "o-1", "ship", 1, "k", "starts/step/1/" + this, 1, "n1", EffectProgress.NONE);
       transactions.<@Nullable Void, RuntimeException>step(
           effect,
           Void.class,
@@ -338,7 +393,8 @@ abstract class StartsContract {
     assertThatThrownBy(() -> transactions.start(DOUBLE, "x", 1))
         .isInstanceOf(IllegalStateException.class)
         .hasMessageContaining(" is not in a ");
-    assertThatThrownBy(() -> transactions.start(DOUBLE, "", 1)).isInstanceOf(ConfigurationException.class);
+    assertThatThrownBy(() -> transactions.start(DOUBLE, "", 1))
+        .isInstanceOf(ConfigurationException.class);
     assertThatThrownBy(
             () ->
                 transactions.inTransaction(
@@ -354,15 +410,24 @@ abstract class StartsContract {
     client.start(stepping, "over/1", "").result();
     client.start(stepping, "open", "wait");
     await().until(() -> database.number("SELECT count(*) FROM raftoral_steps") == 6);
-    database.execute("INSERT INTO raftoral_steps (operation_key, outcome, recorded_ms) VALUES ('other-1f/over/1/1/1', '1', 1)");
+    database.execute(
+        "INSERT INTO raftoral_steps (operation_key, outcome, recorded_ms) VALUES ('other-1f/over/1/1/1', '1', 1)");
     assertThat(transactions.purgeSteps(client, Instant.now())).as("too young").isZero();
     database.execute("UPDATE raftoral_steps SET recorded_ms = 1");
     assertThat(transactions.purgeSteps(client, Instant.now())).as("ended a moment ago").isZero();
-    assertThat(database.number("SELECT count(*) FROM raftoral_steps WHERE run_ended_ms IS NOT NULL")).isEqualTo(3);
-    database.execute("UPDATE raftoral_steps SET run_ended_ms = 100000 WHERE run_ended_ms IS NOT NULL");
-    assertThat(transactions.purgeSteps(client, Instant.ofEpochMilli(99_999))).as("in the backup it is open").isZero();
+    assertThat(
+            database.number("SELECT count(*) FROM raftoral_steps WHERE run_ended_ms IS NOT NULL"))
+        .isEqualTo(3);
+    database.execute(
+        "UPDATE raftoral_steps SET run_ended_ms = 100000 WHERE run_ended_ms IS NOT NULL");
+    assertThat(transactions.purgeSteps(client, Instant.ofEpochMilli(99_999)))
+        .as("in the backup it is open")
+        .isZero();
     assertThat(transactions.purgeSteps(client, Instant.now())).isEqualTo(3);
-    assertThat(database.number("SELECT count(*) FROM raftoral_steps WHERE operation_key LIKE '%/open/%'")).isEqualTo(3);
+    assertThat(
+            database.number(
+                "SELECT count(*) FROM raftoral_steps WHERE operation_key LIKE '%/open/%'"))
+        .isEqualTo(3);
     client.handle("open").signal("end", "now");
   }
 }

@@ -17,11 +17,13 @@ import org.slf4j.helpers.LegacyAbstractLogger;
 import org.slf4j.helpers.MessageFormatter;
 
 /**
- * A logger for threads that must not wait. Whoever writes a line of a log may wait for ever: for a pipe that nobody reads, a
- * full disk, a collector at the other end of a network. A node whose network or loop waited there would hang with it, so lines
- * are written by a thread of their own, in the order in which they were logged. It serves the whole process.
+ * A logger for threads that must not wait. Whoever writes a line of a log may wait for ever: for a
+ * pipe that nobody reads, a full disk, a collector at the other end of a network. A node whose
+ * network or loop waited there would hang with it, so lines are written by a thread of their own,
+ * in the order in which they were logged. It serves the whole process.
  *
- * <p>Lines that find the queue full are dropped and counted; the next one that is written says how many.
+ * <p>Lines that find the queue full are dropped and counted; the next one that is written says how
+ * many.
  */
 public final class QueuedLog extends LegacyAbstractLogger {
   private static final long serialVersionUID = 1L;
@@ -37,7 +39,12 @@ public final class QueuedLog extends LegacyAbstractLogger {
   private static final AtomicLong DROPPED = new AtomicLong();
   private static final Workers WRITER =
       Workers.occasional(
-          MAX_WAITING, Thread.ofPlatform().name("raftoral-diagnostics").daemon(true).inheritInheritableThreadLocals(false).factory());
+          MAX_WAITING,
+          Thread.ofPlatform()
+              .name("raftoral-diagnostics")
+              .daemon(true)
+              .inheritInheritableThreadLocals(false)
+              .factory());
 
   /** When the line was begun that is being written; 0 if none is. */
   private static volatile long writingSinceNs;
@@ -67,8 +74,9 @@ public final class QueuedLog extends LegacyAbstractLogger {
   }
 
   /**
-   * From now on all lines of this process are written by whoever logs. For simulations, where no thread may run beside those of the
-   * event queue: a simulated one that met the writer at the queue would be woken from outside.
+   * From now on all lines of this process are written by whoever logs. For simulations, where no
+   * thread may run beside those of the event queue: a simulated one that met the writer at the
+   * queue would be woken from outside.
    */
   public static void writeAtOnce() {
     unqueued = true;
@@ -85,7 +93,10 @@ public final class QueuedLog extends LegacyAbstractLogger {
     return sinceNs == 0 ? 0 : TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - sinceNs);
   }
 
-  /** Waits until all that was logged so far is written, but not for long: for a process that may end. */
+  /**
+   * Waits until all that was logged so far is written, but not for long: for a process that may
+   * end.
+   */
   public static void awaitWritten() {
     long deadlineNs = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(LAST_LINES_MS);
     CountDownLatch written = new CountDownLatch(1);
@@ -115,7 +126,11 @@ public final class QueuedLog extends LegacyAbstractLogger {
 
   @Override
   protected void handleNormalizedLoggingCall(
-      Level level, @Nullable Marker marker, String message, Object @Nullable [] arguments, @Nullable Throwable thrown) {
+      Level level,
+      @Nullable Marker marker,
+      String message,
+      Object @Nullable [] arguments,
+      @Nullable Throwable thrown) {
     List<Object> values = new ArrayList<>();
     for (Object argument : arguments == null ? NOTHING : arguments) {
       // What it says now, since it may change.
@@ -137,11 +152,17 @@ public final class QueuedLog extends LegacyAbstractLogger {
   }
 
   private void write(
-      Level level, String message, Object[] values, @Nullable Map<String, String> context, long droppedBefore) {
+      Level level,
+      String message,
+      Object[] values,
+      @Nullable Map<String, String> context,
+      long droppedBefore) {
     writingSinceNs = System.nanoTime();
     try {
       if (droppedBefore > told) {
-        target.warn("{} log lines were dropped because the logging backend was too slow", droppedBefore - told);
+        target.warn(
+            "{} log lines were dropped because the logging backend was too slow",
+            droppedBefore - told);
         told = droppedBefore;
       }
       if (context != null) {

@@ -9,8 +9,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Threads that begin tasks in the order in which they came, and are given them without a lock. A virtual thread that stands in line for the
- * lock of a usual queue gets its next carrier after all that computes just then, and a node's own threads stand behind it.
+ * Threads that begin tasks in the order in which they came, and are given them without a lock. A
+ * virtual thread that stands in line for the lock of a usual queue gets its next carrier after all
+ * that computes just then, and a node's own threads stand behind it.
  */
 public final class Workers extends ThreadPoolExecutor {
   private static final int IDLE_SECONDS = 5;

@@ -32,13 +32,21 @@ class QueuedLogTest {
 
     @Override
     protected void handleNormalizedLoggingCall(
-        Level level, @Nullable Marker marker, String text, Object @Nullable [] arguments, @Nullable Throwable thrown) {
+        Level level,
+        @Nullable Marker marker,
+        String text,
+        Object @Nullable [] arguments,
+        @Nullable Throwable thrown) {
       try {
         read.await();
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
       }
-      lines.add(level + " " + MessageFormatter.basicArrayFormat(text, arguments) + (thrown == null ? "" : " " + thrown.getMessage()));
+      lines.add(
+          level
+              + " "
+              + MessageFormatter.basicArrayFormat(text, arguments)
+              + (thrown == null ? "" : " " + thrown.getMessage()));
     }
 
     @Override
@@ -90,7 +98,10 @@ class QueuedLogTest {
     QueuedLog.awaitWritten();
 
     assertThat(written.lines)
-        .containsExactly("INFO members are [n1]", "WARN members are [n1, n2] and others why", "ERROR a last one");
+        .containsExactly(
+            "INFO members are [n1]",
+            "WARN members are [n1, n2] and others why",
+            "ERROR a last one");
   }
 
   @Test
@@ -107,9 +118,13 @@ class QueuedLogTest {
     log.info("after");
     QueuedLog.awaitWritten();
 
-    assertThat(written.lines).hasSize((int) (QueuedLog.MAX_WAITING + 10 - dropped + 2)).startsWith("INFO line 0", "INFO line 1");
+    assertThat(written.lines)
+        .hasSize((int) (QueuedLog.MAX_WAITING + 10 - dropped + 2))
+        .startsWith("INFO line 0", "INFO line 1");
     assertThat(written.lines.subList(written.lines.size() - 2, written.lines.size()))
-        .containsExactly("WARN " + dropped + " log lines were dropped because the logging backend was too slow", "INFO after");
+        .containsExactly(
+            "WARN " + dropped + " log lines were dropped because the logging backend was too slow",
+            "INFO after");
   }
 
   @Test
@@ -122,7 +137,11 @@ class QueuedLogTest {
 
               @Override
               protected void handleNormalizedLoggingCall(
-                  Level level, @Nullable Marker marker, String text, Object @Nullable [] arguments, @Nullable Throwable thrown) {
+                  Level level,
+                  @Nullable Marker marker,
+                  String text,
+                  Object @Nullable [] arguments,
+                  @Nullable Throwable thrown) {
                 throw new IllegalStateException("the disk is full");
               }
             });

@@ -11,13 +11,14 @@ import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one group's state machine has to do, in order and in bounded steps: apply committed entries, and what comes between
- * them.
+ * What one group's state machine has to do, in order and in bounded steps: apply committed entries,
+ * and what comes between them.
  *
- * <p>At most {@link #MAX_OUTSTANDING} steps are with the host, so that one runs while the next is at hand. Everything
- * else waits here, where entries of several Readys still merge into one batch. What waits is bounded: entries by the
- * core, which hands out no more than twice {@code maxApplyLagBytes} before it is told that they were applied; role changes
- * by {@link #MAX_TASKS}; of snapshots there is one of each kind.
+ * <p>At most {@link #MAX_OUTSTANDING} steps are with the host, so that one runs while the next is
+ * at hand. Everything else waits here, where entries of several Readys still merge into one batch.
+ * What waits is bounded: entries by the core, which hands out no more than twice {@code
+ * maxApplyLagBytes} before it is told that they were applied; role changes by {@link #MAX_TASKS};
+ * of snapshots there is one of each kind.
  *
  * <p>Confined to the loop, except for {@link Step#run}.
  */
@@ -45,10 +46,10 @@ final class ApplyQueue {
   private long lagBytes;
 
   /**
-   * The loop wants to hear at once that a step is done, because more is to follow. Otherwise nothing depends on it, and
-   * waking the loop for every batch that was applied would cost an idle node a good part of what a command costs. The
-   * loop writes this before it looks into the inbox for the last time, and the apply thread reads it after it has
-   * posted, so one of them notices.
+   * The loop wants to hear at once that a step is done, because more is to follow. Otherwise
+   * nothing depends on it, and waking the loop for every batch that was applied would cost an idle
+   * node a good part of what a command costs. The loop writes this before it looks into the inbox
+   * for the last time, and the apply thread reads it after it has posted, so one of them notices.
    */
   private volatile boolean eager;
 
@@ -89,14 +90,18 @@ final class ApplyQueue {
   }
 
   /**
-   * Anything else, done after the entries that were handed in before. What the loop has to know of it, it posts itself.
+   * Anything else, done after the entries that were handed in before. What the loop has to know of
+   * it, it posts itself.
    *
    * @param what for the message should it fail
    */
   void task(String what, Runnable action) {
     if (++tasks > MAX_TASKS) {
       throw new DriverException(
-          "group " + group.id() + ": the state machine made no progress during " + MAX_TASKS
+          "group "
+              + group.id()
+              + ": the state machine made no progress during "
+              + MAX_TASKS
               + " role changes; it appears to be hung");
     }
     waiting.add(new Task(what, action));
@@ -164,7 +169,10 @@ final class ApplyQueue {
     return batch;
   }
 
-  /** One thing that the state machine does, off the loop; then it is the input that tells the loop so. */
+  /**
+   * One thing that the state machine does, off the loop; then it is the input that tells the loop
+   * so.
+   */
   private abstract class Step extends Input implements Runnable {
 
     /** What the state machine does. */
@@ -186,7 +194,9 @@ final class ApplyQueue {
         }
       } catch (Throwable failure) {
         broken = true;
-        driver.fail("group " + group.id() + ": the state machine failed at " + this + ": " + failure, failure);
+        driver.fail(
+            "group " + group.id() + ": the state machine failed at " + this + ": " + failure,
+            failure);
       }
     }
 
@@ -230,7 +240,10 @@ final class ApplyQueue {
     private final long bytes;
     private @Nullable Queue<Committed.Configuration> configurations;
 
-    /** Whether the loop wants to know what the state machine holds durably, and the answer; 0 if it was not asked. */
+    /**
+     * Whether the loop wants to know what the state machine holds durably, and the answer; 0 if it
+     * was not asked.
+     */
     private boolean asksDurable;
 
     private long durableIndex;
@@ -277,16 +290,19 @@ final class ApplyQueue {
 
     private static Committed commands(Entry.Normal entry) {
       try {
-        return new Committed.Commands(entry.index(), entry.term(), CommandPack.unpack(entry.data()));
+        return new Committed.Commands(
+            entry.index(), entry.term(), CommandPack.unpack(entry.data()));
       } catch (IllegalArgumentException e) {
-        throw new DriverException("index " + entry.index() + " of term " + entry.term() + ": " + e.getMessage(), e);
+        throw new DriverException(
+            "index " + entry.index() + " of term " + entry.term() + ": " + e.getMessage(), e);
       }
     }
 
     private Committed configuration(Entry.Membership entry) {
       Committed.Configuration next = configurations == null ? null : configurations.poll();
       if (next == null || next.index() != entry.index()) {
-        throw new DriverException("no configuration is known for the membership change at index " + entry.index());
+        throw new DriverException(
+            "no configuration is known for the membership change at index " + entry.index());
       }
       return next;
     }

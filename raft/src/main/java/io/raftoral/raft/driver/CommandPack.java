@@ -18,8 +18,9 @@ import org.jspecify.annotations.Nullable;
  *   commands  one after the other
  * </pre>
  *
- * <p>Varints hold seven bits a byte, the lowest first, and have at most five bytes. The lengths must add up to exactly
- * what follows. Empty data is the blank entry of a new leader and holds no command.
+ * <p>Varints hold seven bits a byte, the lowest first, and have at most five bytes. The lengths
+ * must add up to exactly what follows. Empty data is the blank entry of a new leader and holds no
+ * command.
  */
 final class CommandPack {
   private static final byte VERSION = 1;
@@ -55,7 +56,8 @@ final class CommandPack {
   }
 
   /**
-   * The commands of an entry, which stay where they are until somebody asks for one by itself. For one thread at a time.
+   * The commands of an entry, which stay where they are until somebody asks for one by itself. For
+   * one thread at a time.
    */
   static final class Packed extends AbstractList<byte[]> implements RandomAccess {
     private final byte[] data;
@@ -118,12 +120,17 @@ final class CommandPack {
     }
     if (data[0] != VERSION) {
       throw new IllegalArgumentException(
-          "entry has format version " + data[0] + ", but this node supports only version " + VERSION + "; run a newer release");
+          "entry has format version "
+              + data[0]
+              + ", but this node supports only version "
+              + VERSION
+              + "; run a newer release");
     }
     Cursor cursor = new Cursor(data, 1);
     int count = cursor.varint();
     if (count > MAX_COMMANDS || count > data.length) {
-      throw new IllegalArgumentException("entry of " + data.length + " bytes claims to hold " + count + " commands");
+      throw new IllegalArgumentException(
+          "entry of " + data.length + " bytes claims to hold " + count + " commands");
     }
     int[] ends = new int[count];
     long sum = 0;
@@ -134,7 +141,11 @@ final class CommandPack {
     int begin = cursor.at;
     if (sum != data.length - begin) {
       throw new IllegalArgumentException(
-          "commands of an entry claim " + sum + " bytes, but " + (data.length - begin) + " are there");
+          "commands of an entry claim "
+              + sum
+              + " bytes, but "
+              + (data.length - begin)
+              + " are there");
     }
     for (int i = 0; i < count; i++) {
       ends[i] += begin;
@@ -171,7 +182,8 @@ final class CommandPack {
       long value = 0;
       for (int shift = 0; shift < 35; shift += 7) {
         if (at == data.length) {
-          throw new IllegalArgumentException("entry of " + data.length + " bytes ends inside a length");
+          throw new IllegalArgumentException(
+              "entry of " + data.length + " bytes ends inside a length");
         }
         byte next = data[at++];
         value |= (long) (next & 0x7f) << shift;

@@ -7,11 +7,12 @@ import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the parts of a driver share: the ways out to disk, network and host, the inbox that leads back to the loop, the
- * clock of ticks, and what is counted.
+ * What the parts of a driver share: the ways out to disk, network and host, the inbox that leads
+ * back to the loop, the clock of ticks, and what is counted.
  *
- * <p>One rule stands here: <b>once the driver is halted, nothing leaves</b>. A node that may no longer rely on its disk,
- * or that is being replaced in the same process, must not say another word.
+ * <p>One rule stands here: <b>once the driver is halted, nothing leaves</b>. A node that may no
+ * longer rely on its disk, or that is being replaced in the same process, must not say another
+ * word.
  */
 final class DriverContext {
   /** How many exceptions of listeners are kept; thousands may share one bug. */
@@ -38,7 +39,10 @@ final class DriverContext {
   /** Refusals that happened on callers' threads, because there was no room. */
   final LongAdder refusedAtTheDoor = new LongAdder();
 
-  /** Messages of peers that were dropped: no room, no such group, not for this node, or of a kind that is not used. */
+  /**
+   * Messages of peers that were dropped: no room, no such group, not for this node, or of a kind
+   * that is not used.
+   */
   final LongAdder droppedMessages = new LongAdder();
 
   private @Nullable DriverException thrownByListeners;
@@ -56,7 +60,11 @@ final class DriverContext {
 
   DriverStats stats() {
     return new DriverStats(
-        entries, commands, writes, refusedProposals + refusedAtTheDoor.sum(), droppedMessages.sum());
+        entries,
+        commands,
+        writes,
+        refusedProposals + refusedAtTheDoor.sum(),
+        droppedMessages.sum());
   }
 
   // To the outside. Any thread.
@@ -88,7 +96,12 @@ final class DriverContext {
             try {
               task.run();
             } catch (Throwable failure) {
-              fail("group " + group + ": the state could not be read, stored or made durable: " + failure, failure);
+              fail(
+                  "group "
+                      + group
+                      + ": the state could not be read, stored or made durable: "
+                      + failure,
+                  failure);
             }
           });
     }
@@ -96,7 +109,10 @@ final class DriverContext {
 
   // How the driver ends.
 
-  /** Has the loop stop the driver, with a message that says what happened and what to do. Any thread. */
+  /**
+   * Has the loop stop the driver, with a message that says what happened and what to do. Any
+   * thread.
+   */
   void fail(String message, Throwable cause) {
     DriverException failure = new DriverException(message, cause);
     inbox.call(
@@ -124,7 +140,8 @@ final class DriverContext {
     return halted;
   }
 
-  // Listeners, which the loop calls. One that throws does not keep the others from being called. But it is a bug of the
+  // Listeners, which the loop calls. One that throws does not keep the others from being called.
+  // But it is a bug of the
   // embedder which the driver cannot judge, so the driver stops at the end of the pump.
 
   void tell(Runnable listener) {

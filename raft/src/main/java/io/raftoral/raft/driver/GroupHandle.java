@@ -16,8 +16,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The side of a group that any thread may touch: it checks bounds, posts to the inbox, and shows what the loop
- * published.
+ * The side of a group that any thread may touch: it checks bounds, posts to the inbox, and shows
+ * what the loop published.
  */
 final class GroupHandle implements Group {
   /** How many may wait for a view of a group. */
@@ -33,7 +33,10 @@ final class GroupHandle implements Group {
   final Quota proposals;
   final Quota reads;
 
-  /** Separate from {@link #reads}: leases depend on these confirmations, and a flood of client reads must not crowd them out. */
+  /**
+   * Separate from {@link #reads}: leases depend on these confirmations, and a flood of client reads
+   * must not crowd them out.
+   */
   final Quota confirmations;
 
   private final Quota changes = new Quota(MAX_CHANGES, Long.MAX_VALUE);
@@ -42,7 +45,10 @@ final class GroupHandle implements Group {
   /** A requested transfer of leadership that the loop has not picked up yet. */
   private final AtomicReference<@Nullable Successor> successor = new AtomicReference<>();
 
-  /** A transfer to {@code node}; only if this node leads {@code term}, unless that is {@link #ANY_TERM}. */
+  /**
+   * A transfer to {@code node}; only if this node leads {@code term}, unless that is {@link
+   * #ANY_TERM}.
+   */
   private record Successor(long node, long term) {}
 
   /**
@@ -56,7 +62,10 @@ final class GroupHandle implements Group {
   /** The lease of a sole voter, on either clock: nobody can be elected without it. */
   private static final long ENDLESS = Long.MAX_VALUE;
 
-  /** How much of an endless lease is always left: instants are compared by their difference, which must not overflow. */
+  /**
+   * How much of an endless lease is always left: instants are compared by their difference, which
+   * must not overflow.
+   */
   private static final long ENDLESS_NANOS = Long.MAX_VALUE / 4;
 
   private volatile Lease lease = new Lease(0, Long.MIN_VALUE, Long.MIN_VALUE);
@@ -87,8 +96,10 @@ final class GroupHandle implements Group {
     while (taken < commands.size() && proposals.tryAcquire(commands.get(taken).length)) {
       bytes += commands.get(taken++).length;
     }
-    Reason refusal = driver.isLeaving() ? Reason.STOPPED : taken < commands.size() ? Reason.OVERLOADED : null;
-    if (refusal == null && !driver.inbox.post(new Proposals.Bundle(loop, commands, term, listener))) {
+    Reason refusal =
+        driver.isLeaving() ? Reason.STOPPED : taken < commands.size() ? Reason.OVERLOADED : null;
+    if (refusal == null
+        && !driver.inbox.post(new Proposals.Bundle(loop, commands, term, listener))) {
       refusal = Reason.STOPPED;
     }
     if (refusal != null) {
@@ -102,7 +113,10 @@ final class GroupHandle implements Group {
   private void checkSize(byte[] command) {
     if (command.length > maxCommandBytes) {
       throw new IllegalArgumentException(
-          "a command of " + command.length + " bytes is larger than maxCommandBytes=" + maxCommandBytes);
+          "a command of "
+              + command.length
+              + " bytes is larger than maxCommandBytes="
+              + maxCommandBytes);
     }
   }
 
@@ -190,7 +204,11 @@ final class GroupHandle implements Group {
 
   @Override
   public void requestElectionGrace(long graceMs) {
-    int ticks = Math.clamp(Math.ceilDiv(TimeUnit.MILLISECONDS.toNanos(graceMs), driver.config.tickNanos()), 0, Integer.MAX_VALUE);
+    int ticks =
+        Math.clamp(
+            Math.ceilDiv(TimeUnit.MILLISECONDS.toNanos(graceMs), driver.config.tickNanos()),
+            0,
+            Integer.MAX_VALUE);
     driver.inbox.call(loop, () -> loop.requestElectionGrace(ticks));
   }
 

@@ -25,11 +25,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One group on the loop: feeds its core, and spreads what the core wants done over disk, network and state machine.
+ * One group on the loop: feeds its core, and spreads what the core wants done over disk, network
+ * and state machine.
  *
- * <p>The rule of durability is kept by the core and by the order here: {@code messages} of a Ready go at once, so a
- * leader replicates while its own disk works; {@code messagesAfterPersist}, which carry votes and acknowledgements, go
- * when the {@link LogStore} has said that their Ready is durable, and only then the core hears of it.
+ * <p>The rule of durability is kept by the core and by the order here: {@code messages} of a Ready
+ * go at once, so a leader replicates while its own disk works; {@code messagesAfterPersist}, which
+ * carry votes and acknowledgements, go when the {@link LogStore} has said that their Ready is
+ * durable, and only then the core hears of it.
  */
 final class GroupLoop {
   private final long id;
@@ -52,7 +54,10 @@ final class GroupLoop {
   /** What the state machine was told last. */
   private RoleChange role;
 
-  /** In this term this node asked another one to campaign, so its lease is over for good; 0 if in none. */
+  /**
+   * In this term this node asked another one to campaign, so its lease is over for good; 0 if in
+   * none.
+   */
   private long transferTerm;
 
   /** Whether this node is the group's only voter. */
@@ -75,7 +80,14 @@ final class GroupLoop {
     }
     this.persistence =
         new Persistence(
-            driver.config, id, log, applied, founders, config.mayHaveLostData(), driver.host.nowMs(), () -> snapshotOrOrder());
+            driver.config,
+            id,
+            log,
+            applied,
+            founders,
+            config.mayHaveLostData(),
+            driver.host.nowMs(),
+            () -> snapshotOrOrder());
     this.core =
         new RawNode(
             config
@@ -104,7 +116,8 @@ final class GroupLoop {
   }
 
   /**
-   * A sole voter campaigns at once: no other node could win. The core still waits for a lease that it may have confirmed.
+   * A sole voter campaigns at once: no other node could win. The core still waits for a lease that
+   * it may have confirmed.
    */
   private void leadIfAlone() {
     // One that is a candidate already waits for its own vote to be written.
@@ -208,10 +221,12 @@ final class GroupLoop {
 
   void propose(ConfChange change, ProposalListener listener) {
     switch (core.proposeConfChange(change)) {
-      case ProposalResult.Appended appended -> listener.appended(appended.term(), appended.lastIndex());
+      case ProposalResult.Appended appended ->
+          listener.appended(appended.term(), appended.lastIndex());
       case ProposalResult.Refused refused -> listener.refused(refused.reason(), refused.leader());
       case ProposalResult.Forwarded forwarded ->
-          throw new DriverException("the core forwarded a change to " + forwarded.leader() + " although it must not");
+          throw new DriverException(
+              "the core forwarded a change to " + forwarded.leader() + " although it must not");
     }
   }
 
@@ -247,11 +262,13 @@ final class GroupLoop {
     if (inTerm != Group.ANY_TERM && inTerm != core.status().term()) {
       return;
     }
-    // What arrived before the wish comes first: while leadership is being transferred the core takes no commands.
+    // What arrived before the wish comes first: while leadership is being transferred the core
+    // takes no commands.
     proposeAll();
     reads.ask();
     if (core.status().role() != RoleName.LEADER) {
-      // The core would ask the leader, whose state machine may have to stop something first. Whether this node leads is
+      // The core would ask the leader, whose state machine may have to stop something first.
+      // Whether this node leads is
       // up to the core: it may have heard of a successor in this very pump.
       return;
     }
@@ -355,7 +372,10 @@ final class GroupLoop {
     return true;
   }
 
-  /** What the pump does last for a group; returns whether the next one has to look after it whatever comes. */
+  /**
+   * What the pump does last for a group; returns whether the next one has to look after it whatever
+   * comes.
+   */
   boolean finish() {
     driver.send(id, news.due());
     if (receiver != null) {
@@ -368,7 +388,8 @@ final class GroupLoop {
     if (role.leads() && transferTerm != role.term()) {
       publishLease();
     }
-    // Commands that waited for a round do not leave as soon as it is over, but in the pump after what it brought was applied:
+    // Commands that waited for a round do not leave as soon as it is over, but in the pump after
+    // what it brought was applied:
     // that mostly has with it what those propose next who waited for that.
     applying.urge(!proposals.isEmpty());
     return news.waits() || !proposals.isEmpty();
@@ -381,7 +402,9 @@ final class GroupLoop {
       handle.publishEndlessLease(role.term());
     } else {
       handle.publishLease(
-          role.term(), driver.clock.leaseUntilNanos(start, duration), driver.clock.leaseUntilMs(start, duration));
+          role.term(),
+          driver.clock.leaseUntilNanos(start, duration),
+          driver.clock.leaseUntilMs(start, duration));
     }
   }
 
@@ -402,7 +425,10 @@ final class GroupLoop {
 
   /** Whether stopping now would cut nothing off. */
   boolean isQuiet() {
-    return proposals.isEmpty() && persistence.isIdle() && applying.isIdle() && bestSuccessor() == Message.NOBODY;
+    return proposals.isEmpty()
+        && persistence.isIdle()
+        && applying.isIdle()
+        && bestSuccessor() == Message.NOBODY;
   }
 
   /** Refuses proposals and reads that wait, and ends the lease. */
@@ -415,8 +441,9 @@ final class GroupLoop {
   }
 
   /**
-   * Applies a committed batch. The core learns of membership changes here and now, before it sees another message: it
-   * counts quorums by them. The state machine sees them in their place among the commands, on its own thread.
+   * Applies a committed batch. The core learns of membership changes here and now, before it sees
+   * another message: it counts quorums by them. The state machine sees them in their place among
+   * the commands, on its own thread.
    */
   private void apply(List<Entry> committed) {
     for (Entry entry : committed) {
@@ -430,11 +457,17 @@ final class GroupLoop {
     applying.entries(committed);
   }
 
-  /** Has the state machine install the snapshot that was received; nothing after it is written before that is done. */
+  /**
+   * Has the state machine install the snapshot that was received; nothing after it is written
+   * before that is done.
+   */
   private void install(SnapshotMetadata metadata) {
     if (receiver == null || !receiver.isOffered(metadata)) {
       throw new DriverException(
-          "group " + id + ": the core wants the snapshot at index " + metadata.index()
+          "group "
+              + id
+              + ": the core wants the snapshot at index "
+              + metadata.index()
               + " installed, but it was never received");
     }
     receiver.install(
@@ -457,7 +490,10 @@ final class GroupLoop {
         });
   }
 
-  /** A new role counts before anything else of the Ready: a lease ends before another message leaves. */
+  /**
+   * A new role counts before anything else of the Ready: a lease ends before another message
+   * leaves.
+   */
   private void noteRole(Ready ready) {
     SoftState soft = ready.softState();
     long term = ready.hardState() == null ? role.term() : ready.hardState().term();
@@ -466,7 +502,9 @@ final class GroupLoop {
     if (term == role.term() && leader == role.leader() && leads == role.leads()) {
       return;
     }
-    RoleChange change = new RoleChange(term, leader, leads, leads ? core.quietTicks() * driver.config.tickNanos() : 0);
+    RoleChange change =
+        new RoleChange(
+            term, leader, leads, leads ? core.quietTicks() * driver.config.tickNanos() : 0);
     role = change;
     handle.publishLeader(leader);
     proposals.rounds.reset();
@@ -484,7 +522,8 @@ final class GroupLoop {
     for (Message message : messages) {
       switch (message) {
         case Message.TimeoutNow ignored -> endLeaseForThisTerm();
-        case Message.InstallSnapshot install -> sender.sent(install.to(), install.snapshot().metadata().index());
+        case Message.InstallSnapshot install ->
+            sender.sent(install.to(), install.snapshot().metadata().index());
         default -> {}
       }
     }
@@ -492,8 +531,9 @@ final class GroupLoop {
   }
 
   /**
-   * A node that is asked to campaign may do so while this node's lease runs, and may get the request after this node has
-   * given the transfer up. So the lease does not come back in this term.
+   * A node that is asked to campaign may do so while this node's lease runs, and may get the
+   * request after this node has given the transfer up. So the lease does not come back in this
+   * term.
    */
   private void endLeaseForThisTerm() {
     transferTerm = role.term();
@@ -501,7 +541,10 @@ final class GroupLoop {
     confirmations.failAll();
   }
 
-  /** Whom to hand leadership to: the voter that answers and holds most; nobody if this node does not lead. */
+  /**
+   * Whom to hand leadership to: the voter that answers and holds most; nobody if this node does not
+   * lead.
+   */
   private long bestSuccessor() {
     if (!role.leads()) {
       return Message.NOBODY;

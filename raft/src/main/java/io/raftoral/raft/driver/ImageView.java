@@ -7,20 +7,26 @@ import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 
-/** A view of a state that is small enough to be one array: for tests and benchmarks with state machines in memory. */
+/**
+ * A view of a state that is small enough to be one array: for tests and benchmarks with state
+ * machines in memory.
+ */
 public record ImageView(SnapshotMetadata metadata, byte[] image) implements SnapshotView {
 
   @Override
   public Part read(byte[] cursor, int maxBytes) {
     if (cursor.length != 0 && cursor.length != Integer.BYTES) {
-      throw new IllegalArgumentException("a snapshot cursor of " + cursor.length + " bytes is invalid");
+      throw new IllegalArgumentException(
+          "a snapshot cursor of " + cursor.length + " bytes is invalid");
     }
     int from = cursor.length == 0 ? 0 : ByteBuffer.wrap(cursor).getInt();
     if (from < 0 || from > image.length) {
-      throw new IllegalArgumentException("a snapshot cursor at " + from + " of " + image.length + " bytes is out of range");
+      throw new IllegalArgumentException(
+          "a snapshot cursor at " + from + " of " + image.length + " bytes is out of range");
     }
     int to = Math.min(image.length - from, Math.max(1, maxBytes)) + from;
-    byte[] next = to == image.length ? START : ByteBuffer.allocate(Integer.BYTES).putInt(to).array();
+    byte[] next =
+        to == image.length ? START : ByteBuffer.allocate(Integer.BYTES).putInt(to).array();
     return new Part(Arrays.copyOfRange(image, from, to), next);
   }
 

@@ -19,23 +19,26 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One group's log between its core and the disk: what the core reads of it, and the Readys on their way there, in order. All
- * that wait are merged into one write.
+ * One group's log between its core and the disk: what the core reads of it, and the Readys on their
+ * way there, in order. All that wait are merged into one write.
  *
  * <p>Three kinds of Readys ask for special care:
  *
  * <ul>
- *   <li>One that installs a snapshot has to wait until the state machine holds the snapshot durably; everything after
- *       it waits too. The other order could lose the log and have no state yet.
- *   <li>One whose only news is the commit index costs no write of its own. It rides on the next write, or is written
- *       unsynced at a later tick.
- *   <li>One that writes nothing but has messages to send after what came before joins the last write under way.
+ *   <li>One that installs a snapshot has to wait until the state machine holds the snapshot
+ *       durably; everything after it waits too. The other order could lose the log and have no
+ *       state yet.
+ *   <li>One whose only news is the commit index costs no write of its own. It rides on the next
+ *       write, or is written unsynced at a later tick.
+ *   <li>One that writes nothing but has messages to send after what came before joins the last
+ *       write under way.
  * </ul>
  *
- * <p><b>The commit index may come late, but never after an entry that rests on it.</b> A leader appends a change of members
- * only when the one before it is committed, and a node that restarts takes the newest configuration that it knows to be
- * committed. Were the second change durable and the commit of the first forgotten, the node would count by the members
- * before both, and two majorities without a common member could elect and commit:
+ * <p><b>The commit index may come late, but never after an entry that rests on it.</b> A leader
+ * appends a change of members only when the one before it is committed, and a node that restarts
+ * takes the newest configuration that it knows to be committed. Were the second change durable and
+ * the commit of the first forgotten, the node would count by the members before both, and two
+ * majorities without a common member could elect and commit:
  *
  * <pre>
  *   entry 7   enter the joint configuration {1 2 3} and {1 2 3 4 5}    committed
@@ -43,19 +46,23 @@ import org.jspecify.annotations.Nullable;
  *   commit 6  what the disk knows: 2 and 3 elect a leader; 1, 4 and 5 have another
  * </pre>
  *
- * So every write has the newest commit index with it, as far as the log reaches that it leaves on the disk.
+ * So every write has the newest commit index with it, as far as the log reaches that it leaves on
+ * the disk.
  *
- * <p><b>Where log and state meet.</b> The state is written on its own, so after a crash the two can disagree:
+ * <p><b>Where log and state meet.</b> The state is written on its own, so after a crash the two can
+ * disagree:
  *
  * <ul>
  *   <li>The state is behind the log, the usual case: the log is applied again from there.
- *   <li>The state is ahead of the commit index on disk, which may be written later: what was applied was committed, so the
- *       index is raised.
- *   <li>The log ends before the state, or holds another entry at its index: a crash fell between the durable
- *       installation of a snapshot and the log write after it. The log is restarted from the state, by a write that
- *       goes before all others; until it is done this class shows the core the log as it is going to be. Whatever the
- *       core promises meanwhile waits for writes that come later, so it never promises more than is on disk.
- *   <li>The log begins after the state: entries are gone that only the log had. Nothing can be made of that.
+ *   <li>The state is ahead of the commit index on disk, which may be written later: what was
+ *       applied was committed, so the index is raised.
+ *   <li>The log ends before the state, or holds another entry at its index: a crash fell between
+ *       the durable installation of a snapshot and the log write after it. The log is restarted
+ *       from the state, by a write that goes before all others; until it is done this class shows
+ *       the core the log as it is going to be. Whatever the core promises meanwhile waits for
+ *       writes that come later, so it never promises more than is on disk.
+ *   <li>The log begins after the state: entries are gone that only the log had. Nothing can be made
+ *       of that.
  * </ul>
  */
 final class Persistence implements LogStorage {
@@ -113,22 +120,31 @@ final class Persistence implements LogStorage {
     this.snapshots = snapshots;
     if (log.firstIndex() > applied.index() + 1) {
       throw new DriverException(
-          "group " + group + ": the log begins at index " + log.firstIndex() + ", but the state ends at index "
-              + applied.index() + "; entries in between are lost. The state directory is older than the log, or was"
+          "group "
+              + group
+              + ": the log begins at index "
+              + log.firstIndex()
+              + ", but the state ends at index "
+              + applied.index()
+              + "; entries in between are lost. The state directory is older than the log, or was"
               + " removed. Restore both from one backup, or empty both while the other nodes are healthy, so that this node catches up from them");
     }
-    boolean fits = log.lastIndex() >= applied.index() && log.term(applied.index()) == applied.term();
+    boolean fits =
+        log.lastIndex() >= applied.index() && log.term(applied.index()) == applied.term();
     // An empty disk may be a new one in the place of one that has voted.
     boolean amnesic = mayHaveLostData && log.hardState().equals(HardState.EMPTY);
     HardState stored = amnesic ? HardState.EMPTY.withAmnesia() : log.hardState();
-    // A snapshot can be of a later term than the one that reached the disk. No vote was given in a term that is not
+    // A snapshot can be of a later term than the one that reached the disk. No vote was given in a
+    // term that is not
     // there.
     HardState known =
         new HardState(
             Math.max(stored.term(), applied.term()),
             applied.term() > stored.term() ? Message.NOBODY : stored.vote(),
             Math.max(stored.commit(), applied.index()),
-            mayHaveLostData && stored.founding() == 0 ? HardState.foundedBy(nowMs) : stored.founding());
+            mayHaveLostData && stored.founding() == 0
+                ? HardState.foundedBy(nowMs)
+                : stored.founding());
     this.hardState = stored.amnesic() ? known.withAmnesia() : known;
     this.confState = applied.index() == 0 ? founders : applied.confState();
     this.restart = fits ? null : applied;
@@ -170,7 +186,8 @@ final class Persistence implements LogStorage {
       throw new CompactedException(index, restart.index() + 1);
     }
     if (index > restart.index()) {
-      throw new IndexOutOfBoundsException("index " + index + " is beyond the last entry, " + restart.index());
+      throw new IndexOutOfBoundsException(
+          "index " + index + " is beyond the last entry, " + restart.index());
     }
     return restart.term();
   }
@@ -183,7 +200,8 @@ final class Persistence implements LogStorage {
     if (from <= restart.index()) {
       throw new CompactedException(from, restart.index() + 1);
     }
-    throw new IndexOutOfBoundsException("index " + from + " is beyond the last entry, " + restart.index());
+    throw new IndexOutOfBoundsException(
+        "index " + from + " is beyond the last entry, " + restart.index());
   }
 
   @Override
@@ -197,7 +215,10 @@ final class Persistence implements LogStorage {
 
   // What the core wants written.
 
-  /** Takes a Ready; true if there is nothing to wait for, so that its messages can go and the core can be told. */
+  /**
+   * Takes a Ready; true if there is nothing to wait for, so that its messages can go and the core
+   * can be told.
+   */
   boolean add(Ready ready) {
     if (writesMoreThanCommit(ready) || !waiting.isEmpty() || restartWrite != null) {
       waiting.add(ready);
@@ -239,7 +260,10 @@ final class Persistence implements LogStorage {
     return waiting.isEmpty() && inFlight.isEmpty() && restartWrite == null;
   }
 
-  /** Takes what to write next, which is then in flight until {@link #written()}. Only if {@link #hasNext()}. */
+  /**
+   * Takes what to write next, which is then in flight until {@link #written()}. Only if {@link
+   * #hasNext()}.
+   */
   Part next() {
     Part part;
     if (restartWrite == null) {
@@ -253,7 +277,10 @@ final class Persistence implements LogStorage {
     return part;
   }
 
-  /** The commit index alone, if it was not written and nothing else will carry it; null if there is none. */
+  /**
+   * The commit index alone, if it was not written and nothing else will carry it; null if there is
+   * none.
+   */
   @Nullable Part nextCommit() {
     if (!isIdle()) {
       return null;
@@ -287,7 +314,8 @@ final class Persistence implements LogStorage {
     List<Message> messages = new ArrayList<>();
     Ready ready = waiting.peekFirst();
     while (ready != null) {
-      boolean tooMuch = !ready.entries().isEmpty() && entries.bytes + bytes(ready.entries()) > maxWriteBytes;
+      boolean tooMuch =
+          !ready.entries().isEmpty() && entries.bytes + bytes(ready.entries()) > maxWriteBytes;
       if (number > 0 && (ready.snapshot() != null || tooMuch)) {
         break;
       }
@@ -305,7 +333,8 @@ final class Persistence implements LogStorage {
       ready = waiting.peekFirst();
     }
     newest = newest.withCommit(committedNow());
-    return new Part(new LogWrite(group, takeHardState(), snapshot, entries.list, sync), number, messages);
+    return new Part(
+        new LogWrite(group, takeHardState(), snapshot, entries.list, sync), number, messages);
   }
 
   /** Null if the disk has it, or is about to. */
@@ -318,8 +347,9 @@ final class Persistence implements LogStorage {
   }
 
   /**
-   * How far the log is known to be committed that the disk has without the Readys that wait. They may tell more than those
-   * that were taken, but only of entries which none of them adds or replaces.
+   * How far the log is known to be committed that the disk has without the Readys that wait. They
+   * may tell more than those that were taken, but only of entries which none of them adds or
+   * replaces.
    */
   private long committedNow() {
     long commit = newest.commit();
@@ -383,7 +413,10 @@ final class Persistence implements LogStorage {
             node,
             more.getFirst().term(),
             more.getFirst().index(),
-            "entries of group " + group + " that are to be written leave a gap after " + list.getLast());
+            "entries of group "
+                + group
+                + " that are to be written leave a gap after "
+                + list.getLast());
       }
       if (!owned) {
         list = new ArrayList<>(list);

@@ -16,23 +16,26 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The loop that owns the Raft groups of a node: it drains an inbox, steps the cores, and hands out what they want done.
- * Disk, network and state machines answer by posting to the same inbox.
+ * The loop that owns the Raft groups of a node: it drains an inbox, steps the cores, and hands out
+ * what they want done. Disk, network and state machines answer by posting to the same inbox.
  *
- * <p>It has no thread and no clock. The host calls {@link #pump()} and {@link #tick()} on one thread at a time; nothing
- * in them blocks. What others call, on any thread, is {@link Group}, {@link Transport.Receiver} and the completions,
- * and all of it does no more than post.
+ * <p>It has no thread and no clock. The host calls {@link #pump()} and {@link #tick()} on one
+ * thread at a time; nothing in them blocks. What others call, on any thread, is {@link Group},
+ * {@link Transport.Receiver} and the completions, and all of it does no more than post.
  *
- * <p>One pump is one batch: it takes all inputs that wait (up to a bound), then proposes the commands among them
- * together, then takes the Readys of all groups that moved, one from each in turn so that no group starves another, and
- * at the end gives the disk one write for all of them.
+ * <p>One pump is one batch: it takes all inputs that wait (up to a bound), then proposes the
+ * commands among them together, then takes the Readys of all groups that moved, one from each in
+ * turn so that no group starves another, and at the end gives the disk one write for all of them.
  *
- * <p>If a write fails, a state machine throws, or a rule of Raft is found broken, the driver stops at once, as by
- * {@link #stop()}, and tells its host.
+ * <p>If a write fails, a state machine throws, or a rule of Raft is found broken, the driver stops
+ * at once, as by {@link #stop()}, and tells its host.
  */
 public final class RaftDriver implements Transport.Receiver {
 
-  /** How often one pump goes round the groups for Readys; what is left after that waits for the next pump. */
+  /**
+   * How often one pump goes round the groups for Readys; what is left after that waits for the next
+   * pump.
+   */
   private static final int MAX_ROUNDS = 16;
 
   private final DriverContext context;
@@ -72,7 +75,8 @@ public final class RaftDriver implements Transport.Receiver {
   }
 
   /**
-   * Opens a group of this node, with what its log and its state machine hold. Before the first pump.
+   * Opens a group of this node, with what its log and its state machine hold. Before the first
+   * pump.
    *
    * @param group positive, and not open yet
    * @throws DriverException if log and state do not fit together
@@ -80,14 +84,23 @@ public final class RaftDriver implements Transport.Receiver {
   public Group open(long group, GroupConfig groupConfig, StateMachine machine) {
     long node = context.node;
     if (started) {
-      throw new IllegalStateException("groups must be opened before the driver starts; group " + group + " was opened too late");
+      throw new IllegalStateException(
+          "groups must be opened before the driver starts; group "
+              + group
+              + " was opened too late");
     }
     if (groupConfig.raft().node() != node) {
       throw new IllegalArgumentException(
-          "group " + group + " is configured for node " + groupConfig.raft().node() + ", this is node " + node);
+          "group "
+              + group
+              + " is configured for node "
+              + groupConfig.raft().node()
+              + ", this is node "
+              + node);
     }
     if (group <= 0 || find(group) != null) {
-      throw new IllegalArgumentException("group " + group + " is already open, or its ID is not positive");
+      throw new IllegalArgumentException(
+          "group " + group + " is already open, or its ID is not positive");
     }
     context.clock.prepare(groupConfig.raft().electionTicks());
     GroupLoop loop = new GroupLoop(group, groupConfig, log.open(group), machine, context);
@@ -100,7 +113,10 @@ public final class RaftDriver implements Transport.Receiver {
     return loop.handle();
   }
 
-  /** Takes what waits in the inbox, steps the cores and hands out what they want done. On the loop's thread. */
+  /**
+   * Takes what waits in the inbox, steps the cores and hands out what they want done. On the loop's
+   * thread.
+   */
   public void pump() {
     if (stopped) {
       return;
@@ -122,10 +138,11 @@ public final class RaftDriver implements Transport.Receiver {
   /**
    * Time passes by one tick, for all groups. On the loop's thread; {@link #pump()} follows.
    *
-   * <p>Leases rely on how the host ticks: no tick comes before its time, and a host that was held up makes up for no
-   * more than one tick that it missed. In any span of time there are no more than {@code span / tickNanos + 2} ticks.
-   * (The ticks that a paused host has missed must not come in a burst after it has taken a heartbeat: the follower
-   * would believe that it has long heard nothing from a leader whose lease has just begun.)
+   * <p>Leases rely on how the host ticks: no tick comes before its time, and a host that was held
+   * up makes up for no more than one tick that it missed. In any span of time there are no more
+   * than {@code span / tickNanos + 2} ticks. (The ticks that a paused host has missed must not come
+   * in a burst after it has taken a heartbeat: the follower would believe that it has long heard
+   * nothing from a leader whose lease has just begun.)
    */
   public void tick() {
     if (stopped) {
@@ -144,23 +161,27 @@ public final class RaftDriver implements Transport.Receiver {
   }
 
   /**
-   * Begins to leave in good order: from now on commands and changes are refused, as by a driver that has stopped, and
-   * leadership is handed over. What was proposed before goes on, and so do reads. {@link #quiet()} says when it is done,
-   * {@link #stop()} follows. Any thread.
+   * Begins to leave in good order: from now on commands and changes are refused, as by a driver
+   * that has stopped, and leadership is handed over. What was proposed before goes on, and so do
+   * reads. {@link #quiet()} says when it is done, {@link #stop()} follows. Any thread.
    */
   public void leave() {
     context.leave();
     handOver();
   }
 
-  /** Asks every group that this node leads to hand leadership over to the member that is best prepared. Any thread. */
+  /**
+   * Asks every group that this node leads to hand leadership over to the member that is best
+   * prepared. Any thread.
+   */
   public void handOver() {
     inbox.call(null, () -> forAll(GroupLoop::handOver));
   }
 
   /**
-   * Whether nothing is under way that stopping would cut off: no group is led that could be handed over, no write is
-   * outstanding, nothing waits to be applied or in the inbox. On the loop's thread.
+   * Whether nothing is under way that stopping would cut off: no group is led that could be handed
+   * over, no write is outstanding, nothing waits to be applied or in the inbox. On the loop's
+   * thread.
    */
   public boolean quiet() {
     if (stopped) {
@@ -188,9 +209,9 @@ public final class RaftDriver implements Transport.Receiver {
   }
 
   /**
-   * Stops for good: from now on nothing is sent, written or applied. Callers that wait for an answer are refused. On the
-   * loop's thread, or when the loop does not run any more. What stops a node in an orderly way does more, see {@link
-   * DriverThread#close()}.
+   * Stops for good: from now on nothing is sent, written or applied. Callers that wait for an
+   * answer are refused. On the loop's thread, or when the loop does not run any more. What stops a
+   * node in an orderly way does more, see {@link DriverThread#close()}.
    */
   public void stop() {
     if (stopped) {
@@ -213,7 +234,10 @@ public final class RaftDriver implements Transport.Receiver {
     return context.stats();
   }
 
-  /** From now on nothing leaves; the pump under way, if any, ends soon. {@link #stop()} has to follow. Any thread. */
+  /**
+   * From now on nothing leaves; the pump under way, if any, ends soon. {@link #stop()} has to
+   * follow. Any thread.
+   */
   void halt() {
     context.halt();
   }
@@ -229,7 +253,8 @@ public final class RaftDriver implements Transport.Receiver {
     Throwable told =
         cause instanceof DriverException || cause instanceof RaftInvariantViolation
             ? cause
-            : new DriverException("the driver of node " + context.node + " failed: " + cause, cause);
+            : new DriverException(
+                "the driver of node " + context.node + " failed: " + cause, cause);
     try {
       stop();
     } catch (DriverException alsoThrown) {
@@ -238,7 +263,8 @@ public final class RaftDriver implements Transport.Receiver {
     context.host.failed(told);
   }
 
-  // The network. Any thread. Messages for unknown groups, of kinds that no driver sends, or beyond the inbox's bounds are
+  // The network. Any thread. Messages for unknown groups, of kinds that no driver sends, or beyond
+  // the inbox's bounds are
   // dropped and counted; Raft repeats what matters.
 
   @Override
@@ -279,7 +305,8 @@ public final class RaftDriver implements Transport.Receiver {
 
   @Override
   public void congested(long node, boolean congested) {
-    // Never dropped, or a node might be sent nothing for ever. No flood either: only what the loop itself has sent
+    // Never dropped, or a node might be sent nothing for ever. No flood either: only what the loop
+    // itself has sent
     // makes a way congested, so that each says this twice at most between two turns of the loop.
     inbox.call(null, () -> forAll(group -> group.congested(node, congested)));
   }
@@ -314,7 +341,8 @@ public final class RaftDriver implements Transport.Receiver {
 
   /** Drivers never forward commands, and data that no driver packed must not get into the log. */
   private static boolean isForwarded(Message message) {
-    return message instanceof Message.ForwardedProposal || message instanceof Message.ForwardedConfChange;
+    return message instanceof Message.ForwardedProposal
+        || message instanceof Message.ForwardedConfChange;
   }
 
   private static long bytes(Message message) {
@@ -327,7 +355,8 @@ public final class RaftDriver implements Transport.Receiver {
         yield bytes;
       }
       case Message.InstallSnapshot install -> install.snapshot().data().length;
-      case Message.SnapshotPart part -> part.data().length + part.cursor().length + part.next().length;
+      case Message.SnapshotPart part ->
+          part.data().length + part.cursor().length + part.next().length;
       case Message.SnapshotRequest request -> request.cursor().length;
       default -> 0;
     };
@@ -388,7 +417,10 @@ public final class RaftDriver implements Transport.Receiver {
     }
   }
 
-  /** Goes round the active groups until they have nothing more to hand out; true if some still had at the end. */
+  /**
+   * Goes round the active groups until they have nothing more to hand out; true if some still had
+   * at the end.
+   */
   private boolean processReady() {
     context.rounds.decide();
     for (GroupLoop group : active) {
@@ -435,12 +467,14 @@ public final class RaftDriver implements Transport.Receiver {
   }
 
   /**
-   * Gives the log store what waits, if it may have more: one call carries what all groups have to write.
+   * Gives the log store what waits, if it may have more: one call carries what all groups have to
+   * write.
    *
-   * <p>Up to {@link DriverConfig.DriverLimits#maxWritesInFlight()} calls are outstanding, two by default. With one, the disk
-   * would idle from the end of an fsync until the loop has come round; with two, it always has the next batch at hand, and
-   * what arrives during an fsync still accumulates into one batch. More than two would cut the same work into smaller
-   * batches, which means more fsyncs.
+   * <p>Up to {@link DriverConfig.DriverLimits#maxWritesInFlight()} calls are outstanding, two by
+   * default. With one, the disk would idle from the end of an fsync until the loop has come round;
+   * with two, it always has the next batch at hand, and what arrives during an fsync still
+   * accumulates into one batch. More than two would cut the same work into smaller batches, which
+   * means more fsyncs.
    */
   private void write() {
     while (writesInFlight.size() < maxWritesInFlight && !writing.isEmpty()) {
@@ -495,7 +529,8 @@ public final class RaftDriver implements Transport.Receiver {
     @Override
     public void failed(Throwable cause) {
       context.fail(
-          "writing the log failed, so this node can no longer guarantee durability: " + cause
+          "writing the log failed, so this node can no longer guarantee durability: "
+              + cause
               + ". Check the disk, then start the node again",
           cause);
     }
@@ -508,7 +543,9 @@ public final class RaftDriver implements Transport.Receiver {
    * @param commands the commands in them
    * @param writes calls of {@link LogStore#write}
    * @param refusedProposals commands that were refused, for whatever reason
-   * @param droppedMessages messages of peers that were dropped, because there was no room or they made no sense
+   * @param droppedMessages messages of peers that were dropped, because there was no room or they
+   *     made no sense
    */
-  public record DriverStats(long entries, long commands, long writes, long refusedProposals, long droppedMessages) {}
+  public record DriverStats(
+      long entries, long commands, long writes, long refusedProposals, long droppedMessages) {}
 }

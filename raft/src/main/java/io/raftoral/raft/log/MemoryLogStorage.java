@@ -12,8 +12,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A log in memory: for tests, examples, and embedders whose node may forget everything when its process ends.
- * Confined to the thread that owns the core.
+ * A log in memory: for tests, examples, and embedders whose node may forget everything when its
+ * process ends. Confined to the thread that owns the core.
  */
 public final class MemoryLogStorage implements LogStorage {
   private static final Entry[] NO_ENTRIES = {};
@@ -32,7 +32,8 @@ public final class MemoryLogStorage implements LogStorage {
   }
 
   /** Makes one Ready's writes durable, as far as memory is. */
-  public void write(@Nullable HardState newHardState, @Nullable Snapshot newSnapshot, List<Entry> newEntries) {
+  public void write(
+      @Nullable HardState newHardState, @Nullable Snapshot newSnapshot, List<Entry> newEntries) {
     if (newSnapshot != null) {
       install(newSnapshot);
     }
@@ -50,7 +51,12 @@ public final class MemoryLogStorage implements LogStorage {
     long first = newEntries.getFirst().index();
     if (first <= compactedIndex || first > lastIndex() + 1) {
       throw new IndexOutOfBoundsException(
-          "entries from " + first + " do not continue a log from " + firstIndex() + " to " + lastIndex());
+          "entries from "
+              + first
+              + " do not continue a log from "
+              + firstIndex()
+              + " to "
+              + lastIndex());
     }
     if (first <= lastIndex()) {
       entries.subList((int) (first - firstIndex()), entries.size()).clear();
@@ -144,7 +150,8 @@ public final class MemoryLogStorage implements LogStorage {
     if (end == start + 1) {
       return List.of(entries.get(start));
     }
-    return Collections.unmodifiableList(Arrays.asList(entries.subList(start, end).toArray(NO_ENTRIES)));
+    return Collections.unmodifiableList(
+        Arrays.asList(entries.subList(start, end).toArray(NO_ENTRIES)));
   }
 
   /** The snapshot that was created or installed last. */

@@ -8,17 +8,17 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The whole log of one node: the durable part behind {@link LogStorage}, the {@link UnstableTail} after it, and the
- * cursors that move along it.
+ * The whole log of one node: the durable part behind {@link LogStorage}, the {@link UnstableTail}
+ * after it, and the cursors that move along it.
  *
  * <pre>
  *   compacted │ first ··· applied ··· applying ··· committed ··· last
  *             └──────── storage ────────┘└───── unstable ─────┘
  * </pre>
  *
- * <p>Invariant: {@code applied <= applying <= committed <= last}. Entries are handed out for applying only when they
- * are committed <em>and</em> durable on this node, or will be by the time the embedder comes to apply them, if it
- * does one thing after the other.
+ * <p>Invariant: {@code applied <= applying <= committed <= last}. Entries are handed out for
+ * applying only when they are committed <em>and</em> durable on this node, or will be by the time
+ * the embedder comes to apply them, if it does one thing after the other.
  */
 public final class RaftLog {
   private static final String LOST =
@@ -30,7 +30,10 @@ public final class RaftLog {
   /** What {@link #maybeAppend} answers when the entry before the appended ones does not match. */
   public static final long MISMATCH = -1;
 
-  /** What is thrown where a rule of Raft is broken. The core gives it, as it knows which node this is, and in which term. */
+  /**
+   * What is thrown where a rule of Raft is broken. The core gives it, as it knows which node this
+   * is, and in which term.
+   */
   @FunctionalInterface
   public interface Violations {
     /** The violation of {@code rule} at the log's {@code index}. */
@@ -43,7 +46,8 @@ public final class RaftLog {
   private final boolean appliesOnlyDurable;
   private long committed;
   private long applied;
-  // What was handed out to be applied: bounded, so that a slow state machine holds back the hand-out and not the log.
+  // What was handed out to be applied: bounded, so that a slow state machine holds back the
+  // hand-out and not the log.
   private final InFlights applying = new InFlights();
   private final long maxApplyingBytes;
   private long lastApplying;
@@ -52,7 +56,8 @@ public final class RaftLog {
   /**
    * Continues from what {@code storage} holds.
    *
-   * @param violations thrown, by this constructor too, if the log lacks entries that were applied or committed
+   * @param violations thrown, by this constructor too, if the log lacks entries that were applied
+   *     or committed
    * @param appliedIndex what the state machine contains; 0 if it starts where the log starts
    * @param maxApplyingBytes how much may be handed out for applying and not be acknowledged
    * @param appliesOnlyDurable whether what is handed out for applying must be durable here; see
@@ -79,13 +84,13 @@ public final class RaftLog {
       throw violations.of(first, "the log's first index is past its last index " + last);
     }
     if (applied < first - 1) {
-      throw violations.of(applied, "the log was compacted past the applied index; its first index is " + first);
+      throw violations.of(
+          applied, "the log was compacted past the applied index; its first index is " + first);
     }
     if (committed > last) {
       throw violations.of(
           committed,
-          "entries that were committed or applied are missing; the log ends at " + last
-              + LOST);
+          "entries that were committed or applied are missing; the log ends at " + last + LOST);
     }
   }
 
@@ -128,12 +133,17 @@ public final class RaftLog {
     return index < storage.firstIndex() - 1 ? UNKNOWN_TERM : storage.term(index);
   }
 
-  /** Whether the log holds an entry of that term at that index; the empty log holds the entry 0 of term 0. */
+  /**
+   * Whether the log holds an entry of that term at that index; the empty log holds the entry 0 of
+   * term 0.
+   */
   public boolean matches(long index, long term) {
     return term(index) == term;
   }
 
-  /** Whether a log that ends so is at least as up to date as this one (Raft paper, section 5.4.1). */
+  /**
+   * Whether a log that ends so is at least as up to date as this one (Raft paper, section 5.4.1).
+   */
   public boolean isUpToDate(long theirLastIndex, long theirLastTerm) {
     long ours = lastTerm();
     return theirLastTerm > ours || (theirLastTerm == ours && theirLastIndex >= lastIndex());
@@ -157,7 +167,8 @@ public final class RaftLog {
     long storedTo = Math.min(to, unstable.offset());
     List<Entry> stored = storage.entries(from, storedTo, maxBytes);
     if (stored.isEmpty()) {
-      throw violations.of(from, "the storage returned no entries although its log reaches past that index");
+      throw violations.of(
+          from, "the storage returned no entries although its log reaches past that index");
     }
     if (storedTo == to || stored.size() < storedTo - from) {
       return stored;
@@ -197,7 +208,8 @@ public final class RaftLog {
   public void append(List<? extends Entry> entries) {
     long first = entries.getFirst().index();
     if (first <= committed) {
-      throw violations.of(first, "a committed entry would be overwritten; committed up to " + committed);
+      throw violations.of(
+          first, "a committed entry would be overwritten; committed up to " + committed);
     }
     if (!unstable.replaceFrom(first, entries)) {
       throw violations.of(first, "appending would leave a gap after " + lastIndex());
@@ -205,8 +217,9 @@ public final class RaftLog {
   }
 
   /**
-   * Takes over a leader's entries (Raft paper, figure 2, AppendEntries, steps 2 to 5): only from the first one that
-   * conflicts with the log, since a late append must not take away what a later one added.
+   * Takes over a leader's entries (Raft paper, figure 2, AppendEntries, steps 2 to 5): only from
+   * the first one that conflicts with the log, since a late append must not take away what a later
+   * one added.
    *
    * @return index of the last entry known to match the leader's log, or {@link #MISMATCH}
    */
@@ -216,21 +229,23 @@ public final class RaftLog {
     }
     long lastNew = prevIndex + entries.size();
     int known = 0;
-    while (known < entries.size() && matches(entries.get(known).index(), entries.get(known).term())) {
+    while (known < entries.size()
+        && matches(entries.get(known).index(), entries.get(known).term())) {
       known++;
     }
     if (known < entries.size()) {
       append(entries.subList(known, entries.size()));
     }
-    // Never beyond the entries that were just verified: what follows them here may differ from the leader's log.
+    // Never beyond the entries that were just verified: what follows them here may differ from the
+    // leader's log.
     commitTo(Math.min(leaderCommit, lastNew));
     return lastNew;
   }
 
   /**
-   * The highest index up to {@code index} whose term is not above {@code term}: where logs may still agree, if the
-   * other one has {@code term} there (see {@code Replication} for the use of it). Index 0 if there is none; the first
-   * compacted index if its term cannot be known.
+   * The highest index up to {@code index} whose term is not above {@code term}: where logs may
+   * still agree, if the other one has {@code term} there (see {@code Replication} for the use of
+   * it). Index 0 if there is none; the first compacted index if its term cannot be known.
    */
   public long lastIndexNotAbove(long index, long term) {
     long candidate = index;
@@ -250,13 +265,18 @@ public final class RaftLog {
       if (index > lastIndex()) {
         throw violations.of(
             index,
-            "the leader reports that this node acknowledged the committed entry, but its log ends at " + lastIndex() + LOST);
+            "the leader reports that this node acknowledged the committed entry, but its log ends at "
+                + lastIndex()
+                + LOST);
       }
       committed = index;
     }
   }
 
-  /** Moves the commit index to {@code index} if the entry there is of {@code term}; returns whether it moved. */
+  /**
+   * Moves the commit index to {@code index} if the entry there is of {@code term}; returns whether
+   * it moved.
+   */
   public boolean maybeCommit(long index, long term) {
     if (index > committed && matches(index, term)) {
       commitTo(index);
@@ -301,7 +321,10 @@ public final class RaftLog {
     unstable.handOut(number);
   }
 
-  /** The hand-outs up to {@code number} are durable; returns the metadata of a snapshot that is thereby installed. */
+  /**
+   * The hand-outs up to {@code number} are durable; returns the metadata of a snapshot that is
+   * thereby installed.
+   */
   public @Nullable SnapshotMetadata persisted(long number) {
     Snapshot installed = unstable.persisted(number);
     return installed == null ? null : installed.metadata();
@@ -317,10 +340,12 @@ public final class RaftLog {
     if (!hasCommittedEntries()) {
       return List.of();
     }
-    List<Entry> next = entries(lastApplying + 1, appliable() + 1, maxApplyingBytes - applying.bytes());
+    List<Entry> next =
+        entries(lastApplying + 1, appliable() + 1, maxApplyingBytes - applying.bytes());
     lastApplying = next.getLast().index();
     applying.add(lastApplying, sizeOf(next));
-    // If the hand-out was cut short, wait for an acknowledgement instead of dribbling one entry at a time into what
+    // If the hand-out was cut short, wait for an acknowledgement instead of dribbling one entry at
+    // a time into what
     // little room is left.
     pausesApplying = applying.bytes() >= maxApplyingBytes || lastApplying < appliable();
     return next;
@@ -333,7 +358,8 @@ public final class RaftLog {
   /** The state machine contains everything up to {@code index}. Older news is ignored. */
   public void appliedTo(long index) {
     if (index > committed) {
-      throw violations.of(index, "an entry was applied before it was committed; committed up to " + committed);
+      throw violations.of(
+          index, "an entry was applied before it was committed; committed up to " + committed);
     }
     if (index > applied) {
       applied = index;

@@ -8,10 +8,12 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * Computes the configuration that a change leads to: pure functions from {@link ConfState} to {@link ConfState}.
+ * Computes the configuration that a change leads to: pure functions from {@link ConfState} to
+ * {@link ConfState}.
  *
- * <p>A simple change moves at most one voter, so that any majority before it meets any majority after it. Everything
- * else goes through a joint configuration, in which a majority of both halves must agree:
+ * <p>A simple change moves at most one voter, so that any majority before it meets any majority
+ * after it. Everything else goes through a joint configuration, in which a majority of both halves
+ * must agree:
  *
  * <pre>
  *   voters 1 2 3                enterJoint(ADD_VOTER 4, REMOVE 3, ADD_LEARNER 2)
@@ -19,8 +21,8 @@ import java.util.TreeSet;
  *   voters 1 4, learners 2
  * </pre>
  *
- * <p>A voter that is demoted keeps voting in the outgoing half until the joint configuration is left, which is why it waits
- * in {@code learnersNext}: no member may be voter and learner at once.
+ * <p>A voter that is demoted keeps voting in the outgoing half until the joint configuration is
+ * left, which is why it waits in {@code learnersNext}: no member may be voter and learner at once.
  */
 public final class ConfChanger {
 
@@ -44,7 +46,8 @@ public final class ConfChanger {
     return switch (kindOf(change)) {
       case LEAVE_JOINT -> leaveJoint(from);
       case SIMPLE -> simple(from, change.changes());
-      case JOINT -> enterJoint(from, change.transition() != Transition.JOINT_EXPLICIT, change.changes());
+      case JOINT ->
+          enterJoint(from, change.transition() != Transition.JOINT_EXPLICIT, change.changes());
     };
   }
 
@@ -73,11 +76,13 @@ public final class ConfChanger {
   /**
    * Carries out changes of which at most one touches the set of voters.
    *
-   * @throws InvalidChangeException if more than one voter changes, none is left, or the configuration is joint
+   * @throws InvalidChangeException if more than one voter changes, none is left, or the
+   *     configuration is joint
    */
   public static ConfState simple(ConfState from, List<Change> changes) {
     if (isJoint(from)) {
-      throw new InvalidChangeException("a simple change is impossible in the joint configuration " + from);
+      throw new InvalidChangeException(
+          "a simple change is impossible in the joint configuration " + from);
     }
     Draft draft = new Draft(from);
     draft.apply(changes);
@@ -90,7 +95,10 @@ public final class ConfChanger {
     }
     if (differing.size() > 1) {
       throw new InvalidChangeException(
-          "more than one voter changes without a joint configuration: " + differing + " of " + from);
+          "more than one voter changes without a joint configuration: "
+              + differing
+              + " of "
+              + from);
     }
     return draft.toConfState(false);
   }
@@ -105,7 +113,8 @@ public final class ConfChanger {
       throw new InvalidChangeException("the configuration is joint already: " + from);
     }
     if (from.voters().isEmpty()) {
-      throw new InvalidChangeException("a configuration without voters cannot be made joint: " + from);
+      throw new InvalidChangeException(
+          "a configuration without voters cannot be made joint: " + from);
     }
     Draft draft = new Draft(from);
     draft.outgoing.addAll(from.voters());
@@ -153,7 +162,8 @@ public final class ConfChanger {
           throw new InvalidChangeException("node IDs must be positive: " + change);
         }
         if (node == 0) {
-          continue; // Changes nothing: what is left of a change that the applying side has rejected.
+          continue; // Changes nothing: what is left of a change that the applying side has
+          // rejected.
         }
         switch (change.kind()) {
           case ADD_VOTER -> {

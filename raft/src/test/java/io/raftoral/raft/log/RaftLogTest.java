@@ -75,12 +75,20 @@ class RaftLogTest {
     assertThat(log.term(6)).isEqualTo(RaftLog.UNKNOWN_TERM);
     storage.compact(2);
     assertThat(log.term(1)).isEqualTo(RaftLog.UNKNOWN_TERM);
-    assertThatThrownBy(() -> log.entries(2, 4, 100)).isInstanceOf(LogStorage.CompactedException.class);
+    assertThatThrownBy(() -> log.entries(2, 4, 100))
+        .isInstanceOf(LogStorage.CompactedException.class);
   }
 
   @ParameterizedTest
   @CsvSource({
-    "1, 6, 6, 5", "1, 6, 2, 2", "1, 6, 4, 4", "1, 6, 3, 3", "1, 6, 0, 1", "3, 6, 2, 2", "4, 6, 1, 1", "2, 5, 9, 3"
+    "1, 6, 6, 5",
+    "1, 6, 2, 2",
+    "1, 6, 4, 4",
+    "1, 6, 3, 3",
+    "1, 6, 0, 1",
+    "3, 6, 2, 2",
+    "4, 6, 1, 1",
+    "2, 5, 9, 3"
   })
   void entriesAreCutBySizeButAtLeastOne(long from, long to, int fitting, int expected) {
     RaftLog log = log(1, 1, 2);
@@ -124,7 +132,8 @@ class RaftLogTest {
         .hasMessageContaining("index 2: a committed entry would be overwritten");
     log.append(entries(3, 4));
     assertThat(log.lastTerm()).isEqualTo(4);
-    assertThatThrownBy(() -> log.maybeAppend(1, 1, 0, entries(2, 9))).isInstanceOf(RaftInvariantViolation.class);
+    assertThatThrownBy(() -> log.maybeAppend(1, 1, 0, entries(2, 9)))
+        .isInstanceOf(RaftInvariantViolation.class);
   }
 
   @Test
@@ -169,7 +178,8 @@ class RaftLogTest {
     assertThat(log.maybeCommit(2, 1)).isFalse();
     assertThat(log.maybeCommit(3, 2)).isTrue();
     assertThatThrownBy(() -> log.commitTo(4))
-        .hasMessageContaining("start this node with an empty directory while the other nodes are healthy")
+        .hasMessageContaining(
+            "start this node with an empty directory while the other nodes are healthy")
         .isInstanceOf(RaftInvariantViolation.class)
         .hasMessageContaining("node 1, term 7, index 4")
         .hasMessageContaining("its log ends at 3");
@@ -339,7 +349,8 @@ class RaftLogTest {
     assertThat(storage.term(3)).isEqualTo(3);
     storage.append(entries(3, 3));
     assertThat(storage.lastIndex()).as("the last entry was replaced").isEqualTo(3);
-    assertThatThrownBy(storage::snapshot).isInstanceOf(LogStorage.SnapshotUnavailableException.class);
+    assertThatThrownBy(storage::snapshot)
+        .isInstanceOf(LogStorage.SnapshotUnavailableException.class);
     storage.createSnapshot(2, CONF, new byte[] {1});
     storage.compact(2);
     storage.compact(1);
@@ -349,10 +360,13 @@ class RaftLogTest {
     assertThatThrownBy(() -> storage.term(1))
         .isInstanceOf(LogStorage.CompactedException.class)
         .hasMessage("log index 1 was compacted; the first one left is 3");
-    assertThatThrownBy(() -> storage.entries(2, 4, 9)).isInstanceOf(LogStorage.CompactedException.class);
+    assertThatThrownBy(() -> storage.entries(2, 4, 9))
+        .isInstanceOf(LogStorage.CompactedException.class);
     assertThatThrownBy(() -> storage.term(4)).isInstanceOf(IndexOutOfBoundsException.class);
-    assertThatThrownBy(() -> storage.append(entries(2, 3))).isInstanceOf(IndexOutOfBoundsException.class);
-    assertThatThrownBy(() -> storage.append(entries(5, 3))).isInstanceOf(IndexOutOfBoundsException.class);
+    assertThatThrownBy(() -> storage.append(entries(2, 3)))
+        .isInstanceOf(IndexOutOfBoundsException.class);
+    assertThatThrownBy(() -> storage.append(entries(5, 3)))
+        .isInstanceOf(IndexOutOfBoundsException.class);
     storage.append(entries(4, 3, 3));
     assertThat(storage.entries(3, 6, 2L * ENTRY_BYTES)).isEqualTo(entries(3, 3, 3));
     assertThat(storage.entries(3, 6, 0)).isEqualTo(entries(3, 3));

@@ -11,15 +11,18 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who uses the cluster. The test's thread runs all events. Side effects use it as a service does that calls back: on their own
- * threads, which wait while the test's lets time pass. Workflow code must not, and for others no time passes.
+ * Who uses the cluster. The test's thread runs all events. Side effects use it as a service does
+ * that calls back: on their own threads, which wait while the test's lets time pass. Workflow code
+ * must not, and for others no time passes.
  */
 final class Callers {
   private final AtomicReference<@Nullable Thread> running = new AtomicReference<>();
   private final List<Waiting> waiting = new ArrayList<>();
   private volatile @Nullable String mistake;
 
-  /** A side effect's thread that waits for something, or for a moment on the clocks of the walls. */
+  /**
+   * A side effect's thread that waits for something, or for a moment on the clocks of the walls.
+   */
   private record Waiting(EngineThread thread, long untilMs, BooleanSupplier over) {
     private boolean isOver() {
       try {
@@ -43,7 +46,10 @@ final class Callers {
     }
     if (Current.CONTEXT.isBound()) {
       throw mistaken(
-          "the code of workflow " + Current.CONTEXT.get().workflowId() + " uses the cluster at " + ApplicationFrames.line()
+          "the code of workflow "
+              + Current.CONTEXT.get().workflowId()
+              + " uses the cluster at "
+              + ApplicationFrames.line()
               + ", and every node runs that code, again after each restart: do it in a side effect, and start other workflows"
               + " with startChild");
     }
@@ -61,9 +67,14 @@ final class Callers {
     Thread before = running.compareAndExchange(null, me);
     if (before != null && before != me) {
       throw mistaken(
-          "thread " + me.getName() + " uses the simulated cluster at " + ApplicationFrames.line() + ", while thread "
-              + before.getName() + " is using it: the simulation is single-threaded. Use it only on the test thread, or directly in side"
- + " effect bodies");
+          "thread "
+              + me.getName()
+              + " uses the simulated cluster at "
+              + ApplicationFrames.line()
+              + ", while thread "
+              + before.getName()
+              + " is using it: the simulation is single-threaded. Use it only on the test thread, or directly in side"
+              + " effect bodies");
     }
     try {
       events.run();
@@ -72,12 +83,16 @@ final class Callers {
     }
   }
 
-  /** Lets the calling side effect wait, until something is so or a moment on the clocks of the walls has come. */
+  /**
+   * Lets the calling side effect wait, until something is so or a moment on the clocks of the walls
+   * has come.
+   */
   void await(long untilMs, BooleanSupplier over) {
     SimRuntime runtime = SimRuntime.ofEffect();
     while (runtime != null && !over.getAsBoolean()) {
       if (Thread.currentThread().isInterrupted()) {
-        throw new IllegalStateException("the side effect was interrupted while it waited for the simulated cluster");
+        throw new IllegalStateException(
+            "the side effect was interrupted while it waited for the simulated cluster");
       }
       Waiting me = new Waiting(runtime.current(), untilMs, over);
       waiting.add(me);
@@ -98,13 +113,14 @@ final class Callers {
   /** Wakes those who have waited long enough. */
   void look() {
     if (!waiting.isEmpty()) {
-      waiting.removeIf(each -> {
-        boolean over = each.isOver();
-        if (over) {
-          each.thread().wake();
-        }
-        return over;
-      });
+      waiting.removeIf(
+          each -> {
+            boolean over = each.isOver();
+            if (over) {
+              each.thread().wake();
+            }
+            return over;
+          });
     }
   }
 }

@@ -5,8 +5,8 @@ import java.util.List;
 /** What happens to a cluster at a step of a workflow; see {@link EveryStep}. */
 public enum Disaster {
   /**
-   * The node that acts for the workflow loses power, and comes back when another one does: the leader, or the workflow's {@linkplain
-   * VirtualCluster#owner owner}. Needs three nodes.
+   * The node that acts for the workflow loses power, and comes back when another one does: the
+   * leader, or the workflow's {@linkplain VirtualCluster#owner owner}. Needs three nodes.
    */
   LEADER_CRASH(3, "the leader dies"),
 
@@ -14,8 +14,8 @@ public enum Disaster {
   COLD_RESTART(1, "all nodes die at once"),
 
   /**
-   * A follower that has been away since before the start gets a snapshot, becomes leader, and carries on: the others lose
-   * power. Needs three nodes.
+   * A follower that has been away since before the start gets a snapshot, becomes leader, and
+   * carries on: the others lose power. Needs three nodes.
    */
   SNAPSHOT_CATCH_UP(3, "a follower restored from a snapshot takes over");
 

@@ -369,7 +369,8 @@ public final class EveryStep<I, O extends @Nullable Object> {
       session.control().kill(leader);
       session.control().restart(away);
       session.await(
-          "a leader to bring n" + away + " up to date", () -> session.control().active() == witness);
+          "a leader to bring n" + away + " up to date",
+          () -> session.control().active() == witness);
       if (session.snapshotsInstalled() == snapshots) {
         throw new IllegalStateException("n" + away + " caught up without a snapshot");
       }

@@ -17,7 +17,10 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** What the author of a workflow or of its test has done wrong: what, where, and what to write in its place, in that order. */
+/**
+ * What the author of a workflow or of its test has done wrong: what, where, and what to write in
+ * its place, in that order.
+ */
 final class Mistakes {
   private final ClusterControl control;
   private List<WorkflowType<?, ?>> types;
@@ -56,23 +59,42 @@ final class Mistakes {
     String seen =
         isArgument
             ? problem.message()
-            : "at " + problem.line() + " its code produced \"" + problem.actual() + "\" on n" + wrong.node + ", but \""
-                + problem.expected() + "\" was recorded";
+            : "at "
+                + problem.line()
+                + " its code produced \""
+                + problem.actual()
+                + "\" on n"
+                + wrong.node
+                + ", but \""
+                + problem.expected()
+                + "\" was recorded";
     WorkflowEngine engine = control.engine(wrong.node);
     RunDescription run = engine == null ? null : engine.views().describe(wrong.workflowId);
     List<String> suspects =
         types.stream()
-            .filter(each -> run != null && each.name().equals(run.summary().type()) && each.version() == run.summary().version())
+            .filter(
+                each ->
+                    run != null
+                        && each.name().equals(run.summary().type())
+                        && each.version() == run.summary().version())
             .flatMap(each -> Calls.suspects(each).stream())
             // What stands in the line where it showed says most.
             .sorted(Comparator.comparing(each -> !each.contains(place(problem.line()))))
             .toList();
     if (deployed && suspects.isEmpty()) {
-      return "workflow " + wrong.workflowId + " was started with different code than is deployed: " + problem.message();
+      return "workflow "
+          + wrong.workflowId
+          + " was started with different code than is deployed: "
+          + problem.message();
     }
-    return "workflow " + wrong.workflowId + " is not deterministic: "
+    return "workflow "
+        + wrong.workflowId
+        + " is not deterministic: "
         + (suspects.isEmpty()
-            ? isArgument ? seen : seen + "; values that vary between executions must come from the workflow's context, or from a side effect"
+            ? isArgument
+                ? seen
+                : seen
+                    + "; values that vary between executions must come from the workflow's context, or from a side effect"
             : String.join("\n  ", suspects) + "\n" + seen);
   }
 
@@ -81,7 +103,10 @@ final class Mistakes {
     return line.substring(Math.max(0, line.lastIndexOf('(')));
   }
 
-  /** A replica has come to something else than the leader: the code is not deterministic. The first one counts. */
+  /**
+   * A replica has come to something else than the leader: the code is not deterministic. The first
+   * one counts.
+   */
   void diverged(int node, String workflowId, RunProblem problem) {
     if (first == null) {
       first = new Diverged(node, workflowId, problem);
@@ -98,18 +123,31 @@ final class Mistakes {
       }
     }
     return "the code under test blocked on another thread, Thread.sleep, I/O or a lock: in a simulation only side effects"
- + " may block, and only if the cluster is built with effectsMayBlock()";
+        + " may block, and only if the cluster is built with effectsMayBlock()";
   }
 
   private static @Nullable String blocking(WorkflowEngine active) {
     for (RunSummary run : open(active)) {
       for (RunThread thread : active.views().replicaWithThreads(run.workflowId()).threads()) {
-        String line = thread.stack().stream().filter(each -> !each.startsWith("java.")).findFirst().orElse("");
+        String line =
+            thread.stack().stream()
+                .filter(each -> !each.startsWith("java."))
+                .findFirst()
+                .orElse("");
         if (!line.isEmpty()) {
           return thread.activity().kind().equals("effect")
-              ? "side effect " + thread.activity().name() + " of workflow " + run.workflowId() + " waits for another thread, at "
-                  + line + ": build the cluster with effectsMayBlock(), or make the test double return immediately"
-              : "the code of workflow " + run.workflowId() + " blocks, at " + line + ": wait with the context's sleep, await and"
+              ? "side effect "
+                  + thread.activity().name()
+                  + " of workflow "
+                  + run.workflowId()
+                  + " waits for another thread, at "
+                  + line
+                  + ": build the cluster with effectsMayBlock(), or make the test double return immediately"
+              : "the code of workflow "
+                  + run.workflowId()
+                  + " blocks, at "
+                  + line
+                  + ": wait with the context's sleep, await and"
                   + " receive, and move blocking calls into a side effect";
         }
       }
@@ -124,7 +162,10 @@ final class Mistakes {
     if (run == null) {
       return "";
     }
-    String sent = run.signals().isEmpty() ? "" : ", and was sent " + String.join(", ", run.signals()) + ", which it does not receive";
+    String sent =
+        run.signals().isEmpty()
+            ? ""
+            : ", and was sent " + String.join(", ", run.signals()) + ", which it does not receive";
     String ignored =
         run.journal().stream()
             .filter(each -> each.value().contains(" (ignored: "))
@@ -144,6 +185,8 @@ final class Mistakes {
   }
 
   private static List<RunSummary> open(WorkflowEngine engine) {
-    return engine.views().answer(new Request.ListRuns(RunFilter.ALL)) instanceof Answer.Listed runs ? runs.page().runs() : List.of();
+    return engine.views().answer(new Request.ListRuns(RunFilter.ALL)) instanceof Answer.Listed runs
+        ? runs.page().runs()
+        : List.of();
   }
 }

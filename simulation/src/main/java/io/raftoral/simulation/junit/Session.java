@@ -634,10 +634,7 @@ final class Session {
     } else if (!Envelopes.reportsCodecFailure(problem.message())) {
       // A replica that waits for the test's codec is no violation: it resumes by itself.
       cluster.violated(
-          Invariant.I9_JOURNAL,
-          node,
-          "an unblocked replica of " + workflowId,
-          problem.message());
+          Invariant.I9_JOURNAL, node, "an unblocked replica of " + workflowId, problem.message());
     }
   }
 

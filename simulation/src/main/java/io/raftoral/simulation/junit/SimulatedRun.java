@@ -5,8 +5,8 @@ import io.raftoral.workflow.WorkflowFailedException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A run on a simulated cluster. What a client can do besides, {@link SimulatedCluster#client()} does by the run's id. Not safe for use by
- * several threads.
+ * A run on a simulated cluster. What a client can do besides, {@link SimulatedCluster#client()}
+ * does by the run's id. Not safe for use by several threads.
  *
  * @param <O> its result
  */
@@ -34,7 +34,8 @@ public interface SimulatedRun<O extends @Nullable Object> {
   }
 
   /** Updates the run, and returns its answer. */
-  default <R extends @Nullable Object> R update(String update, Class<R> resultClass, @Nullable Object value) {
+  default <R extends @Nullable Object> R update(
+      String update, Class<R> resultClass, @Nullable Object value) {
     throw new UnsupportedOperationException("this run does not accept update " + update);
   }
 

@@ -215,7 +215,8 @@ final class DeploymentWorkload {
     Run run = runs.get(workflowId.replace("/child", ""));
     return run != null
         && run.phases.contains(Phase.NEW)
-        && (problem.contains("no longer calls changed(") || problem.contains("is not registered on node"));
+        && (problem.contains("no longer calls changed(")
+            || problem.contains("is not registered on node"));
   }
 
   /** Which run has not ended; null if all have. */

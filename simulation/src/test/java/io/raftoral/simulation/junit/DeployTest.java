@@ -67,14 +67,17 @@ class DeployTest {
     List<String> world = new ArrayList<>();
     for (Owners owners : List.of(Owners.LEADER, Owners.EVERY_NODE)) {
       world.clear();
-      try (SimulatedCluster cluster = SimulatedCluster.of(3).owners(owners).register(Before.class, world).build().open()) {
+      try (SimulatedCluster cluster =
+          SimulatedCluster.of(3).owners(owners).register(Before.class, world).build().open()) {
         var old = cluster.start(Before::run, "old", "a");
         cluster.advance(Duration.ofDays(1));
         cluster.deploy(After.class, world);
         var young = cluster.start(After::run, "young", "b");
         assertThat(old.result()).isEqualTo("mail and send a");
         assertThat(young.result()).isEqualTo("mail and send b");
-        assertThat(world).containsExactly("charge a", "check b", "charge b", "mail and send a", "mail and send b");
+        assertThat(world)
+            .containsExactly(
+                "charge a", "check b", "charge b", "mail and send a", "mail and send b");
       }
     }
   }
@@ -84,10 +87,12 @@ class DeployTest {
   }
 
   private static final WorkflowType<String, String> SLEEPS =
-      type(1, (context, text) -> {
-        context.sleep(Duration.ofDays(1));
-        return context.continueAsNew(text);
-      });
+      type(
+          1,
+          (context, text) -> {
+            context.sleep(Duration.ofDays(1));
+            return context.continueAsNew(text);
+          });
 
   @Test
   void aNewVersionTakesOverWhereTheOldOneContinuesAsNew() {
@@ -101,19 +106,23 @@ class DeployTest {
   @Test
   void aChangeThatOpenRunsDoNotSurviveFailsTheTest() {
     WorkflowType<String, String> careless =
-        type(1, (context, text) -> {
-          context.randomUuid();
-          context.sleep(Duration.ofDays(1));
-          return text;
-        });
-    assertThatThrownBy(() -> {
-      try (SimulatedCluster cluster = SimulatedCluster.of(3).register(SLEEPS).build().open()) {
-        cluster.start(SLEEPS, "r", "x");
-        cluster.advance(Duration.ofHours(1));
-        cluster.deploy(careless);
-        cluster.advance(Duration.ofDays(2));
-      }
-    })
+        type(
+            1,
+            (context, text) -> {
+              context.randomUuid();
+              context.sleep(Duration.ofDays(1));
+              return text;
+            });
+    assertThatThrownBy(
+            () -> {
+              try (SimulatedCluster cluster =
+                  SimulatedCluster.of(3).register(SLEEPS).build().open()) {
+                cluster.start(SLEEPS, "r", "x");
+                cluster.advance(Duration.ofHours(1));
+                cluster.deploy(careless);
+                cluster.advance(Duration.ofDays(2));
+              }
+            })
         .isInstanceOf(AssertionError.class)
         .hasMessageContaining("workflow r was started with different code than is deployed")
         .hasMessageContaining("DeployTest.java")

@@ -27,11 +27,13 @@ class EffectCountsTest {
           String.class,
           (context, more) -> {
             print(context, 1);
-            context.all(List.<Callable<Object>>of(() -> print(context, 1), () -> print(context, 2)));
+            context.all(
+                List.<Callable<Object>>of(() -> print(context, 1), () -> print(context, 2)));
             return more > 0 ? context.continueAsNew(more - 1) : sums(context);
           });
 
-  @RegisterExtension final SimulatedCluster cluster = SimulatedCluster.of(3).register(printer).build();
+  @RegisterExtension
+  final SimulatedCluster cluster = SimulatedCluster.of(3).register(printer).build();
 
   private static Integer print(WorkflowContext context, int attempts) {
     return context
@@ -78,7 +80,8 @@ class EffectCountsTest {
             String.class,
             String.class,
             (context, input) ->
-                context.<String>sideEffect(
+                context
+                    .<String>sideEffect(
                         "count",
                         String.class,
                         effect -> {
@@ -89,7 +92,9 @@ class EffectCountsTest {
                         })
                     .call());
     try (VirtualCluster other = SimulatedCluster.of(1).register(careless).open()) {
-      assertThatThrownBy(() -> other.start(careless, "c", "").result()).hasMessageContaining("a run can have at most 64 counters, so counter thing 64 cannot be added");
+      assertThatThrownBy(() -> other.start(careless, "c", "").result())
+          .hasMessageContaining(
+              "a run can have at most 64 counters, so counter thing 64 cannot be added");
     }
   }
 }

@@ -26,7 +26,8 @@ class MistakesTest {
   private @Nullable RaftoralClient client;
 
   private static WorkflowType<String, String> code(Supplier<Object> code) {
-    return WorkflowType.of("code", 1, String.class, String.class, (context, text) -> String.valueOf(code.get()));
+    return WorkflowType.of(
+        "code", 1, String.class, String.class, (context, text) -> String.valueOf(code.get()));
   }
 
   private static WorkflowType<String, String> effect(Supplier<Object> effect) {
@@ -35,14 +36,22 @@ class MistakesTest {
         1,
         String.class,
         String.class,
-        (context, text) -> context.<String>sideEffect("call", String.class, call -> String.valueOf(effect.get())).call());
+        (context, text) ->
+            context
+                .<String>sideEffect("call", String.class, call -> String.valueOf(effect.get()))
+                .call());
   }
 
   private static final WorkflowType<String, String> OTHER =
-      WorkflowType.of("other", 1, String.class, String.class, (context, text) -> {
-        context.sleep(Duration.ofSeconds(20));
-        return text + context.receive("more", String.class);
-      });
+      WorkflowType.of(
+          "other",
+          1,
+          String.class,
+          String.class,
+          (context, text) -> {
+            context.sleep(Duration.ofSeconds(20));
+            return text + context.receive("more", String.class);
+          });
 
   /** Runs a workflow, and ends the test. */
   private String run(WorkflowType<String, String> type) {
@@ -59,10 +68,15 @@ class MistakesTest {
   @Test
   void aClockInWorkflowCodeIsNoFaultOfRaftoral() {
     WorkflowType<String, String> clock =
-        WorkflowType.of("clock", 1, String.class, String.class, (context, text) -> {
-          context.replicated("at", Long.class, 0L).set(System.nanoTime());
-          return context.receive("never", String.class);
-        });
+        WorkflowType.of(
+            "clock",
+            1,
+            String.class,
+            String.class,
+            (context, text) -> {
+              context.replicated("at", Long.class, 0L).set(System.nanoTime());
+              return context.receive("never", String.class);
+            });
     assertThatThrownBy(() -> run(clock))
         .isInstanceOf(AssertionError.class)
         .hasMessageMatching(
@@ -97,7 +111,8 @@ class MistakesTest {
   void theEndOfATestShowsThatFollowersWouldHaveCalledWithSomethingElse() {
     assertThatThrownBy(
             () -> {
-              try (SimulatedCluster cluster = SimulatedCluster.of(3).register(Payout.class).build().open()) {
+              try (SimulatedCluster cluster =
+                  SimulatedCluster.of(3).register(Payout.class).build().open()) {
                 assertThat(cluster.start(Payout::run, "w", "a").result()).isEqualTo("paid");
               }
             })
@@ -111,12 +126,17 @@ class MistakesTest {
   void theEndOfATestFiresNoTimerAndBeginsNoSideEffect() {
     AtomicInteger effects = new AtomicInteger();
     WorkflowType<String, String> reminding =
-        WorkflowType.of("reminding", 1, String.class, String.class, (context, text) -> {
-          context.sideEffect("first", Integer.class, call -> effects.incrementAndGet()).call();
-          context.sleep(Duration.ofMillis(5));
-          context.sideEffect("second", Integer.class, call -> effects.incrementAndGet()).call();
-          return "";
-        });
+        WorkflowType.of(
+            "reminding",
+            1,
+            String.class,
+            String.class,
+            (context, text) -> {
+              context.sideEffect("first", Integer.class, call -> effects.incrementAndGet()).call();
+              context.sleep(Duration.ofMillis(5));
+              context.sideEffect("second", Integer.class, call -> effects.incrementAndGet()).call();
+              return "";
+            });
     try (SimulatedCluster cluster = SimulatedCluster.of(3).register(reminding).build().open()) {
       cluster.start(reminding, "w", "");
     }
@@ -147,7 +167,13 @@ class MistakesTest {
 
   @Test
   void anotherThreadMayNotCallTheCluster() {
-    assertThatThrownBy(() -> run(effect(() -> CompletableFuture.supplyAsync(() -> client().start(OTHER, "other", "")).join())))
+    assertThatThrownBy(
+            () ->
+                run(
+                    effect(
+                        () ->
+                            CompletableFuture.supplyAsync(() -> client().start(OTHER, "other", ""))
+                                .join())))
         .isInstanceOf(AssertionError.class)
         .hasMessageContaining("uses the simulated cluster at ")
         .hasMessageContaining("(MistakesTest.java:");
@@ -191,10 +217,15 @@ class MistakesTest {
   @Test
   void aSignalThatIsMisspeltOrOfAnotherTypeIsNamed() {
     WorkflowType<String, String> approval =
-        WorkflowType.of("approval", 1, String.class, String.class, (context, text) -> {
-          context.sleep(Duration.ofSeconds(1));
-          return String.valueOf(context.receive("approve", Boolean.class));
-        });
+        WorkflowType.of(
+            "approval",
+            1,
+            String.class,
+            String.class,
+            (context, text) -> {
+              context.sleep(Duration.ofSeconds(1));
+              return String.valueOf(context.receive("approve", Boolean.class));
+            });
     try (SimulatedCluster cluster = SimulatedCluster.of(3).register(approval).build().open()) {
       SimulatedRun<String> run = cluster.start(approval, "w", "");
       cluster.client().signal("w", "approve", "r1", "[1]");
@@ -209,24 +240,32 @@ class MistakesTest {
 
   @Test
   void aRunThatNobodySignalsEndsTheTestAndSaysWhatItWaitsFor() {
-    assertThatThrownBy(() -> run(WorkflowType.of("again", 1, String.class, String.class, OTHER.code())))
+    assertThatThrownBy(
+            () -> run(WorkflowType.of("again", 1, String.class, String.class, OTHER.code())))
         .isInstanceOf(AssertionError.class)
-        .hasMessageStartingWith("workflow w has not ended within 10 simulated minutes: it waits for signal more");
+        .hasMessageStartingWith(
+            "workflow w has not ended within 10 simulated minutes: it waits for signal more");
   }
 
   @Test
   void ofARunThatGoesOnByItselfIsSaidHowATestEndsIt() {
     WorkflowType<String, String> endless =
-        WorkflowType.of("endless", 1, String.class, String.class, (context, text) -> {
-          context.await(() -> false, Duration.ofDays(30));
-          return context.continueAsNew(text);
-        });
+        WorkflowType.of(
+            "endless",
+            1,
+            String.class,
+            String.class,
+            (context, text) -> {
+              context.await(() -> false, Duration.ofDays(30));
+              return context.continueAsNew(text);
+            });
     try (SimulatedCluster cluster = SimulatedCluster.of(1).register(endless).build().open()) {
       cluster.start(endless, "w", "");
       cluster.advance(Duration.ofDays(100));
       assertThat(new Mistakes(cluster.session().control(), List.of(endless)).unfinished("w"))
           .startsWith(": it waits for a condition, since 2026-04-01")
-          .endsWith("; if it runs forever, end it from the test with cancel or a signal (in everyStepOf, use withRequestsAfter(…))");
+          .endsWith(
+              "; if it runs forever, end it from the test with cancel or a signal (in everyStepOf, use withRequestsAfter(…))");
     }
   }
 }

@@ -64,7 +64,9 @@ class PromisesTest {
   @ParameterizedTest
   @MethodSource("promises")
   void whatOnlyPromisesAnOutcomeIsRefusedBeforeItBegins(TypeRef<?> declared) {
-    assertThatThrownBy(() -> run(declared)).hasMessageContaining("was not run because its return type").hasMessageContaining("no value");
+    assertThatThrownBy(() -> run(declared))
+        .hasMessageContaining("was not run because its return type")
+        .hasMessageContaining("no value");
     assertThat(begun).hasValue(0);
   }
 

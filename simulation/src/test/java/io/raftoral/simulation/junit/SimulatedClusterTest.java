@@ -28,97 +28,161 @@ class SimulatedClusterTest {
   private final List<String> charges = new ArrayList<>();
 
   private final WorkflowType<String, String> reminder =
-      WorkflowType.of("reminder", 1, String.class, String.class, (context, text) -> {
-        context.sleep(Duration.ofDays(30));
-        return "remember: " + text;
-      });
+      WorkflowType.of(
+          "reminder",
+          1,
+          String.class,
+          String.class,
+          (context, text) -> {
+            context.sleep(Duration.ofDays(30));
+            return "remember: " + text;
+          });
 
   private final WorkflowType<Integer, Integer> charging =
-      WorkflowType.of("charging", 1, Integer.class, Integer.class, (context, amount) -> {
-        var paid = context.replicated("paid", Integer.class, 0);
-        for (int part = 0; part < 3; part++) {
-          context.sideEffect("charge", Void.class, effect -> {
-            charges.add(effect.idempotencyKey());
-            return null;
-          }).call();
-          paid.set(paid.get() + amount);
-          context.sleep(Duration.ofHours(1));
-        }
-        return paid.get();
-      });
+      WorkflowType.of(
+          "charging",
+          1,
+          Integer.class,
+          Integer.class,
+          (context, amount) -> {
+            var paid = context.replicated("paid", Integer.class, 0);
+            for (int part = 0; part < 3; part++) {
+              context
+                  .sideEffect(
+                      "charge",
+                      Void.class,
+                      effect -> {
+                        charges.add(effect.idempotencyKey());
+                        return null;
+                      })
+                  .call();
+              paid.set(paid.get() + amount);
+              context.sleep(Duration.ofHours(1));
+            }
+            return paid.get();
+          });
 
   private final WorkflowType<String, String> careless =
-      WorkflowType.of("careless", 1, String.class, String.class, (context, text) ->
-          context
-              .<String>sideEffect("post", String.class, effect -> "posted " + text)
-              .withDelivery(Delivery.AT_MOST_ONCE)
-              .call());
+      WorkflowType.of(
+          "careless",
+          1,
+          String.class,
+          String.class,
+          (context, text) ->
+              context
+                  .<String>sideEffect("post", String.class, effect -> "posted " + text)
+                  .withDelivery(Delivery.AT_MOST_ONCE)
+                  .call());
 
   private final WorkflowType<String, String> careful =
-      WorkflowType.of("careful", 1, String.class, String.class, (context, text) -> {
-        try {
-          context
-              .<String>sideEffect("post", String.class, effect -> "posted " + text)
-              .withDelivery(Delivery.AT_MOST_ONCE)
-              .call();
-        } catch (OutcomeUnknownException unknown) {
-          // The posts show whether it is there.
-        }
-        return "done";
-      });
+      WorkflowType.of(
+          "careful",
+          1,
+          String.class,
+          String.class,
+          (context, text) -> {
+            try {
+              context
+                  .<String>sideEffect("post", String.class, effect -> "posted " + text)
+                  .withDelivery(Delivery.AT_MOST_ONCE)
+                  .call();
+            } catch (OutcomeUnknownException unknown) {
+              // The posts show whether it is there.
+            }
+            return "done";
+          });
 
   private final WorkflowType<String, String> failing =
-      WorkflowType.of("failing", 1, String.class, String.class, (context, text) -> {
-        throw new IllegalArgumentException("never " + text);
-      });
+      WorkflowType.of(
+          "failing",
+          1,
+          String.class,
+          String.class,
+          (context, text) -> {
+            throw new IllegalArgumentException("never " + text);
+          });
 
   private final WorkflowType<String, String> flaky =
-      WorkflowType.of("flaky", 1, String.class, String.class, (context, text) ->
-          context
-              .<String>sideEffect("call", String.class, effect -> {
-                if (effect.attempt() < 4) {
-                  throw new IllegalStateException("not yet");
-                }
-                return "at attempt " + effect.attempt();
-              })
-              .withRetry(RetryPolicy.exponential(5, Duration.ofSeconds(20)))
-              .call());
+      WorkflowType.of(
+          "flaky",
+          1,
+          String.class,
+          String.class,
+          (context, text) ->
+              context
+                  .<String>sideEffect(
+                      "call",
+                      String.class,
+                      effect -> {
+                        if (effect.attempt() < 4) {
+                          throw new IllegalStateException("not yet");
+                        }
+                        return "at attempt " + effect.attempt();
+                      })
+                  .withRetry(RetryPolicy.exponential(5, Duration.ofSeconds(20)))
+                  .call());
 
   /** Calls a service that calls back, and calls it again until that must have arrived. */
   private void call(WorkflowContext context, String workflowId, String request) {
     context
-        .<@Nullable Void>sideEffect("call", Void.class, effect -> {
-          int active = cluster.session().control().active();
-          if (active != 0) {
-            byte[] json = ('"' + request + '"').getBytes(StandardCharsets.UTF_8);
-            var _ = cluster.engine(active).requests().execute(new Request.Signal(workflowId, request, "heard", json, false));
-          }
-          if (effect.attempt() < 4) {
-            throw new IllegalStateException("not sure");
-          }
-          return null;
-        })
+        .<@Nullable Void>sideEffect(
+            "call",
+            Void.class,
+            effect -> {
+              int active = cluster.session().control().active();
+              if (active != 0) {
+                byte[] json = ('"' + request + '"').getBytes(StandardCharsets.UTF_8);
+                var _ =
+                    cluster
+                        .engine(active)
+                        .requests()
+                        .execute(new Request.Signal(workflowId, request, "heard", json, false));
+              }
+              if (effect.attempt() < 4) {
+                throw new IllegalStateException("not sure");
+              }
+              return null;
+            })
         .withRetry(RetryPolicy.exponential(4, Duration.ofSeconds(10)))
         .call();
   }
 
   private final WorkflowType<String, String> caller =
-      WorkflowType.of("caller", 1, String.class, String.class, (context, parent) -> {
-        call(context, parent, "child");
-        return "";
-      });
+      WorkflowType.of(
+          "caller",
+          1,
+          String.class,
+          String.class,
+          (context, parent) -> {
+            call(context, parent, "child");
+            return "";
+          });
 
   private final WorkflowType<String, String> listening =
-      WorkflowType.of("listening", 1, String.class, String.class, (context, text) -> {
-        var heard = context.replicated("heard", String.class, "");
-        context.<String>onSignal("heard", String.class, more -> heard.update(before -> before + " " + more));
-        String whileBranchesRan = context.all(List.of(() -> {
-          call(context, context.workflowId(), "branch");
-          return heard.get();
-        })).getFirst() + heard.get();
-        context.startChild(caller, context.workflowId() + "-child", context.workflowId()).result();
-        return whileBranchesRan + "," + heard.get();
-      });
+      WorkflowType.of(
+          "listening",
+          1,
+          String.class,
+          String.class,
+          (context, text) -> {
+            var heard = context.replicated("heard", String.class, "");
+            context.<String>onSignal(
+                "heard", String.class, more -> heard.update(before -> before + " " + more));
+            String whileBranchesRan =
+                context
+                        .all(
+                            List.of(
+                                () -> {
+                                  call(context, context.workflowId(), "branch");
+                                  return heard.get();
+                                }))
+                        .getFirst()
+                    + heard.get();
+            context
+                .startChild(caller, context.workflowId() + "-child", context.workflowId())
+                .result();
+            return whileBranchesRan + "," + heard.get();
+          });
 
   @RegisterExtension
   final SimulatedCluster cluster =
@@ -133,7 +197,8 @@ class SimulatedClusterTest {
     SimulatedRun<String> run = cluster.start(reminder, "r", "milk");
     assertThat(run.isDone()).isFalse();
     assertThat(run.result()).isEqualTo("remember: milk");
-    assertThat(Duration.between(before, cluster.now())).isBetween(Duration.ofDays(30), Duration.ofDays(31));
+    assertThat(Duration.between(before, cluster.now()))
+        .isBetween(Duration.ofDays(30), Duration.ofDays(31));
   }
 
   @Test
@@ -144,7 +209,8 @@ class SimulatedClusterTest {
     assertThat(run.isDone()).isFalse();
     cluster.restartAll();
     assertThat(run.result()).isEqualTo("remember: milk");
-    assertThat(Duration.between(before, cluster.now())).isBetween(Duration.ofDays(30), Duration.ofDays(31));
+    assertThat(Duration.between(before, cluster.now()))
+        .isBetween(Duration.ofDays(30), Duration.ofDays(31));
   }
 
   @Test
@@ -188,13 +254,19 @@ class SimulatedClusterTest {
     SimulatedRun<String> run = cluster.start(reminder, "r", "milk");
     assertThat(cluster.start(reminder, "r", "milk").describe().summary().run())
         .isEqualTo(run.describe().summary().run());
-    assertThatThrownBy(() -> cluster.start(reminder, "r", "bread")).isInstanceOf(RefusedException.class);
+    assertThatThrownBy(() -> cluster.start(reminder, "r", "bread"))
+        .isInstanceOf(RefusedException.class);
   }
 
   @Test
   void effectsThatRepeatUnderOneKeySurviveACrashAtEveryStep() {
     cluster.assertSurvivesCrashAtEveryStep(
-        charging, 7, run -> assertThat((Set<String>) new TreeSet<>(charges)).as("charged under three keys").hasSize(3));
+        charging,
+        7,
+        run ->
+            assertThat((Set<String>) new TreeSet<>(charges))
+                .as("charged under three keys")
+                .hasSize(3));
   }
 
   @Test
@@ -208,9 +280,11 @@ class SimulatedClusterTest {
 
   @Test
   void workflowThatForgetsTheUnknownOutcomeIsFoundOutWhenAllNodesDieAtOnce() {
-    assertThatThrownBy(() -> cluster.everyStepOf(careless, "news", "x").survives(Disaster.COLD_RESTART))
+    assertThatThrownBy(
+            () -> cluster.everyStepOf(careless, "news", "x").survives(Disaster.COLD_RESTART))
         .isInstanceOf(AssertionError.class)
-        .hasMessageContaining("workflow careless misbehaves when all nodes die at once at position 0 (its start)")
+        .hasMessageContaining(
+            "workflow careless misbehaves when all nodes die at once at position 0 (its start)")
         .hasMessageContaining("OutcomeUnknownException");
   }
 

@@ -64,7 +64,8 @@ class ValuesTest {
         type(
             String.class,
             Integer.class,
-            (context, input) -> ((Event.Paid) context.<Event>receive("event", Event.class)).cents());
+            (context, input) ->
+                ((Event.Paid) context.<Event>receive("event", Event.class)).cents());
     try (SimulatedCluster cluster = cluster(type)) {
       var run = cluster.start(type, "a", "x");
       cluster.client().handle("a").signal("event", new Event.Paid(5));
@@ -103,7 +104,8 @@ class ValuesTest {
               var kept = context.replicated("found", items, List.of());
               kept.set(found);
               context.sleep(Duration.ofSeconds(1));
-              return kept.get().getFirst().name() + context.compute("again", items, kept::get).getFirst().price();
+              return kept.get().getFirst().name()
+                  + context.compute("again", items, kept::get).getFirst().price();
             });
     try (SimulatedCluster cluster = cluster(type)) {
       var run = cluster.start(type, "a", List.of(new Item("pen", new BigDecimal("1.50"))));
@@ -119,8 +121,13 @@ class ValuesTest {
             ZonedDateTime.class,
             Boolean.class,
             (context, date) -> {
-              Map<?, ?> found = context.sideEffect("f", Map.class, call -> Map.of("a", new BigDecimal("0.10"), "b", 0.1)).call();
-              return date.equals(start) && found.equals(Map.of("a", new BigDecimal("0.10"), "b", 0.1));
+              Map<?, ?> found =
+                  context
+                      .sideEffect(
+                          "f", Map.class, call -> Map.of("a", new BigDecimal("0.10"), "b", 0.1))
+                      .call();
+              return date.equals(start)
+                  && found.equals(Map.of("a", new BigDecimal("0.10"), "b", 0.1));
             });
     try (SimulatedCluster cluster = cluster(type)) {
       var run = cluster.start(type, "a", start);
@@ -138,9 +145,15 @@ class ValuesTest {
             (context, input) -> {
               var error = context.replicated("error", String.class, "");
               try {
-                context.sideEffect("f", String.class, call -> {
-                  throw new IllegalStateException("x".repeat(3_999) + "\ud83d\ude00".repeat(10));
-                }).call();
+                context
+                    .sideEffect(
+                        "f",
+                        String.class,
+                        call -> {
+                          throw new IllegalStateException(
+                              "x".repeat(3_999) + "\ud83d\ude00".repeat(10));
+                        })
+                    .call();
               } catch (RuntimeException failed) {
                 error.set(String.valueOf(failed.getMessage()));
               }
@@ -164,7 +177,13 @@ class ValuesTest {
             Void.class,
             String.class,
             (context, nothing) ->
-                context.sideEffect("count", Integer.class, call -> COUNT.merge(call.workflowId(), 1, Integer::sum)).call() < 2
+                context
+                            .sideEffect(
+                                "count",
+                                Integer.class,
+                                call -> COUNT.merge(call.workflowId(), 1, Integer::sum))
+                            .call()
+                        < 2
                     ? context.continueAsNew(null)
                     : "end");
     try (SimulatedCluster cluster = cluster(type)) {
@@ -210,7 +229,9 @@ class ValuesTest {
 
       cluster.client().handle("a").signal("go", "on");
       assertThat(run.result()).isEqualTo("end");
-      assertThat(cluster.client().query("a", "size", "null")).as("of a run that has ended").isEqualTo("\"very large\"");
+      assertThat(cluster.client().query("a", "size", "null"))
+          .as("of a run that has ended")
+          .isEqualTo("\"very large\"");
     }
   }
 
@@ -231,7 +252,9 @@ class ValuesTest {
       cluster.start(type, "a", "x").result();
       Map<String, String> variables = cluster.describe("a").variables();
       assertThat(variables.get("short")).isEqualTo("\"whole\"");
-      assertThat(variables.get("v1")).hasSizeLessThan(500_000).endsWith("… (1000002 bytes in all, too long to be shown)");
+      assertThat(variables.get("v1"))
+          .hasSizeLessThan(500_000)
+          .endsWith("… (1000002 bytes in all, too long to be shown)");
     }
   }
 
@@ -239,16 +262,17 @@ class ValuesTest {
   void aQueryNeverSeesARunThatHasOnlyJustContinuedAnother() {
     WorkflowType<Integer, Integer> type =
         type(
-            Integer.class,
-            Integer.class,
-            (context, round) -> {
-              var rounds = context.replicated("rounds", Integer.class, 0);
-              var _ = context.now();
-              rounds.set(round);
-              context.sleep(Duration.ofMillis(20));
-              return round == 5 ? round : context.continueAsNew(round + 1);
-            })
-            .withQuery("round", Integer.class, (run, none) -> run.variable("rounds", Integer.class, 0));
+                Integer.class,
+                Integer.class,
+                (context, round) -> {
+                  var rounds = context.replicated("rounds", Integer.class, 0);
+                  var _ = context.now();
+                  rounds.set(round);
+                  context.sleep(Duration.ofMillis(20));
+                  return round == 5 ? round : context.continueAsNew(round + 1);
+                })
+            .withQuery(
+                "round", Integer.class, (run, none) -> run.variable("rounds", Integer.class, 0));
     try (SimulatedCluster cluster = cluster(type)) {
       var run = cluster.start(type, "a", 1);
       cluster.advance(Duration.ofMillis(10));
@@ -277,7 +301,8 @@ class ValuesTest {
                     .sideEffect(
                         "find",
                         new TypeRef<Map<Place, String>>() {},
-                        call -> Map.of(new Place(1, 2), "ran " + COUNT.merge("find", 1, Integer::sum)))
+                        call ->
+                            Map.of(new Place(1, 2), "ran " + COUNT.merge("find", 1, Integer::sum)))
                     .withRetry(RetryPolicy.exponential(5, Duration.ofSeconds(1)))
                     .call()
                     .toString();
@@ -287,7 +312,9 @@ class ValuesTest {
             });
     COUNT.clear();
     try (SimulatedCluster cluster = cluster(type)) {
-      assertThat(cluster.start(type, "a", "x").result()).contains("Place").contains("was not run because its return type");
+      assertThat(cluster.start(type, "a", "x").result())
+          .contains("Place")
+          .contains("was not run because its return type");
       assertThat(COUNT).isEmpty();
       assertThat(cluster.describe("a").journal()).as("attempts").hasSizeLessThan(4);
     }
@@ -302,13 +329,16 @@ class ValuesTest {
             String.class,
             (context, input) ->
                 context
-                    .<String>sideEffect("copy", String.class, call -> {
-                      int run = COUNT.merge("copy", 1, Integer::sum);
-                      call.progress().report("half");
-                      call.progress().report("x".repeat(2_000_000));
-                      call.progress().report(new BitSet());
-                      return run + " " + call.progress().last(String.class).orElse("nothing");
-                    })
+                    .<String>sideEffect(
+                        "copy",
+                        String.class,
+                        call -> {
+                          int run = COUNT.merge("copy", 1, Integer::sum);
+                          call.progress().report("half");
+                          call.progress().report("x".repeat(2_000_000));
+                          call.progress().report(new BitSet());
+                          return run + " " + call.progress().last(String.class).orElse("nothing");
+                        })
                     .withRetry(RetryPolicy.exponential(5, Duration.ofSeconds(1)))
                     .call());
     COUNT.clear();
@@ -325,10 +355,15 @@ class ValuesTest {
             Integer.class,
             (context, input) -> {
               var updates = context.replicated("updates", Integer.class, 0);
-              context.<String, String>onUpdate("add", String.class, String.class, text -> {}, text -> {
-                updates.set(updates.get() + 1);
-                return text.repeat(2_000_000);
-              });
+              context.<String, String>onUpdate(
+                  "add",
+                  String.class,
+                  String.class,
+                  text -> {},
+                  text -> {
+                    updates.set(updates.get() + 1);
+                    return text.repeat(2_000_000);
+                  });
               context.await(() -> updates.get() > 0);
               context.sleep(Duration.ofSeconds(1));
               return updates.get();

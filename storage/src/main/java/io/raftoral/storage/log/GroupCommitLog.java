@@ -20,20 +20,27 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * The log store proper, without a thread: calls are queued, and the writer (in production the thread of {@code
- * DiskLogStore}, whatever the log is kept in; an event in the simulation) takes everything that waits, appends it as one batch, syncs once and answers in order. So one sync serves all
- * groups and all calls that came while the one before was under way; the busier the node, the fewer syncs a write costs.
+ * The log store proper, without a thread: calls are queued, and the writer (in production the
+ * thread of {@code DiskLogStore}, whatever the log is kept in; an event in the simulation) takes
+ * everything that waits, appends it as one batch, syncs once and answers in order. So one sync
+ * serves all groups and all calls that came while the one before was under way; the busier the
+ * node, the fewer syncs a write costs.
  *
- * <p>The worker alternates {@link #appendWaiting()}, {@link #sync()} and {@link #answer()}, from one thread at a time.
+ * <p>The worker alternates {@link #appendWaiting()}, {@link #sync()} and {@link #answer()}, from
+ * one thread at a time.
  *
- * <p><strong>After a failure nothing is ever acknowledged.</strong> A failed sync may have dropped the very pages it was
- * to write, and a second one that succeeds says nothing about them (the "fsyncgate" of PostgreSQL, 2018). So the first
- * failure is final, for what was in the batch and for all that comes after.
+ * <p><strong>After a failure nothing is ever acknowledged.</strong> A failed sync may have dropped
+ * the very pages it was to write, and a second one that succeeds says nothing about them (the
+ * "fsyncgate" of PostgreSQL, 2018). So the first failure is final, for what was in the batch and
+ * for all that comes after.
  */
 public final class GroupCommitLog implements LogStore {
   private static final Logger LOGGER = QueuedLog.of(GroupCommitLog.class);
 
-  /** Calls that may wait. The driver has far fewer writes outstanding; more than this is a bug in it. */
+  /**
+   * Calls that may wait. The driver has far fewer writes outstanding; more than this is a bug in
+   * it.
+   */
   public static final int MAX_WAITING_CALLS = 1 << 16;
 
   private final LogBackend backend;
@@ -47,10 +54,13 @@ public final class GroupCommitLog implements LogStore {
 
   // Guarded by this.
   private final Deque<Work> waiting = new ArrayDeque<>();
+
   /** Why nothing can be relied upon any more. */
   private @Nullable Throwable failure;
+
   /** Why new calls are turned away. Set together with a failure, or alone while closing. */
   private @Nullable Throwable refusal;
+
   private boolean silenced;
 
   // The worker's own.
@@ -84,13 +94,19 @@ public final class GroupCommitLog implements LogStore {
    * Over an open backend. Checks its format version.
    *
    * @param where names the store in messages
-   * @param fresh whether the store may be one that was never used; it is then stamped with the format version
+   * @param fresh whether the store may be one that was never used; it is then stamped with the
+   *     format version
    * @param maxBatchBytes bound of a batch; a single call's writes are never split
    * @param tailCacheBytes entries kept in memory for each group
    * @param wake told when there is work and there was none before; called with no lock held
    */
   public GroupCommitLog(
-      LogBackend backend, String where, boolean fresh, int maxBatchBytes, long tailCacheBytes, Runnable wake) {
+      LogBackend backend,
+      String where,
+      boolean fresh,
+      int maxBatchBytes,
+      long tailCacheBytes,
+      Runnable wake) {
     this.backend = backend;
     this.where = where;
     this.maxBatchBytes = maxBatchBytes;
@@ -107,7 +123,8 @@ public final class GroupCommitLog implements LogStore {
     if (group <= 0) {
       throw new IllegalArgumentException("group must be positive, not " + group);
     }
-    StoredGroupLog log = new StoredGroupLog(backend.stored(), where, group, tailCacheBytes, (value, index) -> {});
+    StoredGroupLog log =
+        new StoredGroupLog(backend.stored(), where, group, tailCacheBytes, (value, index) -> {});
     if (groups.putIfAbsent(group, log) != null) {
       throw new IllegalStateException("group " + group + " is already open");
     }
@@ -127,7 +144,10 @@ public final class GroupCommitLog implements LogStore {
     }
   }
 
-  /** {@inheritDoc} Called on the loop's thread. The core stops seeing the entries at once; the disk follows. */
+  /**
+   * {@inheritDoc} Called on the loop's thread. The core stops seeing the entries at once; the disk
+   * follows.
+   */
   @Override
   public void compact(long group, long index) {
     QueuedCompaction compaction = group(group).queueCompaction(index);
@@ -224,13 +244,20 @@ public final class GroupCommitLog implements LogStore {
         call.done().failed(cause);
       }
     } catch (RuntimeException | Error e) {
-      // The caller's listener threw an exception: its view of the log and ours may differ from here on.
-      LOGGER.error("log store {}: a completion callback failed; no further writes will be acknowledged", where, e);
+      // The caller's listener threw an exception: its view of the log and ours may differ from here
+      // on.
+      LOGGER.error(
+          "log store {}: a completion callback failed; no further writes will be acknowledged",
+          where,
+          e);
       fail(e);
     }
   }
 
-  /** From now on nothing is taken from the queue and nothing is answered; one answer may be under way. */
+  /**
+   * From now on nothing is taken from the queue and nothing is answered; one answer may be under
+   * way.
+   */
   public synchronized void silence() {
     silenced = true;
     waiting.clear();
@@ -239,7 +266,8 @@ public final class GroupCommitLog implements LogStore {
   /** From now on calls are turned away; what waits is still done. */
   public synchronized void refuse() {
     if (refusal == null) {
-      refusal = new StorageException(StorageException.Kind.CLOSED, "log store " + where + " is closed");
+      refusal =
+          new StorageException(StorageException.Kind.CLOSED, "log store " + where + " is closed");
     }
   }
 
@@ -252,8 +280,8 @@ public final class GroupCommitLog implements LogStore {
   }
 
   /**
-   * From now on {@code told} is told how many nanoseconds each sync has taken. On the worker's thread: it is quick and throws
-   * nothing.
+   * From now on {@code told} is told how many nanoseconds each sync has taken. On the worker's
+   * thread: it is quick and throws nothing.
    */
   public void onSync(LongConsumer told) {
     onSync = told;
@@ -269,7 +297,10 @@ public final class GroupCommitLog implements LogStore {
     return !waiting.isEmpty();
   }
 
-  /** What the batch adds that {@link #appendWaiting()} would write, about, in bytes; 0 if nothing waits. */
+  /**
+   * What the batch adds that {@link #appendWaiting()} would write, about, in bytes; 0 if nothing
+   * waits.
+   */
   public synchronized long waitingBytes() {
     long bytes = 0;
     for (Work work : waiting) {
@@ -298,7 +329,11 @@ public final class GroupCommitLog implements LogStore {
       }
       if (waiting.size() >= MAX_WAITING_CALLS) {
         throw new IllegalStateException(
-            "more than " + MAX_WAITING_CALLS + " writes wait for log store " + where + "; the driver must bound them");
+            "more than "
+                + MAX_WAITING_CALLS
+                + " writes wait for log store "
+                + where
+                + "; the driver must bound them");
       }
       wasEmpty = waiting.isEmpty();
       waiting.add(work);
@@ -345,7 +380,8 @@ public final class GroupCommitLog implements LogStore {
   }
 
   private void encode(QueuedCompaction compaction) {
-    // One batch moves the start and drops the entries. It need not be synced: if it is lost, the log is only longer.
+    // One batch moves the start and drops the entries. It need not be synced: if it is lost, the
+    // log is only longer.
     LogRecords.putStart(batch, compaction.group(), compaction.start(), compaction.startTerm());
     LogRecords.cut(batch, compaction.group(), compaction.from(), compaction.start() + 1);
   }

@@ -16,15 +16,19 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * The records of the log: written into batches, found in batches that are read back, and checked. Each has a version, and ends
- * with a CRC32C that covers its key too: a record that turns up in another place is as wrong as one whose bits have changed.
- * RocksDB has checksums of its own, a block at a time; these also cover the way through this program's memory and RocksDB's.
- * The layout is in {@code docs/storage.md}.
+ * The records of the log: written into batches, found in batches that are read back, and checked.
+ * Each has a version, and ends with a CRC32C that covers its key too: a record that turns up in
+ * another place is as wrong as one whose bits have changed. RocksDB has checksums of its own, a
+ * block at a time; these also cover the way through this program's memory and RocksDB's. The layout
+ * is in {@code docs/storage.md}.
  */
 public final class LogRecords {
   private static final byte VERSION = 1;
 
-  /** Version of a hard state with amnesia: software that knows nothing of that must not vote from it. */
+  /**
+   * Version of a hard state with amnesia: software that knows nothing of that must not vote from
+   * it.
+   */
   private static final byte AMNESIC_VERSION = 2;
 
   private static final byte NORMAL = 1;
@@ -38,25 +42,37 @@ public final class LogRecords {
 
   /** Of the store: its format version. */
   private static final byte FORMAT = 0;
+
   /** Of the store: the newest record of the write-ahead log that the tables need no more. */
   private static final byte NEWEST_RECORD = 1;
 
   /** Of a group: term, vote and commit index. */
   private static final byte HARD_STATE = 1;
+
   /** Of a group: the entry before the first. */
   private static final byte START = 2;
+
   /** Of a group: the snapshot that replaced its log last. */
   private static final byte SNAPSHOT = 3;
-  /** Of a group: which founding its log goes back to. Apart from the hard state, whose form older software knows. */
+
+  /**
+   * Of a group: which founding its log goes back to. Apart from the hard state, whose form older
+   * software knows.
+   */
   private static final byte FOUNDING = 4;
 
-  /** Up to this many entries are deleted one by one: every range tombstone costs later readers something. */
+  /**
+   * Up to this many entries are deleted one by one: every range tombstone costs later readers
+   * something.
+   */
   private static final long MAX_SINGLE_DELETES = 256;
 
   /** As they are numbered, from 1. */
   private static final List<ConfChange.Transition> TRANSITIONS =
       List.of(
-          ConfChange.Transition.AUTO, ConfChange.Transition.JOINT_IMPLICIT, ConfChange.Transition.JOINT_EXPLICIT);
+          ConfChange.Transition.AUTO,
+          ConfChange.Transition.JOINT_IMPLICIT,
+          ConfChange.Transition.JOINT_EXPLICIT);
 
   private static final List<ConfChange.Kind> KINDS =
       List.of(ConfChange.Kind.ADD_VOTER, ConfChange.Kind.ADD_LEARNER, ConfChange.Kind.REMOVE);
@@ -94,7 +110,8 @@ public final class LogRecords {
             switch (at.kind()) {
               case PUT -> new Change.Written(group, index, place + at.keyAt());
               case DELETE -> new Change.Cut(group, index, index + 1);
-              case DELETE_RANGE -> new Change.Cut(group, index, fields.getLong(at.secondAt() + Long.BYTES));
+              case DELETE_RANGE ->
+                  new Change.Cut(group, index, fields.getLong(at.secondAt() + Long.BYTES));
             });
       }
     }
@@ -160,7 +177,8 @@ public final class LogRecords {
     batch.put(Family.META, recordKey(group, kind), value);
   }
 
-  private static void putRecord(RawBatch batch, long group, byte kind, byte version, byte[] payload) {
+  private static void putRecord(
+      RawBatch batch, long group, byte kind, byte version, byte[] payload) {
     batch.beginPut(Family.META, Long.BYTES + 1);
     batch.write(group);
     batch.write(kind);
@@ -172,12 +190,17 @@ public final class LogRecords {
 
   static void putHardState(RawBatch batch, long group, HardState state) {
     byte[] payload =
-        ByteBuffer.allocate(3 * Long.BYTES).putLong(state.term()).putLong(state.vote()).putLong(state.commit()).array();
+        ByteBuffer.allocate(3 * Long.BYTES)
+            .putLong(state.term())
+            .putLong(state.vote())
+            .putLong(state.commit())
+            .array();
     putRecord(batch, group, HARD_STATE, state.amnesic() ? AMNESIC_VERSION : VERSION, payload);
   }
 
   static void putFounding(RawBatch batch, long group, long founding) {
-    putRecord(batch, group, FOUNDING, VERSION, ByteBuffer.allocate(Long.BYTES).putLong(founding).array());
+    putRecord(
+        batch, group, FOUNDING, VERSION, ByteBuffer.allocate(Long.BYTES).putLong(founding).array());
   }
 
   static void putStart(RawBatch batch, long group, long index, long term) {
@@ -188,10 +211,14 @@ public final class LogRecords {
   static void putSnapshot(RawBatch batch, long group, SnapshotMetadata snapshot) {
     ConfState members = snapshot.confState();
     List<List<Long>> lists =
-        List.of(members.voters(), members.learners(), members.votersOutgoing(), members.learnersNext());
+        List.of(
+            members.voters(), members.learners(), members.votersOutgoing(), members.learnersNext());
     int ids = lists.stream().mapToInt(List::size).sum();
-    ByteBuffer out = ByteBuffer.allocate(2 * Long.BYTES + 1 + lists.size() * Integer.BYTES + ids * Long.BYTES);
-    out.putLong(snapshot.index()).putLong(snapshot.term()).put((byte) (members.autoLeave() ? 1 : 0));
+    ByteBuffer out =
+        ByteBuffer.allocate(2 * Long.BYTES + 1 + lists.size() * Integer.BYTES + ids * Long.BYTES);
+    out.putLong(snapshot.index())
+        .putLong(snapshot.term())
+        .put((byte) (members.autoLeave() ? 1 : 0));
     for (List<Long> list : lists) {
       out.putInt(list.size());
       list.forEach(out::putLong);
@@ -231,12 +258,15 @@ public final class LogRecords {
    */
   static byte format(StoredLogs stored, String where, byte newest) {
     byte[] value = stored.record(STORE, FORMAT);
-    return value == null ? 0 : open(where, Family.META, recordKey(STORE, FORMAT), value, newest).get(0);
+    return value == null
+        ? 0
+        : open(where, Family.META, recordKey(STORE, FORMAT), value, newest).get(0);
   }
 
   /** Notes the newest record of the write-ahead log that is needed no more. */
   public static void putNewestRecord(RawBatch batch, long sequence) {
-    putRecord(batch, STORE, NEWEST_RECORD, ByteBuffer.allocate(Long.BYTES).putLong(sequence).array());
+    putRecord(
+        batch, STORE, NEWEST_RECORD, ByteBuffer.allocate(Long.BYTES).putLong(sequence).array());
   }
 
   /** What {@link #putNewestRecord} noted last; 0 if it never did. */
@@ -287,7 +317,11 @@ public final class LogRecords {
   static HardState hardState(StoredLogs stored, String where, long group) {
     long founding = read(stored, where, group, FOUNDING, 0L, ByteBuffer::getLong);
     return read(
-        stored, where, group, HARD_STATE, HardState.EMPTY,
+        stored,
+        where,
+        group,
+        HARD_STATE,
+        HardState.EMPTY,
         in -> new HardState(in.getLong(), in.getLong(), in.getLong(), founding));
   }
 
@@ -299,17 +333,23 @@ public final class LogRecords {
   record Start(long index, long term) {}
 
   static Start start(StoredLogs stored, String where, long group) {
-    return read(stored, where, group, START, new Start(0, 0), in -> new Start(in.getLong(), in.getLong()));
+    return read(
+        stored, where, group, START, new Start(0, 0), in -> new Start(in.getLong(), in.getLong()));
   }
 
   static SnapshotMetadata snapshot(StoredLogs stored, String where, long group) {
     return read(
-        stored, where, group, SNAPSHOT, SnapshotMetadata.EMPTY,
+        stored,
+        where,
+        group,
+        SNAPSHOT,
+        SnapshotMetadata.EMPTY,
         in -> {
           long index = in.getLong();
           long term = in.getLong();
           boolean autoLeave = in.get() != 0;
-          return new SnapshotMetadata(index, term, new ConfState(ids(in), ids(in), ids(in), ids(in), autoLeave));
+          return new SnapshotMetadata(
+              index, term, new ConfState(ids(in), ids(in), ids(in), ids(in), autoLeave));
         });
   }
 
@@ -326,13 +366,19 @@ public final class LogRecords {
   }
 
   private static <T> T read(
-      StoredLogs stored, String where, long group, byte kind, T missing, Function<ByteBuffer, T> parser) {
+      StoredLogs stored,
+      String where,
+      long group,
+      byte kind,
+      T missing,
+      Function<ByteBuffer, T> parser) {
     byte[] value = stored.record(group, kind);
     if (value == null) {
       return missing;
     }
     byte[] key = recordKey(group, kind);
-    ByteBuffer in = open(where, Family.META, key, value, kind == HARD_STATE ? AMNESIC_VERSION : VERSION);
+    ByteBuffer in =
+        open(where, Family.META, key, value, kind == HARD_STATE ? AMNESIC_VERSION : VERSION);
     try {
       T record = parser.apply(in);
       if (in.hasRemaining()) {
@@ -344,8 +390,12 @@ public final class LogRecords {
     }
   }
 
-  /** Checks the checksum, then the version: a record of a newer version has its checksum in the same place. */
-  private static ByteBuffer open(String where, Family family, byte[] key, byte[] value, byte newest) {
+  /**
+   * Checks the checksum, then the version: a record of a newer version has its checksum in the same
+   * place.
+   */
+  private static ByteBuffer open(
+      String where, Family family, byte[] key, byte[] value, byte newest) {
     int length = value.length - RawBatch.CHECKSUM_BYTES;
     if (length < 1) {
       throw damaged(where, family, key, "it has only " + value.length + " bytes");
@@ -356,7 +406,12 @@ public final class LogRecords {
     if (value[0] < 1 || value[0] > newest) {
       throw new StorageException(
           StorageException.Kind.NEWER_FORMAT,
-          "log store " + where + " has format version " + value[0] + ", but this release supports versions up to " + newest
+          "log store "
+              + where
+              + " has format version "
+              + value[0]
+              + ", but this release supports versions up to "
+              + newest
               + "; run the newer release that wrote it");
     }
     return ByteBuffer.wrap(value).limit(length).position(1);
@@ -374,7 +429,11 @@ public final class LogRecords {
   static StorageException damaged(String where, String what) {
     return new StorageException(
         StorageException.Kind.DAMAGED,
-        "log store " + where + " is damaged: " + what + ". The node must not vote or serve requests from it. Keep the directory"
+        "log store "
+            + where
+            + " is damaged: "
+            + what
+            + ". The node must not vote or serve requests from it. Keep the directory"
             + " for examination, remove this node from the cluster, and let it join again with an empty data directory;"
             + " check the disk");
   }

@@ -15,11 +15,13 @@ import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One group's log as the core reads it: exactly what was acknowledged to the loop, whatever the disk may already hold.
+ * One group's log as the core reads it: exactly what was acknowledged to the loop, whatever the
+ * disk may already hold.
  *
- * <p>Two ends move here. The <em>acknowledged</em> one (fields without a prefix) is what the core sees. The
- * <em>queued</em> one is where the log will end once everything that was handed to the store is written; it says which
- * stored entries a write replaces. Both are confined to the loop's thread, like the whole class.
+ * <p>Two ends move here. The <em>acknowledged</em> one (fields without a prefix) is what the core
+ * sees. The <em>queued</em> one is where the log will end once everything that was handed to the
+ * store is written; it says which stored entries a write replaces. Both are confined to the loop's
+ * thread, like the whole class.
  */
 final class StoredGroupLog implements GroupLog {
   private final StoredLogs stored;
@@ -35,15 +37,15 @@ final class StoredGroupLog implements GroupLog {
   private long last;
 
   /**
-   * The terms of the entries from {@code start} on: for each run of entries of one term, its first index and the term. Terms
-   * change only with leaders, so that a log of millions of entries has a handful of runs, and the term of any entry is known
-   * without reading it.
+   * The terms of the entries from {@code start} on: for each run of entries of one term, its first
+   * index and the term. Terms change only with leaders, so that a log of millions of entries has a
+   * handful of runs, and the term of any entry is known without reading it.
    */
   private final TreeMap<Long, Long> terms = new TreeMap<>();
 
   /**
-   * The newest entries, up to the last. Followers that keep up and the applier read from here and never touch the disk. When
-   * they exceed the bound, the oldest go.
+   * The newest entries, up to the last. Followers that keep up and the applier read from here and
+   * never touch the disk. When they exceed the bound, the oldest go.
    */
   private final List<Entry> tail = new ArrayList<>();
 
@@ -55,16 +57,23 @@ final class StoredGroupLog implements GroupLog {
   private long queuedFounding;
 
   /**
-   * Reads and checks what is stored of a group: every record is what was written, the entries follow each other without a gap,
-   * terms do not decrease, and the hard state does not lag behind the entries it was written with.
+   * Reads and checks what is stored of a group: every record is what was written, the entries
+   * follow each other without a gap, terms do not decrease, and the hard state does not lag behind
+   * the entries it was written with.
    *
-   * <p>All entries are read for this. It takes about a second for a million of them, and a damaged record is better found
-   * before the node votes than when a follower asks for it.
+   * <p>All entries are read for this. It takes about a second for a million of them, and a damaged
+   * record is better found before the node votes than when a follower asks for it.
    *
-   * @param maxTailBytes what the entries in memory may count together; the newest one is kept even if it exceeds this alone
+   * @param maxTailBytes what the entries in memory may count together; the newest one is kept even
+   *     if it exceeds this alone
    * @param seen told of every entry in its stored form, and of its index
    */
-  StoredGroupLog(StoredLogs stored, String where, long group, long maxTailBytes, ObjLongConsumer<byte[]> seen) {
+  StoredGroupLog(
+      StoredLogs stored,
+      String where,
+      long group,
+      long maxTailBytes,
+      ObjLongConsumer<byte[]> seen) {
     this.stored = stored;
     this.where = where;
     this.group = group;
@@ -93,12 +102,19 @@ final class StoredGroupLog implements GroupLog {
   private void recover(long index, long term) {
     if (index != last + 1) {
       throw LogRecords.damaged(
-          where, "entries " + (last + 1) + " to " + (index - 1) + " of group " + group + " are missing");
+          where,
+          "entries " + (last + 1) + " to " + (index - 1) + " of group " + group + " are missing");
     }
     if (term < termOf(last)) {
       throw LogRecords.damaged(
           where,
-          "entry " + index + " of group " + group + " is of term " + term + ", older than the entry before it, of term "
+          "entry "
+              + index
+              + " of group "
+              + group
+              + " is of term "
+              + term
+              + ", older than the entry before it, of term "
               + termOf(last));
     }
     follow(term);
@@ -108,17 +124,34 @@ final class StoredGroupLog implements GroupLog {
     if (last > start && hardState.term() < termOf(last)) {
       throw LogRecords.damaged(
           where,
-          "the hard state of group " + group + " knows term " + hardState.term() + ", but entry " + last + " is of term "
-              + termOf(last) + ", so a newer vote was lost");
+          "the hard state of group "
+              + group
+              + " knows term "
+              + hardState.term()
+              + ", but entry "
+              + last
+              + " is of term "
+              + termOf(last)
+              + ", so a newer vote was lost");
     }
     if (hardState.commit() > last) {
       throw LogRecords.damaged(
-          where, "entry " + hardState.commit() + " of group " + group + " is committed, but the log ends at " + last);
+          where,
+          "entry "
+              + hardState.commit()
+              + " of group "
+              + group
+              + " is committed, but the log ends at "
+              + last);
     }
     if (replacedBy.index() > start) {
       throw LogRecords.damaged(
           where,
-          "the log of group " + group + " begins after entry " + start + ", but was replaced by a snapshot up to "
+          "the log of group "
+              + group
+              + " begins after entry "
+              + start
+              + ", but was replaced by a snapshot up to "
               + replacedBy.index());
     }
   }
@@ -136,8 +169,8 @@ final class StoredGroupLog implements GroupLog {
   /**
    * {@inheritDoc}
    *
-   * <p>The log knows only the configuration of the last snapshot that replaced it; where the state machine has applied
-   * more, it knows better.
+   * <p>The log knows only the configuration of the last snapshot that replaced it; where the state
+   * machine has applied more, it knows better.
    */
   @Override
   public ConfState confState() {
@@ -160,7 +193,8 @@ final class StoredGroupLog implements GroupLog {
       throw new CompactedException(index, firstIndex());
     }
     if (index > last) {
-      throw new IndexOutOfBoundsException("entry " + index + " of group " + group + " is beyond the last one, " + last);
+      throw new IndexOutOfBoundsException(
+          "entry " + index + " of group " + group + " is beyond the last one, " + last);
     }
     return termOf(index);
   }
@@ -176,7 +210,12 @@ final class StoredGroupLog implements GroupLog {
     }
     if (to > last + 1) {
       throw new IndexOutOfBoundsException(
-          "entries up to " + (to - 1) + " of group " + group + " were asked for; the last one is " + last);
+          "entries up to "
+              + (to - 1)
+              + " of group "
+              + group
+              + " were asked for; the last one is "
+              + last);
     }
     Page page = new Page(maxBytes);
     long next = Math.min(to, tailFirst());
@@ -189,7 +228,10 @@ final class StoredGroupLog implements GroupLog {
     return page.entries;
   }
 
-  /** What a reader is given: entries up to a number of bytes, and the first in any case, so that readers make progress. */
+  /**
+   * What a reader is given: entries up to a number of bytes, and the first in any case, so that
+   * readers make progress.
+   */
   private static final class Page {
     private final List<Entry> entries = new ArrayList<>();
     private long bytesLeft;
@@ -221,20 +263,31 @@ final class StoredGroupLog implements GroupLog {
           if (entry.index() != expected || entry.term() != termOf(expected)) {
             throw LogRecords.damaged(
                 where,
-                "entry " + expected + " of term " + termOf(expected) + " of group " + group + " was acknowledged, but entry "
-                    + entry.index() + " of term " + entry.term() + " is there");
+                "entry "
+                    + expected
+                    + " of term "
+                    + termOf(expected)
+                    + " of group "
+                    + group
+                    + " was acknowledged, but entry "
+                    + entry.index()
+                    + " of term "
+                    + entry.term()
+                    + " is there");
           }
           return page.add(entry);
         });
     long next = from + page.entries.size();
     if (!page.full && next != to) {
-      throw LogRecords.damaged(where, "entries " + next + " to " + (to - 1) + " of group " + group + " are missing");
+      throw LogRecords.damaged(
+          where, "entries " + next + " to " + (to - 1) + " of group " + group + " are missing");
     }
   }
 
   @Override
   public Snapshot snapshot() {
-    throw new SnapshotUnavailableException("the log of group " + group + " holds no state; the state machine does");
+    throw new SnapshotUnavailableException(
+        "the log of group " + group + " holds no state; the state machine does");
   }
 
   @Override
@@ -260,8 +313,14 @@ final class StoredGroupLog implements GroupLog {
     long from = entries.getFirst().index();
     if (from > last + 1 || from <= start) {
       throw new IllegalStateException(
-          "entries from " + from + " of group " + group + " were acknowledged out of order: the log is " + firstIndex()
-              + " to " + last);
+          "entries from "
+              + from
+              + " of group "
+              + group
+              + " were acknowledged out of order: the log is "
+              + firstIndex()
+              + " to "
+              + last);
     }
     forget((int) Math.max(0, from - tailFirst()), tail.size());
     terms.tailMap(from, true).clear();
@@ -307,12 +366,15 @@ final class StoredGroupLog implements GroupLog {
   /**
    * A write and what it means for what is stored.
    *
-   * @param voidFrom the first of the entries {@code [voidFrom, voidTo)} that it makes void beyond those that it overwrites
+   * @param voidFrom the first of the entries {@code [voidFrom, voidTo)} that it makes void beyond
+   *     those that it overwrites
    * @param newFounding whether its hard state names another founding than is stored
    */
   record QueuedWrite(LogWrite write, long voidFrom, long voidTo, boolean newFounding) {}
 
-  /** Takes note that {@code write} is on its way, and works out which stored entries it makes void. */
+  /**
+   * Takes note that {@code write} is on its way, and works out which stored entries it makes void.
+   */
   QueuedWrite queue(LogWrite write) {
     long first = queuedFirst;
     long end = queuedLast;
@@ -325,12 +387,25 @@ final class StoredGroupLog implements GroupLog {
     long expected = entries.isEmpty() ? 0 : entries.getFirst().index();
     if (!entries.isEmpty() && (expected < first || expected > end + 1)) {
       throw new IllegalArgumentException(
-          "entry " + expected + " of group " + group + " is not contiguous with log entries " + first + " to " + end);
+          "entry "
+              + expected
+              + " of group "
+              + group
+              + " is not contiguous with log entries "
+              + first
+              + " to "
+              + end);
     }
     for (Entry entry : entries) {
       if (entry.index() != expected++) {
         throw new IllegalArgumentException(
-            "entry " + entry.index() + " of group " + group + " was found where " + (expected - 1) + " was expected");
+            "entry "
+                + entry.index()
+                + " of group "
+                + group
+                + " was found where "
+                + (expected - 1)
+                + " was expected");
       }
     }
     if (!entries.isEmpty()) {
@@ -346,14 +421,25 @@ final class StoredGroupLog implements GroupLog {
     return new QueuedWrite(write, voidFrom, Math.max(voidFrom, voidTo), newFounding);
   }
 
-  /** The stored entries {@code [from, start]} are to go; the last of them is of {@code startTerm}. */
-  record QueuedCompaction(long group, long from, long start, long startTerm) implements GroupCommitLog.Work {}
+  /**
+   * The stored entries {@code [from, start]} are to go; the last of them is of {@code startTerm}.
+   */
+  record QueuedCompaction(long group, long from, long start, long startTerm)
+      implements GroupCommitLog.Work {}
 
-  /** Drops the entries up to {@code index} from what the core sees, and says what the store has to do for it, if anything. */
+  /**
+   * Drops the entries up to {@code index} from what the core sees, and says what the store has to
+   * do for it, if anything.
+   */
   @Nullable QueuedCompaction queueCompaction(long index) {
     if (index > last) {
       throw new IllegalArgumentException(
-          "log of group " + group + " cannot be compacted up to " + index + ", beyond its last durable entry " + last);
+          "log of group "
+              + group
+              + " cannot be compacted up to "
+              + index
+              + ", beyond its last durable entry "
+              + last);
     }
     if (index < queuedFirst || index <= start) {
       return null;

@@ -15,8 +15,9 @@ import org.rocksdb.SstFileReader;
 import org.rocksdb.SstFileWriter;
 
 /**
- * New content for a range, written to table files beside the store as it comes, so that it needs memory for no more than
- * a block and the index of one file; then given to RocksDB, which takes the files as they are.
+ * New content for a range, written to table files beside the store as it comes, so that it needs
+ * memory for no more than a block and the index of one file; then given to RocksDB, which takes the
+ * files as they are.
  */
 final class FileReplacement implements StateStore.Replacement {
   /** A file is closed when it has taken so many bytes of keys and values. */
@@ -34,14 +35,16 @@ final class FileReplacement implements StateStore.Replacement {
   private byte @Nullable [] last;
   private boolean closed;
 
-  FileReplacement(RocksTable rocks, TableStateStore store, Path state, String name, byte[] from, byte[] to) {
+  FileReplacement(
+      RocksTable rocks, TableStateStore store, Path state, String name, byte[] from, byte[] to) {
     this.rocks = rocks;
     this.store = store;
     this.name = name;
     try {
       this.range = IncomingRange.create(state, from, to);
     } catch (IOException e) {
-      throw StorageException.of(name, "cannot prepare the incoming snapshot in " + IncomingRange.parent(state), e);
+      throw StorageException.of(
+          name, "cannot prepare the incoming snapshot in " + IncomingRange.parent(state), e);
     }
     this.options = rocks.tuning().forIncomingFiles();
   }
@@ -114,7 +117,10 @@ final class FileReplacement implements StateStore.Replacement {
     }
   }
 
-  /** Does what the note in the range's directory says, and removes the directory. May be repeated at any point. */
+  /**
+   * Does what the note in the range's directory says, and removes the directory. May be repeated at
+   * any point.
+   */
   static void installDecided(RocksTable rocks, String name, IncomingRange range) {
     try {
       rocks.replaceRange(range.from(), range.to(), range.offer());
@@ -126,7 +132,8 @@ final class FileReplacement implements StateStore.Replacement {
 
   private void requireOpen() {
     if (closed) {
-      throw new StorageException(StorageException.Kind.CLOSED, "a replacement in " + name + " is closed");
+      throw new StorageException(
+          StorageException.Kind.CLOSED, "a replacement in " + name + " is closed");
     }
   }
 

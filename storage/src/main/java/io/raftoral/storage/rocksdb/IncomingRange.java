@@ -2,8 +2,8 @@ package io.raftoral.storage.rocksdb;
 
 import io.raftoral.proto.Directories;
 import io.raftoral.storage.ChecksummedText;
-import io.raftoral.storage.StorageException.Kind;
 import io.raftoral.storage.StorageException;
+import io.raftoral.storage.StorageException.Kind;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
@@ -16,8 +16,8 @@ import java.util.Locale;
 import java.util.stream.Stream;
 
 /**
- * The directory in which new content for a range of the state is gathered, as table files, and the note that decides
- * whether it counts.
+ * The directory in which new content for a range of the state is gathered, as table files, and the
+ * note that decides whether it counts.
  *
  * <pre>
  * DIR/state.incoming/0000000000000001/       named after the first key of the range, in hexadecimal
@@ -25,9 +25,10 @@ import java.util.stream.Stream;
  *   install                                  present from the moment on at which the new content counts
  * </pre>
  *
- * <p>The note lists the files. It is written in one step after all of them are durable. If it is there when the store is
- * opened, the installation was cut short and is done again from its beginning, which changes nothing if it had been done;
- * if it is not there, the directory is rubbish. So a crash leaves the old content or the new.
+ * <p>The note lists the files. It is written in one step after all of them are durable. If it is
+ * there when the store is opened, the installation was cut short and is done again from its
+ * beginning, which changes nothing if it had been done; if it is not there, the directory is
+ * rubbish. So a crash leaves the old content or the new.
  */
 final class IncomingRange {
   private static final String MAGIC = "raftoral-install 1";
@@ -84,7 +85,8 @@ final class IncomingRange {
     }
     if (!lines.getFirst().equals(MAGIC)) {
       throw new StorageException(
-          Kind.NEWER_FORMAT, note + " has an unsupported format; run the newer release that wrote it");
+          Kind.NEWER_FORMAT,
+          note + " has an unsupported format; run the newer release that wrote it");
     }
     byte[] from = HexFormat.of().parseHex(lines.get(1).substring("from ".length()));
     byte[] to = HexFormat.of().parseHex(lines.get(2).substring("to ".length()));
@@ -92,7 +94,9 @@ final class IncomingRange {
       List<String> words = List.of(line.split(" ", 3));
       Path file = directory.resolve(words.get(2));
       if (!Files.isRegularFile(file) || Files.size(file) != Long.parseLong(words.get(1))) {
-        throw damaged(file, "it is missing or truncated, although it was complete when its installation began");
+        throw damaged(
+            file,
+            "it is missing or truncated, although it was complete when its installation began");
       }
     }
     return new IncomingRange(directory, from, to);
@@ -101,7 +105,9 @@ final class IncomingRange {
   private static StorageException damaged(Path file, String what) {
     return new StorageException(
         Kind.DAMAGED,
-        file + " is damaged: " + what
+        file
+            + " is damaged: "
+            + what
             + "; check the disk, and let the node rejoin its cluster with an empty data directory");
   }
 
@@ -147,9 +153,10 @@ final class IncomingRange {
   record Offer(List<String> files, boolean mayTake) {}
 
   /**
-   * Second names for the files, which RocksDB may take away while the first ones stay for as long as the installation may
-   * have to be done again. Where the file system gives none, RocksDB gets the first ones and makes copies: there may be no
-   * hard links at all, which systems say in half a dozen ways, or no more for these files.
+   * Second names for the files, which RocksDB may take away while the first ones stay for as long
+   * as the installation may have to be done again. Where the file system gives none, RocksDB gets
+   * the first ones and makes copies: there may be no hard links at all, which systems say in half a
+   * dozen ways, or no more for these files.
    */
   Offer offer() throws IOException {
     Path links = directory.resolve("links");

@@ -12,13 +12,15 @@ import org.rocksdb.AbstractEventListener;
 import org.rocksdb.MemTableInfo;
 
 /**
- * Notices that the newest write-ahead log of a RocksDB is gone. RocksDB notes in its manifest which logs are complete, and
- * misses those; of the newest it knows nothing, and takes its absence for a log that was just about to be made.
+ * Notices that the newest write-ahead log of a RocksDB is gone. RocksDB notes in its manifest which
+ * logs are complete, and misses those; of the newest it knows nothing, and takes its absence for a
+ * log that was just about to be made.
  *
- * <p>So its number is kept in a file beside the database, {@code DIR/log.newest}. RocksDB never removes the newest log, and
- * numbers only grow: if no log has that number or a greater one, one is missing. The file is written when RocksDB has begun
- * another log, which it does with each new in-memory table, before anything is acknowledged that is in it: once for every
- * few megabytes, not for every sync.
+ * <p>So its number is kept in a file beside the database, {@code DIR/log.newest}. RocksDB never
+ * removes the newest log, and numbers only grow: if no log has that number or a greater one, one is
+ * missing. The file is written when RocksDB has begun another log, which it does with each new
+ * in-memory table, before anything is acknowledged that is in it: once for every few megabytes, not
+ * for every sync.
  */
 final class NewestWal extends AbstractEventListener {
   static {
@@ -46,7 +48,9 @@ final class NewestWal extends AbstractEventListener {
     switched = true;
   }
 
-  /** Notes the newest log if it is another one than before. After a sync, before it is acknowledged. */
+  /**
+   * Notes the newest log if it is another one than before. After a sync, before it is acknowledged.
+   */
   void synced() {
     if (!switched) {
       return;
@@ -59,7 +63,8 @@ final class NewestWal extends AbstractEventListener {
         noted = newest;
       }
     } catch (IOException e) {
-      throw StorageException.of(store, "cannot record its newest write-ahead log in " + note(directory), e);
+      throw StorageException.of(
+          store, "cannot record its newest write-ahead log in " + note(directory), e);
     }
   }
 
@@ -76,8 +81,11 @@ final class NewestWal extends AbstractEventListener {
         throw StorageException.damaged(store, note + " is corrupt");
       }
       if (newest(directory) < Long.parseLong(number)) {
-        Path missing = directory.resolve(String.format(Locale.ROOT, "%06d", Long.parseLong(number)) + SUFFIX);
-        throw StorageException.damaged(store, missing + " is missing, including this node's latest votes and acknowledged entries");
+        Path missing =
+            directory.resolve(String.format(Locale.ROOT, "%06d", Long.parseLong(number)) + SUFFIX);
+        throw StorageException.damaged(
+            store,
+            missing + " is missing, including this node's latest votes and acknowledged entries");
       }
     } catch (IOException e) {
       throw StorageException.of(store, "cannot look for its write-ahead logs", e);

@@ -14,9 +14,9 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * What has to be known about a database's files before RocksDB may look at them: whether there ought to be any. Left
- * alone, RocksDB takes a directory that has lost its {@code CURRENT} file for a new one and opens an empty database: a node
- * would forget its votes without a word.
+ * What has to be known about a database's files before RocksDB may look at them: whether there
+ * ought to be any. Left alone, RocksDB takes a directory that has lost its {@code CURRENT} file for
+ * a new one and opens an empty database: a node would forget its votes without a word.
  *
  * <p>So a store leaves a marker beside its directory once it exists, as in {@code DIR/log.created}.
  */
@@ -41,7 +41,10 @@ final class RocksFiles {
     this.store = store;
   }
 
-  /** Whether the store was there once. If so, checks that the files without which it cannot be whole are there. */
+  /**
+   * Whether the store was there once. If so, checks that the files without which it cannot be whole
+   * are there.
+   */
   boolean created() {
     try {
       if (!Files.exists(marker)) {
@@ -55,12 +58,18 @@ final class RocksFiles {
     return true;
   }
 
-  /** Checks that the files without which the store cannot be whole are there, and that RocksDB can be left alone with them. */
+  /**
+   * Checks that the files without which the store cannot be whole are there, and that RocksDB can
+   * be left alone with them.
+   */
   void requireComplete() {
     boolean unreadable;
     try {
       if (!names().contains("CURRENT")) {
-        throw damaged("file " + directory.resolve("CURRENT") + " is missing, although the store was there before");
+        throw damaged(
+            "file "
+                + directory.resolve("CURRENT")
+                + " is missing, although the store was there before");
       }
       unreadable = manifestHoldsRecycledRecord();
     } catch (IOException e) {
@@ -72,8 +81,8 @@ final class RocksFiles {
   }
 
   /**
-   * Whether RocksDB would never come back from the file in which it lists its tables: it reads a record for ever that a flipped
-   * bit has made one of a recycled log.
+   * Whether RocksDB would never come back from the file in which it lists its tables: it reads a
+   * record for ever that a flipped bit has made one of a recycled log.
    *
    * <pre>
    * manifest := block of 32 KiB*
@@ -103,8 +112,8 @@ final class RocksFiles {
   }
 
   /**
-   * Checks that {@code files}, of which the open database says that it consists of them, are there. RocksDB itself misses
-   * tables when it opens, but values that lie apart only when they are read.
+   * Checks that {@code files}, of which the open database says that it consists of them, are there.
+   * RocksDB itself misses tables when it opens, but values that lie apart only when they are read.
    */
   void requirePresent(List<String> files) {
     for (String file : files) {
@@ -121,13 +130,16 @@ final class RocksFiles {
       if (Files.exists(marker)) {
         return;
       }
-      try (FileChannel channel = FileChannel.open(marker, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
+      try (FileChannel channel =
+          FileChannel.open(marker, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
         channel.force(true);
       }
       Directories.sync(marker.resolveSibling("."));
     } catch (IOException e) {
       throw new StorageException(
-          Kind.IO, store + " was created, but " + marker + " cannot be written: " + e + "; check the disk", e);
+          Kind.IO,
+          store + " was created, but " + marker + " cannot be written: " + e + "; check the disk",
+          e);
     }
   }
 
@@ -141,12 +153,16 @@ final class RocksFiles {
   }
 
   private StorageException unreadable(IOException e) {
-    return new StorageException(Kind.IO, store + " cannot be opened: " + e + "; check the path and the disk", e);
+    return new StorageException(
+        Kind.IO, store + " cannot be opened: " + e + "; check the path and the disk", e);
   }
 
   private StorageException damaged(String what) {
     return new StorageException(
         Kind.DAMAGED,
-        store + " is damaged: " + what + ". Restore the files, or let the node rejoin its cluster with an empty data directory");
+        store
+            + " is damaged: "
+            + what
+            + ". Restore the files, or let the node rejoin its cluster with an empty data directory");
   }
 }

@@ -9,16 +9,20 @@ import java.nio.file.Path;
 import java.util.function.UnaryOperator;
 
 /**
- * The applied state of a node in one RocksDB without a write-ahead log: the Raft log is one. Batches are in memory until
- * a table of them is full or {@link #flush()} writes it out.
+ * The applied state of a node in one RocksDB without a write-ahead log: the Raft log is one.
+ * Batches are in memory until a table of them is full or {@link #flush()} writes it out.
  *
- * <p>Values lie in files of their own. A file goes by itself when nothing refers to it any more; what a long run has written
- * among others that are gone would hold it back for ever. RocksDB can move such values to new files when it merges tables, but
- * then it moves a part of all that is there, needed or not, each time: 8 to 9 % of what a workflow's step takes of the
- * processor. So it is told to only while there is much garbage.
+ * <p>Values lie in files of their own. A file goes by itself when nothing refers to it any more;
+ * what a long run has written among others that are gone would hold it back for ever. RocksDB can
+ * move such values to new files when it merges tables, but then it moves a part of all that is
+ * there, needed or not, each time: 8 to 9 % of what a workflow's step takes of the processor. So it
+ * is told to only while there is much garbage.
  */
 public final class RocksStateStore extends TableStateStore {
-  /** Size of one in-memory table, of which there are six at most: for a small service, at most 160 MiB with all caches. */
+  /**
+   * Size of one in-memory table, of which there are six at most: for a small service, at most 160
+   * MiB with all caches.
+   */
   static final long WRITE_BUFFER_BYTES = 16L << 20;
 
   /** Values are moved from when this part of their files is garbage. */
@@ -42,7 +46,8 @@ public final class RocksStateStore extends TableStateStore {
   /**
    * Opens the store in {@code directory}, created if it was never there.
    *
-   * @throws io.raftoral.storage.StorageException if it is in use, damaged, of a newer format, or the disk fails
+   * @throws io.raftoral.storage.StorageException if it is in use, damaged, of a newer format, or
+   *     the disk fails
    */
   public static RocksStateStore open(Path directory) {
     return open(directory, WRITE_BUFFER_BYTES);
@@ -84,7 +89,8 @@ public final class RocksStateStore extends TableStateStore {
       ready = true;
       return new RocksStateStore(rocks, disk.apply(rocks), directory, name);
     } catch (IOException e) {
-      throw StorageException.of(name, "cannot check for an incoming snapshot in " + IncomingRange.parent(directory), e);
+      throw StorageException.of(
+          name, "cannot check for an incoming snapshot in " + IncomingRange.parent(directory), e);
     } finally {
       if (!ready) {
         rocks.close();
@@ -98,7 +104,10 @@ public final class RocksStateStore extends TableStateStore {
     collectGarbage();
   }
 
-  /** Looks how much garbage there is. That writes to the disk at times, so a disk that fails shows here, too. */
+  /**
+   * Looks how much garbage there is. That writes to the disk at times, so a disk that fails shows
+   * here, too.
+   */
   private synchronized void collectGarbage() {
     long garbage = rocks.property(Family.STATE, "rocksdb.live-blob-file-garbage-size");
     long all = rocks.property(Family.STATE, "rocksdb.live-blob-file-size");

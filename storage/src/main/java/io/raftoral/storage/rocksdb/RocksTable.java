@@ -34,11 +34,12 @@ import org.rocksdb.WriteBatch;
 import org.rocksdb.WriteOptions;
 
 /**
- * A RocksDB. Batches are in memory until {@link #sync()} writes them to table files, save those of {@link #appendAhead},
- * which go to its write-ahead log as well.
+ * A RocksDB. Batches are in memory until {@link #sync()} writes them to table files, save those of
+ * {@link #appendAhead}, which go to its write-ahead log as well.
  *
- * <p>Calling into RocksDB after it was closed brings down the JVM, so every call is made under a shared lock which closing
- * takes alone. Closing waits for calls that are under way; walks look up now and then and end early.
+ * <p>Calling into RocksDB after it was closed brings down the JVM, so every call is made under a
+ * shared lock which closing takes alone. Closing waits for calls that are under way; walks look up
+ * now and then and end early.
  */
 final class RocksTable implements Table {
   private final String store;
@@ -54,7 +55,8 @@ final class RocksTable implements Table {
   private final ReentrantReadWriteLock lock = new ReentrantReadWriteLock();
   private volatile boolean closed;
 
-  private RocksTable(String store, RocksTuning tuning, RocksDB db, List<ColumnFamilyHandle> handles) {
+  private RocksTable(
+      String store, RocksTuning tuning, RocksDB db, List<ColumnFamilyHandle> handles) {
     this.store = store;
     this.tuning = tuning;
     this.db = db;
@@ -64,7 +66,8 @@ final class RocksTable implements Table {
   }
 
   /**
-   * Opens a database and takes over {@code tuning}, which is closed with it or if it cannot be opened.
+   * Opens a database and takes over {@code tuning}, which is closed with it or if it cannot be
+   * opened.
    *
    * @param store names it in messages
    * @param mode what may be done with it
@@ -155,13 +158,21 @@ final class RocksTable implements Table {
   }
 
   private void walk(
-      Family family, byte[] from, byte[] to, Visitor visitor, boolean backwards, @Nullable Snapshot held) {
+      Family family,
+      byte[] from,
+      byte[] to,
+      Visitor visitor,
+      boolean backwards,
+      @Nullable Snapshot held) {
     enter();
-    // An iterator sees the database as it was when it was made; the bounds keep it from reading blocks beyond them.
+    // An iterator sees the database as it was when it was made; the bounds keep it from reading
+    // blocks beyond them.
     try (Slice lower = new Slice(from);
         Slice upper = new Slice(to);
-        ReadOptions options = new ReadOptions().setIterateLowerBound(lower).setIterateUpperBound(upper);
-        RocksIterator iterator = db.newIterator(handle(family), held == null ? options : options.setSnapshot(held))) {
+        ReadOptions options =
+            new ReadOptions().setIterateLowerBound(lower).setIterateUpperBound(upper);
+        RocksIterator iterator =
+            db.newIterator(handle(family), held == null ? options : options.setSnapshot(held))) {
       if (backwards) {
         iterator.seekToLast();
       } else {
@@ -214,7 +225,8 @@ final class RocksTable implements Table {
       enter();
       try {
         if (!views.contains(this)) {
-          throw new StorageException(StorageException.Kind.CLOSED, "a view of " + store + " is closed");
+          throw new StorageException(
+              StorageException.Kind.CLOSED, "a view of " + store + " is closed");
         }
         walk(family, from, to, visitor, false, held);
       } finally {
@@ -240,8 +252,9 @@ final class RocksTable implements Table {
   }
 
   /**
-   * Replaces everything in {@code [from, to)} of the state by the content of table files, which RocksDB takes away. Done in
-   * steps, which readers do not see, but a crash does: the caller repeats it then.
+   * Replaces everything in {@code [from, to)} of the state by the content of table files, which
+   * RocksDB takes away. Done in steps, which readers do not see, but a crash does: the caller
+   * repeats it then.
    */
   void replaceRange(byte[] from, byte[] to, IncomingRange.Offer offer) {
     if (lock.getReadHoldCount() > 0) {
@@ -252,7 +265,8 @@ final class RocksTable implements Table {
         new IngestExternalFileOptions().setMoveFiles(offer.mayTake()).setWriteGlobalSeqno(false)) {
       requireOpen();
       ColumnFamilyHandle state = handle(Family.STATE);
-      // Most files go as a whole, unless a view still needs them. What is left in others is covered by the deletion, and
+      // Most files go as a whole, unless a view still needs them. What is left in others is covered
+      // by the deletion, and
       // compacted away so that the new files, which lie above it, can go to the last level.
       if (views.isEmpty()) {
         db.deleteFilesInRanges(state, List.of(from, to), false);
@@ -279,7 +293,9 @@ final class RocksTable implements Table {
     write(batch, unlogged);
   }
 
-  /** Writes a batch that is durable after {@link #flushAhead}, long before it is in a table file. */
+  /**
+   * Writes a batch that is durable after {@link #flushAhead}, long before it is in a table file.
+   */
   void appendAhead(RawBatch batch) {
     write(batch, logged);
   }
@@ -313,7 +329,9 @@ final class RocksTable implements Table {
     return property(family, "rocksdb.total-sst-files-size");
   }
 
-  /** A number that RocksDB reports about one family, as in {@code rocksdb.estimate-live-data-size}. */
+  /**
+   * A number that RocksDB reports about one family, as in {@code rocksdb.estimate-live-data-size}.
+   */
   long property(Family family, String name) {
     enter();
     try {
@@ -325,7 +343,10 @@ final class RocksTable implements Table {
     }
   }
 
-  /** Hands {@code visitor} the names of the files that it consists of, none of which is removed meanwhile. */
+  /**
+   * Hands {@code visitor} the names of the files that it consists of, none of which is removed
+   * meanwhile.
+   */
   void visitFiles(Consumer<List<String>> visitor) {
     run(
         "cannot list its files",
@@ -333,14 +354,18 @@ final class RocksTable implements Table {
           db.disableFileDeletions();
           try {
             // They begin with a slash.
-            visitor.accept(db.getLiveFiles(false).files.stream().map(file -> file.substring(1)).toList());
+            visitor.accept(
+                db.getLiveFiles(false).files.stream().map(file -> file.substring(1)).toList());
           } finally {
             db.enableFileDeletions();
           }
         });
   }
 
-  /** Whether values that lie apart are moved out of the oldest files, whenever tables that refer to them are merged. */
+  /**
+   * Whether values that lie apart are moved out of the oldest files, whenever tables that refer to
+   * them are merged.
+   */
   void collectGarbage(Family family, boolean wanted) {
     MutableColumnFamilyOptions changed =
         MutableColumnFamilyOptions.builder().setEnableBlobGarbageCollection(wanted).build();
@@ -358,7 +383,8 @@ final class RocksTable implements Table {
   }
 
   private void writeTables(Collection<ColumnFamilyHandle> families) throws RocksDBException {
-    // Otherwise it waits, for ever if compaction cannot go on, until writing would not be slowed down by another file.
+    // Otherwise it waits, for ever if compaction cannot go on, until writing would not be slowed
+    // down by another file.
     try (FlushOptions options = new FlushOptions().setWaitForFlush(true).setAllowWriteStall(true)) {
       db.flush(options, List.copyOf(families));
     }

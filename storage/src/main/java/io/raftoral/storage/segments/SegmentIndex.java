@@ -16,7 +16,10 @@ import java.util.TreeMap;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
-/** Finds and reads every record, wherever it is: in the write-ahead log, in the tables, or in memory on its way there. */
+/**
+ * Finds and reads every record, wherever it is: in the write-ahead log, in the tables, or in memory
+ * on its way there.
+ */
 final class SegmentIndex implements StoredLogs {
   private static final int AHEAD_BYTES = 64 << 10;
   private static final int KEY_BYTES = 2 * Long.BYTES;
@@ -26,8 +29,8 @@ final class SegmentIndex implements StoredLogs {
   private final TableBackend tables;
 
   /**
-   * Held while entries are looked up and read, so that their files are not written over meanwhile. Fair: the mover of
-   * entries takes it again and again, and writers must get it in between.
+   * Held while entries are looked up and read, so that their files are not written over meanwhile.
+   * Fair: the mover of entries takes it again and again, and writers must get it in between.
    */
   final ReentrantLock lock = new ReentrantLock(true);
 
@@ -94,7 +97,8 @@ final class SegmentIndex implements StoredLogs {
         switch (change) {
           case Change.Written entry -> group(entry.group()).put(entry.index(), entry.place());
           case Change.Cut cut -> group(cut.group()).cut(cut.from(), cut.to());
-          case Change.Other record -> group(record.group()).records.put(record.kind(), record.value());
+          case Change.Other record ->
+              group(record.group()).records.put(record.kind(), record.value());
         }
       }
       durable.clear();
@@ -161,10 +165,16 @@ final class SegmentIndex implements StoredLogs {
     }
   }
 
-  /** Reads an entry from the write-ahead log. Its own checksum tells whether it is what was written. With the lock. */
+  /**
+   * Reads an entry from the write-ahead log. Its own checksum tells whether it is what was written.
+   * With the lock.
+   */
   byte[] read(Group group, long index) throws IOException {
     seek(group.place(index), KEY_BYTES + MAX_VARINT_BYTES);
-    boolean found = ahead.remaining() > KEY_BYTES && ahead.getLong() == group.number && ahead.getLong() == index;
+    boolean found =
+        ahead.remaining() > KEY_BYTES
+            && ahead.getLong() == group.number
+            && ahead.getLong() == index;
     int length = found ? varint() : -1;
     if (length < 0) {
       throw damaged(group, index);
@@ -183,7 +193,10 @@ final class SegmentIndex implements StoredLogs {
     return value;
   }
 
-  /** Goes to a place, and sees to it that so many bytes from there on are at hand, if the file has them. */
+  /**
+   * Goes to a place, and sees to it that so many bytes from there on are at hand, if the file has
+   * them.
+   */
   private void seek(long place, int bytes) throws IOException {
     long offset = place - aheadPlace;
     if (offset < 0 || offset + bytes > ahead.limit()) {
@@ -212,7 +225,11 @@ final class SegmentIndex implements StoredLogs {
   private StorageException damaged(Group group, long index) {
     return new StorageException(
         StorageException.Kind.DAMAGED,
-        store + " is damaged: entry " + index + " of group " + group.number
+        store
+            + " is damaged: entry "
+            + index
+            + " of group "
+            + group.number
             + " is not where its write-ahead log had it. Let the node rejoin its cluster with an empty data directory");
   }
 
@@ -228,8 +245,9 @@ final class SegmentIndex implements StoredLogs {
   }
 
   /**
-   * Where the records of one group are. The newest entries are in the write-ahead log, 8 to 32 bytes of memory for each; those
-   * before them are in the tables. What the tables hold from the first entry of the write-ahead log on is void.
+   * Where the records of one group are. The newest entries are in the write-ahead log, 8 to 32
+   * bytes of memory for each; those before them are in the tables. What the tables hold from the
+   * first entry of the write-ahead log on is void.
    *
    * <p>What changes in the tables is noted here until entries are moved there. With the lock.
    */
@@ -244,7 +262,10 @@ final class SegmentIndex implements StoredLogs {
     /** The places of the entries {@code [first, end)}; other slots are {@link #NOWHERE}. */
     private long[] ring = new long[MIN_SLOTS];
 
-    /** The first entry that is read from the write-ahead log, and the one after the last; beyond all others if there is none. */
+    /**
+     * The first entry that is read from the write-ahead log, and the one after the last; beyond all
+     * others if there is none.
+     */
     long first = Long.MAX_VALUE;
 
     long end = Long.MAX_VALUE;
@@ -254,7 +275,10 @@ final class SegmentIndex implements StoredLogs {
 
     private long storedTo;
 
-    /** Entries that are gone, and that the tables still hold: what was compacted, and what was overwritten. */
+    /**
+     * Entries that are gone, and that the tables still hold: what was compacted, and what was
+     * overwritten.
+     */
     private final List<Cut> cuts = new ArrayList<>();
 
     /** Records that are no entries, and that the tables do not have. */
@@ -280,7 +304,13 @@ final class SegmentIndex implements StoredLogs {
       long newEnd = first == end ? index + 1 : Math.max(end, index + 1);
       if (newEnd - newFirst > 1 << 30) {
         throw new IllegalStateException(
-            "entries " + newFirst + " to " + (newEnd - 1) + " of group " + number + " do not follow each other");
+            "entries "
+                + newFirst
+                + " to "
+                + (newEnd - 1)
+                + " of group "
+                + number
+                + " do not follow each other");
       }
       if (newEnd - newFirst > ring.length) {
         resize(Integer.highestOneBit((int) (newEnd - newFirst) - 1) << 1);

@@ -11,12 +11,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * A state store over a table. What extends it says where the table is.
  *
- * <p>A record is the applier's value, then a CRC-32C, 4 bytes big-endian, of key and value. It covers the way through this
- * program's memory and RocksDB's, and a record that turns up under another key. The version of the store is such a record of
- * the family {@code meta}, under the key {@code "format"}.
+ * <p>A record is the applier's value, then a CRC-32C, 4 bytes big-endian, of key and value. It
+ * covers the way through this program's memory and RocksDB's, and a record that turns up under
+ * another key. The version of the store is such a record of the family {@code meta}, under the key
+ * {@code "format"}.
  *
- * <p>After a write or a flush has failed, every later one fails with the same cause: what is on disk is then unknown, and
- * a flush that succeeds afterwards would claim durability for it.
+ * <p>After a write or a flush has failed, every later one fails with the same cause: what is on
+ * disk is then unknown, and a flush that succeeds afterwards would claim durability for it.
  */
 public class TableStateStore implements StateStore {
   private static final byte VERSION = 1;
@@ -24,7 +25,8 @@ public class TableStateStore implements StateStore {
 
   private final Table table;
   private final String name;
-  // Batches of different groups come from different threads; the table wants them one at a time. Syncs are not held up
+  // Batches of different groups come from different threads; the table wants them one at a time.
+  // Syncs are not held up
   // by batches, nor batches by syncs.
   private final ReentrantLock writing = new ReentrantLock();
   private volatile @Nullable RuntimeException failure;
@@ -54,15 +56,20 @@ public class TableStateStore implements StateStore {
     if (stored == null) {
       throw new StorageException(
           StorageException.Kind.DAMAGED,
-          store + " is damaged: the record of its format version is missing; let the node rejoin its cluster with an"
+          store
+              + " is damaged: the record of its format version is missing; let the node rejoin its cluster with an"
               + " empty data directory");
     }
     byte[] version = open(store, FORMAT, stored);
     if (version.length != 1 || version[0] != VERSION) {
       throw new StorageException(
           StorageException.Kind.NEWER_FORMAT,
-          store + " has format version " + (version.length == 0 ? 0 : version[0]) + ", but this release supports version "
-              + VERSION + "; run the newer release that wrote it");
+          store
+              + " has format version "
+              + (version.length == 0 ? 0 : version[0])
+              + ", but this release supports version "
+              + VERSION
+              + "; run the newer release that wrote it");
     }
   }
 
@@ -70,7 +77,9 @@ public class TableStateStore implements StateStore {
     if (!RawBatch.isSealed(key, stored)) {
       throw new StorageException(
           StorageException.Kind.DAMAGED,
-          store + " is damaged: the record " + HexFormat.of().formatHex(key)
+          store
+              + " is damaged: the record "
+              + HexFormat.of().formatHex(key)
               + " does not match its checksum; keep the directory for examination, check disk and memory, and let the node rejoin its cluster with an empty data directory");
     }
     return Arrays.copyOf(stored, stored.length - RawBatch.CHECKSUM_BYTES);
@@ -85,7 +94,8 @@ public class TableStateStore implements StateStore {
   @Override
   public void write(Batch batch) {
     if (!(batch instanceof TableBatch ours)) {
-      throw new IllegalArgumentException("the batch was made by another kind of store: " + batch.getClass().getName());
+      throw new IllegalArgumentException(
+          "the batch was made by another kind of store: " + batch.getClass().getName());
     }
     if (ours.raw.count() == 0) {
       return;
@@ -116,7 +126,8 @@ public class TableStateStore implements StateStore {
 
   @Override
   public void leap(byte[] from, byte[] to, Leaper visitor) {
-    table.leap(Family.STATE, from, to, (key, stored) -> visitor.visit(key, open(name, key, stored)));
+    table.leap(
+        Family.STATE, from, to, (key, stored) -> visitor.visit(key, open(name, key, stored)));
   }
 
   private Visitor opening(Visitor visitor) {
@@ -145,7 +156,9 @@ public class TableStateStore implements StateStore {
     return new BatchReplacement(this, from, to);
   }
 
-  /** Runs a change of the whole store which is not a batch; if it fails, so does every later write. */
+  /**
+   * Runs a change of the whole store which is not a batch; if it fails, so does every later write.
+   */
   public void exclusively(Runnable change) {
     writing.lock();
     try {
@@ -161,8 +174,8 @@ public class TableStateStore implements StateStore {
   }
 
   /**
-   * Waits for calls that are under way (walks are ended with an exception), makes everything durable and closes. Throws
-   * what {@link #flush()} throws, after closing.
+   * Waits for calls that are under way (walks are ended with an exception), makes everything
+   * durable and closes. Throws what {@link #flush()} throws, after closing.
    */
   @Override
   public void close() {
@@ -177,8 +190,8 @@ public class TableStateStore implements StateStore {
   }
 
   /**
-   * As if the process had been killed: nothing is flushed, later calls throw {@code StorageException.Kind.CLOSED}. What the
-   * table is kept in may be opened again at once.
+   * As if the process had been killed: nothing is flushed, later calls throw {@code
+   * StorageException.Kind.CLOSED}. What the table is kept in may be opened again at once.
    */
   public void abandon() {
     closed = true;
@@ -188,9 +201,12 @@ public class TableStateStore implements StateStore {
   private void guarded(Runnable work) {
     RuntimeException before = failure;
     if (before != null) {
-      StorageException.Kind kind = before instanceof StorageException e ? e.kind() : StorageException.Kind.IO;
+      StorageException.Kind kind =
+          before instanceof StorageException e ? e.kind() : StorageException.Kind.IO;
       throw new StorageException(
-          kind, name + " rejects writes because an earlier write failed: " + before.getMessage(), before);
+          kind,
+          name + " rejects writes because an earlier write failed: " + before.getMessage(),
+          before);
     }
     try {
       work.run();
@@ -208,7 +224,9 @@ public class TableStateStore implements StateStore {
     private final Batch batch;
     private byte @Nullable [] last;
 
-    /** New content for {@code [from, to)} of {@code store}, put in place by one batch of that store. */
+    /**
+     * New content for {@code [from, to)} of {@code store}, put in place by one batch of that store.
+     */
     public BatchReplacement(StateStore store, byte[] from, byte[] to) {
       this.store = store;
       this.from = from.clone();

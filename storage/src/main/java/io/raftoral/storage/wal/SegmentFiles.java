@@ -13,22 +13,27 @@ import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * The directory of the log: {@code segment-0}, {@code segment-1} …, and {@code segments}, which says how many there are.
- * Files are added when the log needs more of them, and never taken away. So if one is missing, that is noticed whatever
- * was in it, also the newest, which nothing else refers to.
+ * The directory of the log: {@code segment-0}, {@code segment-1} …, and {@code segments}, which
+ * says how many there are. Files are added when the log needs more of them, and never taken away.
+ * So if one is missing, that is noticed whatever was in it, also the newest, which nothing else
+ * refers to.
  *
- * <p>After a crash they give back every record that was acknowledged, in order, and possibly some of those that were not.
+ * <p>After a crash they give back every record that was acknowledged, in order, and possibly some
+ * of those that were not.
  *
- * <p><strong>Records in doubt.</strong> What can be read need not be on the disk. When Linux fails to write a page, it
- * reports that to the files that were open then, and calls the page clean: a process that opens the file afterwards reads
- * what was never written, and syncs without an error, until the next power cut (<a
- * href="https://www.usenix.org/conference/atc20/presentation/rebello">Rebello et al., "Can Applications Recover from fsync
- * Failures?"</a>). So of the newest segment only those records count as durable of which a later one says so. If there are
- * others, the segment is written once more before any of them is reported.
+ * <p><strong>Records in doubt.</strong> What can be read need not be on the disk. When Linux fails
+ * to write a page, it reports that to the files that were open then, and calls the page clean: a
+ * process that opens the file afterwards reads what was never written, and syncs without an error,
+ * until the next power cut (<a
+ * href="https://www.usenix.org/conference/atc20/presentation/rebello">Rebello et al., "Can
+ * Applications Recover from fsync Failures?"</a>). So of the newest segment only those records
+ * count as durable of which a later one says so. If there are others, the segment is written once
+ * more before any of them is reported.
  *
- * <p>It is written to another file, which takes the old one's place: so nothing rests on what a file system makes of a second
- * write to a block whose first one has failed. The file is synced through the descriptor that wrote it, and not only then
- * renamed. All this costs the writing of one segment at most, and nothing after a proper end, which leaves a seal.
+ * <p>It is written to another file, which takes the old one's place: so nothing rests on what a
+ * file system makes of a second write to a block whose first one has failed. The file is synced
+ * through the descriptor that wrote it, and not only then renamed. All this costs the writing of
+ * one segment at most, and nothing after a proper end, which leaves a seal.
  */
 final class SegmentFiles {
   private static final String NOTE = "segments";
@@ -96,13 +101,16 @@ final class SegmentFiles {
   }
 
   /**
-   * Makes what a segment holds durable, in another file that takes the place of this one, and leaves word of that.
+   * Makes what a segment holds durable, in another file that takes the place of this one, and
+   * leaves word of that.
    *
    * @param extent its records; the last segment ends with them
    */
-  private void writeAgain(Found found, Segment.Content content, Segment.Extent extent) throws IOException {
+  private void writeAgain(Found found, Segment.Content content, Segment.Extent extent)
+      throws IOException {
     ByteBuffer seal = ByteBuffer.allocate(Segment.PREFIX_BYTES);
-    Segment.put(seal, new CRC32C(), found.number(), extent.next(), extent.next() - 1, new byte[0], 0);
+    Segment.put(
+        seal, new CRC32C(), found.number(), extent.next(), extent.next() - 1, new byte[0], 0);
     replace(found.file(), content.prefix(extent.bytes()), seal.flip());
   }
 
@@ -111,7 +119,9 @@ final class SegmentFiles {
     if (!exists()) {
       throw missing(NOTE);
     }
-    String body = ChecksummedText.body(new String(directory.read(NOTE, MAX_NOTE_BYTES), StandardCharsets.UTF_8));
+    String body =
+        ChecksummedText.body(
+            new String(directory.read(NOTE, MAX_NOTE_BYTES), StandardCharsets.UTF_8));
     String count = body.substring(Math.min(body.length(), MAGIC.length())).strip();
     if (!body.startsWith(MAGIC) || !count.matches("\\d{1,6}")) {
       throw damaged(path(NOTE) + " is corrupt");
@@ -143,17 +153,22 @@ final class SegmentFiles {
    * Hands out the records after {@code after}.
    *
    * @param segments all that were found, in their order
-   * @param settling whether records in doubt are made durable before they are handed out; otherwise nothing is changed
+   * @param settling whether records in doubt are made durable before they are handed out; otherwise
+   *     nothing is changed
    * @return the newest record that was found or is not needed
    */
-  long replay(List<Found> segments, long after, WriteAheadLog.Visitor visitor, boolean settling) throws IOException {
+  long replay(List<Found> segments, long after, WriteAheadLog.Visitor visitor, boolean settling)
+      throws IOException {
     int start = segments.size() - 1;
     while (start > 0 && segments.get(start).first() > after + 1) {
       start--;
     }
     if (start >= 0 && segments.get(start).first() > after + 1) {
       throw damaged(
-          "its write-ahead log begins with record " + segments.get(start).first() + ", but record " + (after + 1)
+          "its write-ahead log begins with record "
+              + segments.get(start).first()
+              + ", but record "
+              + (after + 1)
               + " is needed");
     }
     long last = after;
@@ -166,7 +181,9 @@ final class SegmentFiles {
       } else {
         extent = complete(segment, content, last, segments.get(i + 1));
       }
-      for (int at = Segment.HEADER_BYTES; at < extent.bytes(); at += Segment.paddedBytes(content.length(at))) {
+      for (int at = Segment.HEADER_BYTES;
+          at < extent.bytes();
+          at += Segment.paddedBytes(content.length(at))) {
         long sequence = content.sequence(at);
         if (content.length(at) > 0 && sequence > after) {
           visitor.record(sequence, WriteAheadLog.place(content.number(), at), content.payload(at));
@@ -180,7 +197,12 @@ final class SegmentFiles {
   /** A segment with another after it: it was durable to its end when that was begun. */
   private Segment.Extent complete(Found segment, Segment.Content content, long last, Found next) {
     if (next.number() != segment.number() + 1) {
-      throw damaged("a segment between " + path(segment.file()) + " and " + path(next.file()) + " is missing");
+      throw damaged(
+          "a segment between "
+              + path(segment.file())
+              + " and "
+              + path(next.file())
+              + " is missing");
     }
     Segment.Extent extent = content.extent(next.first());
     if (Math.max(last + 1, extent.next()) < next.first()) {
@@ -190,13 +212,15 @@ final class SegmentFiles {
   }
 
   /** The newest segment ends wherever it was cut off. */
-  private Segment.Extent newest(Found segment, Segment.Content content, long last, boolean settling) throws IOException {
+  private Segment.Extent newest(Found segment, Segment.Content content, long last, boolean settling)
+      throws IOException {
     Segment.Extent extent = content.extent(Long.MAX_VALUE);
     if (content.knowsDurable(Math.max(last + 1, extent.next()), extent.bytes())) {
       throw unreadable(segment, extent);
     }
     // Without any record not even the head of the segment is known to be durable.
-    boolean inDoubt = extent.next() - 1 > extent.durable() || extent.bytes() == Segment.HEADER_BYTES;
+    boolean inDoubt =
+        extent.next() - 1 > extent.durable() || extent.bytes() == Segment.HEADER_BYTES;
     if (settling && inDoubt) {
       writeAgain(segment, content, extent);
     }
@@ -205,7 +229,10 @@ final class SegmentFiles {
 
   private StorageException unreadable(Found segment, Segment.Extent extent) {
     return damaged(
-        "the record at byte " + extent.bytes() + " of " + path(segment.file())
+        "the record at byte "
+            + extent.bytes()
+            + " of "
+            + path(segment.file())
             + " is corrupt, and had been acknowledged");
   }
 
@@ -224,7 +251,8 @@ final class SegmentFiles {
   }
 
   private StorageException missing(String file) {
-    return damaged(path(file) + " is missing, including this node's latest votes and acknowledged entries");
+    return damaged(
+        path(file) + " is missing, including this node's latest votes and acknowledged entries");
   }
 
   private StorageException damaged(String what) {

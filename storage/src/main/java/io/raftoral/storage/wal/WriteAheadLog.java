@@ -10,21 +10,26 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records that are durable once {@link #sync()} returns, kept until the caller has them elsewhere and releases them.
+ * Records that are durable once {@link #sync()} returns, kept until the caller has them elsewhere
+ * and releases them.
  *
- * <p><strong>Why not RocksDB's.</strong> A file that grows has a new size after each sync. On a journaling file system the
- * sync must then commit the journal, and with it waits for whatever else was written meanwhile, such as tables of many
- * megabytes. These files are written over in place: a sync writes their pages and nothing else. (Aeron and etcd prepare
- * the files of their logs for the same reason.) And a record can tell whether it was lost or damaged, see {@link Segment}.
+ * <p><strong>Why not RocksDB's.</strong> A file that grows has a new size after each sync. On a
+ * journaling file system the sync must then commit the journal, and with it waits for whatever else
+ * was written meanwhile, such as tables of many megabytes. These files are written over in place: a
+ * sync writes their pages and nothing else. (Aeron and etcd prepare the files of their logs for the
+ * same reason.) And a record can tell whether it was lost or damaged, see {@link Segment}.
  *
- * <p>{@link #append}, {@link #sync} and {@link #seal} belong to one thread; {@link #release} and {@link #fail} may be
- * called from any.
+ * <p>{@link #append}, {@link #sync} and {@link #seal} belong to one thread; {@link #release} and
+ * {@link #fail} may be called from any.
  */
 public final class WriteAheadLog implements AutoCloseable {
   /** A record buffer that grew beyond this is not kept. */
   private static final int MAX_KEPT_BYTES = 4 << 20;
 
-  /** How far a file grows at a time: few enough bytes for one sync, enough for many syncs until the next step. */
+  /**
+   * How far a file grows at a time: few enough bytes for one sync, enough for many syncs until the
+   * next step.
+   */
   private static final int MAX_STEP_BYTES = 1 << 20;
 
   private static final int MIN_SEGMENT_BYTES = 2 * Segment.HEADER_BYTES;
@@ -38,7 +43,8 @@ public final class WriteAheadLog implements AutoCloseable {
   private final CRC32C crc = new CRC32C();
   private ByteBuffer buffer = ByteBuffer.allocateDirect(64 << 10);
 
-  // Guarded by this. The current segment and the count are changed only by the thread that appends, which reads them without.
+  // Guarded by this. The current segment and the count are changed only by the thread that appends,
+  // which reads them without.
   private final Deque<Segment> free = new ArrayDeque<>();
   private final Deque<Segment> ended = new ArrayDeque<>();
   private @Nullable RuntimeException failure;
@@ -49,7 +55,10 @@ public final class WriteAheadLog implements AutoCloseable {
   private long last;
   private long durable;
 
-  /** An operation was begun and has not succeeded: what it has left in the file or in the page cache is unknown. */
+  /**
+   * An operation was begun and has not succeeded: what it has left in the file or in the page cache
+   * is unknown.
+   */
   private boolean unfinished;
 
   /** The newest record that a seal speaks for. */
@@ -76,7 +85,10 @@ public final class WriteAheadLog implements AutoCloseable {
     public Limits {
       if (segmentBytes < MIN_SEGMENT_BYTES || maxSegments < 2) {
         throw new IllegalArgumentException(
-            "a write-ahead log needs 2 files of " + MIN_SEGMENT_BYTES + " bytes at least, not " + this);
+            "a write-ahead log needs 2 files of "
+                + MIN_SEGMENT_BYTES
+                + " bytes at least, not "
+                + this);
       }
     }
   }
@@ -92,10 +104,11 @@ public final class WriteAheadLog implements AutoCloseable {
    *
    * @param directory made, and emptied if something is in it
    * @param store names the log's owner in messages
-   * @param segmentEnded told when another file is begun, so that the records before can be stored elsewhere; inside {@link
-   *     #append}
+   * @param segmentEnded told when another file is begun, so that the records before can be stored
+   *     elsewhere; inside {@link #append}
    */
-  public static WriteAheadLog create(WalDirectory directory, String store, Limits limits, Runnable segmentEnded)
+  public static WriteAheadLog create(
+      WalDirectory directory, String store, Limits limits, Runnable segmentEnded)
       throws IOException {
     SegmentFiles files = new SegmentFiles(directory, store);
     files.create();
@@ -103,14 +116,20 @@ public final class WriteAheadLog implements AutoCloseable {
   }
 
   /**
-   * Opens a log that was there before, and hands out what is in it. The records stay until they are {@link #release
-   * released}.
+   * Opens a log that was there before, and hands out what is in it. The records stay until they are
+   * {@link #release released}.
    *
    * @param after the newest record that is stored elsewhere; {@code visitor} sees those after it
-   * @throws io.raftoral.storage.StorageException if a record that was acknowledged is missing or damaged
+   * @throws io.raftoral.storage.StorageException if a record that was acknowledged is missing or
+   *     damaged
    */
   public static WriteAheadLog open(
-      WalDirectory directory, String store, Limits limits, Runnable segmentEnded, long after, Visitor visitor)
+      WalDirectory directory,
+      String store,
+      Limits limits,
+      Runnable segmentEnded,
+      long after,
+      Visitor visitor)
       throws IOException {
     SegmentFiles files = new SegmentFiles(directory, store);
     List<SegmentFiles.Found> segments = files.find();
@@ -131,7 +150,8 @@ public final class WriteAheadLog implements AutoCloseable {
       Segment segment = new Segment(files.open(found), stepBytes());
       ended.add(segment);
       count++;
-      segment.found(found.number(), count < segments.size() ? segments.get(count).first() - 1 : lastRecord);
+      segment.found(
+          found.number(), count < segments.size() ? segments.get(count).first() - 1 : lastRecord);
       number = found.number();
     }
     last = lastRecord;
@@ -148,7 +168,8 @@ public final class WriteAheadLog implements AutoCloseable {
    *
    * @param after the newest record that is not wanted
    */
-  public static void read(WalDirectory directory, String store, long after, Visitor visitor) throws IOException {
+  public static void read(WalDirectory directory, String store, long after, Visitor visitor)
+      throws IOException {
     SegmentFiles files = new SegmentFiles(directory, store);
     files.replay(files.find(), after, visitor, false);
   }
@@ -173,7 +194,10 @@ public final class WriteAheadLog implements AutoCloseable {
     return place;
   }
 
-  /** Whether a payload of so many bytes fits into what the current file has on the disk. For the thread that appends. */
+  /**
+   * Whether a payload of so many bytes fits into what the current file has on the disk. For the
+   * thread that appends.
+   */
   public boolean hasRoom(long bytes) {
     Segment segment = current;
     return segment != null && segment.position() < limits.segmentBytes() && segment.hasRoom(bytes);
@@ -185,7 +209,8 @@ public final class WriteAheadLog implements AutoCloseable {
   }
 
   /**
-   * Reads from a place on, until {@code into} is full or the file ends; records after the first may follow. Any thread.
+   * Reads from a place on, until {@code into} is full or the file ends; records after the first may
+   * follow. Any thread.
    *
    * @param place in a record that was not released
    */
@@ -205,7 +230,9 @@ public final class WriteAheadLog implements AutoCloseable {
     throw new IllegalStateException("segment " + segment + " was released, or the log is closed");
   }
 
-  /** How many files can be begun before one has to be {@linkplain #release released}. Any thread. */
+  /**
+   * How many files can be begun before one has to be {@linkplain #release released}. Any thread.
+   */
   public synchronized int spareFiles() {
     return limits.maxSegments() - count + free.size();
   }
@@ -218,7 +245,10 @@ public final class WriteAheadLog implements AutoCloseable {
    */
   public record Oldest(long last, long endPlace) {}
 
-  /** The records in the oldest {@code files} that are full, or in all that are if there are fewer; null if none is. */
+  /**
+   * The records in the oldest {@code files} that are full, or in all that are if there are fewer;
+   * null if none is.
+   */
   public synchronized @Nullable Oldest oldest(int files) {
     Segment newest = null;
     int taken = 0;
@@ -241,7 +271,10 @@ public final class WriteAheadLog implements AutoCloseable {
     unfinished = false;
   }
 
-  /** After a failure nothing may succeed: the pages that it was about may be lost, and look as if they were written. */
+  /**
+   * After a failure nothing may succeed: the pages that it was about may be lost, and look as if
+   * they were written.
+   */
   private void begin() throws IOException {
     if (unfinished) {
       throw new IOException("an earlier write or sync failed, so this log must be reopened");
@@ -250,8 +283,8 @@ public final class WriteAheadLog implements AutoCloseable {
   }
 
   /**
-   * Nothing follows for a while: leaves word that the last record is durable, so that it is missed if it should be damaged.
-   * Costs no sync. Once for each last record; more often does nothing.
+   * Nothing follows for a while: leaves word that the last record is durable, so that it is missed
+   * if it should be damaged. Costs no sync. Once for each last record; more often does nothing.
    */
   public void seal() throws IOException {
     begin();
@@ -277,7 +310,8 @@ public final class WriteAheadLog implements AutoCloseable {
       failure =
           cause instanceof RuntimeException known
               ? known
-              : new IllegalStateException("the write-ahead log cannot be flushed to the backing store: " + cause, cause);
+              : new IllegalStateException(
+                  "the write-ahead log cannot be flushed to the backing store: " + cause, cause);
     }
     notifyAll();
   }
@@ -298,8 +332,11 @@ public final class WriteAheadLog implements AutoCloseable {
 
   private ByteBuffer encode(Segment segment, long sequence, byte[] payload, int length) {
     int bytes = Segment.paddedBytes(length);
-    if (buffer.capacity() < bytes || buffer.capacity() > MAX_KEPT_BYTES && bytes <= MAX_KEPT_BYTES) {
-      buffer = ByteBuffer.allocateDirect(Math.max(bytes, Math.min(2 * buffer.capacity(), MAX_KEPT_BYTES)));
+    if (buffer.capacity() < bytes
+        || buffer.capacity() > MAX_KEPT_BYTES && bytes <= MAX_KEPT_BYTES) {
+      buffer =
+          ByteBuffer.allocateDirect(
+              Math.max(bytes, Math.min(2 * buffer.capacity(), MAX_KEPT_BYTES)));
     }
     buffer.clear();
     Segment.put(buffer, crc, segment.number(), sequence, durable, payload, length);

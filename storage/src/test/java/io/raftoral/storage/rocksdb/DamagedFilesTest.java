@@ -36,8 +36,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Real RocksDB files with flipped bits, cut ends and missing files: each is noticed, or what was acknowledged is read as
- * it was. Nothing is silently wrong.
+ * Real RocksDB files with flipped bits, cut ends and missing files: each is noticed, or what was
+ * acknowledged is read as it was. Nothing is silently wrong.
  *
  * <p>{@code -Draftoral.storage.flips=N} sets how many bits are flipped per file.
  */
@@ -82,7 +82,8 @@ class DamagedFilesTest {
     DiskLogStore store = DiskLogStore.open(directory, type, LOG_OPTIONS.withTailCacheBytes(0));
     try {
       GroupLog log = store.open(GROUP);
-      return new Image(log.hardState(), log.entries(log.firstIndex(), log.lastIndex() + 1, Long.MAX_VALUE));
+      return new Image(
+          log.hardState(), log.entries(log.firstIndex(), log.lastIndex() + 1, Long.MAX_VALUE));
     } finally {
       store.abandon();
     }
@@ -90,7 +91,10 @@ class DamagedFilesTest {
 
   private static List<Path> files(Path directory) {
     try (Stream<Path> files = Files.list(directory)) {
-      return files.filter(file -> !file.getFileName().toString().startsWith("LOG")).sorted().toList();
+      return files
+          .filter(file -> !file.getFileName().toString().startsWith("LOG"))
+          .sorted()
+          .toList();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -130,7 +134,9 @@ class DamagedFilesTest {
 
   /** The file of a copy that belongs to {@code file} of the store in {@code whole}. */
   private static Path in(Path copy, Path whole, Path file) {
-    return file.startsWith(whole) ? copy.resolve(whole.relativize(file)) : wal(copy).resolve(wal(whole).relativize(file));
+    return file.startsWith(whole)
+        ? copy.resolve(whole.relativize(file))
+        : wal(copy).resolve(wal(whole).relativize(file));
   }
 
   private static void flip(Path file, Random random) throws IOException {
@@ -156,7 +162,9 @@ class DamagedFilesTest {
         flip(in(damaged, whole, file), random);
         String outcome;
         try {
-          assertThat(readLog(damaged, type)).as("after a flip in " + file.getFileName()).isEqualTo(expected);
+          assertThat(readLog(damaged, type))
+              .as("after a flip in " + file.getFileName())
+              .isEqualTo(expected);
           outcome = "harmless";
         } catch (StorageException e) {
           assertThat(e).hasMessageContaining(damaged.toString());
@@ -199,7 +207,8 @@ class DamagedFilesTest {
     store.write(List.of(append(GROUP, 4, log.lastIndex() + 1, log.lastIndex() + 20)), answer);
     answer.await();
     store.abandon();
-    // As if the power had failed before the sync ended: of what changed, only the first bytes came to the disk.
+    // As if the power had failed before the sync ended: of what changed, only the first bytes came
+    // to the disk.
     int cuts = 0;
     for (Path file : writtenFirst(torn, type)) {
       byte[] after = Files.readAllBytes(file);
@@ -207,7 +216,9 @@ class DamagedFilesTest {
       int first = Arrays.mismatch(old, after);
       for (int end = first; first >= 0 && end < first + 1_000; end += 173) {
         Path cut = copy(torn);
-        Files.write(in(cut, torn, file), type == LogLayout.SEGMENTS ? replaced(old, after, end) : Arrays.copyOf(after, end));
+        Files.write(
+            in(cut, torn, file),
+            type == LogLayout.SEGMENTS ? replaced(old, after, end) : Arrays.copyOf(after, end));
         assertThat(readLog(cut, type)).isEqualTo(expected);
         cuts++;
       }
@@ -216,10 +227,15 @@ class DamagedFilesTest {
   }
 
   private static List<Path> writtenFirst(Path store, LogLayout type) {
-    return withWal(store).stream().filter(file -> kindOf(file).equals(writeAheadFile(type))).toList();
+    return withWal(store).stream()
+        .filter(file -> kindOf(file).equals(writeAheadFile(type)))
+        .toList();
   }
 
-  /** A file that is written over in place: new up to {@code end}, and old from there on, save its head. */
+  /**
+   * A file that is written over in place: new up to {@code end}, and old from there on, save its
+   * head.
+   */
   private static byte[] replaced(byte[] old, byte[] after, int end) {
     byte[] left = after.clone();
     for (int at = Math.max(end, WAL_HEADER_BYTES); at < after.length; at++) {
@@ -249,7 +265,11 @@ class DamagedFilesTest {
     }
     System.out.println("missing files of the log of " + type + ": " + outcomes);
     assertThat(outcomes)
-        .containsKeys("CURRENT DAMAGED", "MANIFEST DAMAGED", "sst DAMAGED", writeAheadFile(type) + " DAMAGED");
+        .containsKeys(
+            "CURRENT DAMAGED",
+            "MANIFEST DAMAGED",
+            "sst DAMAGED",
+            writeAheadFile(type) + " DAMAGED");
   }
 
   @ParameterizedTest
@@ -260,7 +280,8 @@ class DamagedFilesTest {
       Files.delete(file);
     }
     assertThatThrownBy(() -> DiskLogStore.open(copy, type, LOG_OPTIONS))
-        .isInstanceOfSatisfying(StorageException.class, e -> assertThat(e.kind()).isEqualTo(Kind.DAMAGED))
+        .isInstanceOfSatisfying(
+            StorageException.class, e -> assertThat(e.kind()).isEqualTo(Kind.DAMAGED))
         .hasMessageContaining("CURRENT");
     Files.delete(copy);
     assertThatThrownBy(() -> DiskLogStore.open(copy, type, LOG_OPTIONS))
@@ -294,7 +315,9 @@ class DamagedFilesTest {
       Path damaged = copy(whole);
       Files.delete(damaged.resolve(file.getFileName()));
       try {
-        assertThat(checkPrefix(damaged, values)).as("without " + file.getFileName()).isEqualTo(values.size());
+        assertThat(checkPrefix(damaged, values))
+            .as("without " + file.getFileName())
+            .isEqualTo(values.size());
         assertThat(kindOf(file)).isNotIn("CURRENT", "MANIFEST", "sst");
       } catch (StorageException e) {
         assertThat(e.kind()).isEqualTo(Kind.DAMAGED);
@@ -312,14 +335,17 @@ class DamagedFilesTest {
     store.abandon();
     List<Path> valueFiles =
         files(whole).stream()
-            .filter(file -> kindOf(file).equals("blob") && needed.contains(file.getFileName().toString()))
+            .filter(
+                file ->
+                    kindOf(file).equals("blob") && needed.contains(file.getFileName().toString()))
             .toList();
     assertThat(valueFiles).isNotEmpty();
     for (Path file : valueFiles) {
       Path damaged = copy(whole);
       Files.delete(damaged.resolve(file.getFileName()));
       assertThatThrownBy(() -> RocksStateStore.open(damaged, STATE_BUFFER_BYTES).abandon())
-          .isInstanceOfSatisfying(StorageException.class, e -> assertThat(e.kind()).isEqualTo(Kind.DAMAGED))
+          .isInstanceOfSatisfying(
+              StorageException.class, e -> assertThat(e.kind()).isEqualTo(Kind.DAMAGED))
           .hasMessageContaining(file.getFileName().toString());
     }
   }
@@ -336,7 +362,9 @@ class DamagedFilesTest {
         flip(damaged.resolve(file.getFileName()), random);
         String outcome;
         try {
-          assertThat(checkPrefix(damaged, values)).as("after a flip in " + file).isEqualTo(values.size());
+          assertThat(checkPrefix(damaged, values))
+              .as("after a flip in " + file)
+              .isEqualTo(values.size());
           outcome = "harmless";
         } catch (StorageException e) {
           assertThat(e).hasMessageContaining(damaged.toString());
@@ -353,14 +381,19 @@ class DamagedFilesTest {
   void aManifestThatRocksDbWouldReadForEverIsRefused() throws IOException {
     List<byte[]> values = new ArrayList<>();
     Path state = writeState(values);
-    Path manifest = files(state).stream().filter(file -> kindOf(file).equals("MANIFEST")).findFirst().orElseThrow();
+    Path manifest =
+        files(state).stream()
+            .filter(file -> kindOf(file).equals("MANIFEST"))
+            .findFirst()
+            .orElseThrow();
     byte[] bytes = Files.readAllBytes(manifest);
     // The kind of the first record: a whole one becomes a whole one of a recycled log.
     bytes[6] ^= 4;
     Files.write(manifest, bytes);
 
     assertThatThrownBy(() -> RocksStateStore.open(state, STATE_BUFFER_BYTES))
-        .isInstanceOfSatisfying(StorageException.class, e -> assertThat(e.kind()).isEqualTo(Kind.DAMAGED))
+        .isInstanceOfSatisfying(
+            StorageException.class, e -> assertThat(e.kind()).isEqualTo(Kind.DAMAGED))
         .hasMessageContaining("RocksDB manifest")
         .hasMessageContaining(state.toString());
   }
@@ -397,7 +430,8 @@ class DamagedFilesTest {
     RocksStateStore store = RocksStateStore.open(directory, STATE_BUFFER_BYTES);
     try {
       byte @Nullable [] applied = store.get("applied".getBytes(UTF_8));
-      int count = applied == null ? 0 : Integer.parseInt(new String(applied, UTF_8).substring(4)) + 1;
+      int count =
+          applied == null ? 0 : Integer.parseInt(new String(applied, UTF_8).substring(4)) + 1;
       List<byte[]> seen = new ArrayList<>();
       store.scan(
           key(0),
@@ -436,7 +470,8 @@ class DamagedFilesTest {
               })
           .abandon();
       assertThatThrownBy(() -> readLog(damaged, type))
-          .isInstanceOfSatisfying(StorageException.class, e -> assertThat(e.kind()).isEqualTo(Kind.DAMAGED))
+          .isInstanceOfSatisfying(
+              StorageException.class, e -> assertThat(e.kind()).isEqualTo(Kind.DAMAGED))
           .hasMessageContaining("entries " + index + " to " + index + " of group 1 are missing");
     }
   }

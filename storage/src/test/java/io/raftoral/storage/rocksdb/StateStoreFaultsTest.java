@@ -24,7 +24,10 @@ import java.util.concurrent.Future;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What the state store on RocksDB does when the disk fails, is full, or the store is killed under its readers. */
+/**
+ * What the state store on RocksDB does when the disk fails, is full, or the store is killed under
+ * its readers.
+ */
 class StateStoreFaultsTest {
   @TempDir private Path temporary;
 
@@ -47,7 +50,8 @@ class StateStoreFaultsTest {
                   public void sync() {
                     if (syncsFail[0]) {
                       syncsFail[0] = false;
-                      throw new StorageException(StorageException.Kind.IO, "injected: Input/output error");
+                      throw new StorageException(
+                          StorageException.Kind.IO, "injected: Input/output error");
                     }
                     super.sync();
                   }
@@ -77,7 +81,8 @@ class StateStoreFaultsTest {
             readers.submit(
                 () -> {
                   while (true) {
-                    store.scan(new byte[0], new byte[] {'z'}, (key, value) -> store.get(key) != null);
+                    store.scan(
+                        new byte[0], new byte[] {'z'}, (key, value) -> store.get(key) != null);
                     reading.countDown();
                   }
                 }));
@@ -89,7 +94,8 @@ class StateStoreFaultsTest {
             .isInstanceOf(ExecutionException.class)
             .cause()
             .isInstanceOfSatisfying(
-                StorageException.class, e -> assertThat(e.kind()).isEqualTo(StorageException.Kind.CLOSED));
+                StorageException.class,
+                e -> assertThat(e.kind()).isEqualTo(StorageException.Kind.CLOSED));
       }
     }
   }
@@ -123,14 +129,15 @@ class StateStoreFaultsTest {
     store.close();
     assertThatThrownBy(() -> RocksStateStore.open(directory))
         .isInstanceOfSatisfying(
-            StorageException.class, e -> assertThat(e.kind()).isEqualTo(StorageException.Kind.NEWER_FORMAT))
+            StorageException.class,
+            e -> assertThat(e.kind()).isEqualTo(StorageException.Kind.NEWER_FORMAT))
         .hasMessageContaining(directory.toString())
         .hasMessageContaining("version 2");
   }
 
   /**
-   * Fills a real disk. {@code -Draftoral.storage.smallDisk=DIR} names a directory on a small file system of its own, such
-   * as a tmpfs of 8 MiB; without it this test is skipped.
+   * Fills a real disk. {@code -Draftoral.storage.smallDisk=DIR} names a directory on a small file
+   * system of its own, such as a tmpfs of 8 MiB; without it this test is skipped.
    */
   @Test
   void aFullDiskIsReportedAndWhatWasFlushedIsThereOnceThereIsSpace() throws IOException {

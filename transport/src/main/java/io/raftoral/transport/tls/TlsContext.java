@@ -17,9 +17,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Makes the engines of new connections from what there is now, in files or elsewhere. Content that cannot be used, such as half
- * of a renewal, changes nothing: what was read before stays in force, and the log says so once. Connections that stand are not
- * touched by a change. Safe for use by several threads.
+ * Makes the engines of new connections from what there is now, in files or elsewhere. Content that
+ * cannot be used, such as half of a renewal, changes nothing: what was read before stays in force,
+ * and the log says so once. Connections that stand are not touched by a change. Safe for use by
+ * several threads.
  */
 public final class TlsContext {
   private static final Logger LOG = QueuedLog.of(TlsContext.class);
@@ -56,8 +57,8 @@ public final class TlsContext {
   }
 
   /**
-   * Reads the files of a server for browsers and other clients of HTTP, whose certificate names its host, as any authority
-   * issues it; the authority in the files is that of clients.
+   * Reads the files of a server for browsers and other clients of HTTP, whose certificate names its
+   * host, as any authority issues it; the authority in the files is that of clients.
    *
    * @throws CertificateProblemException if they cannot be used
    */
@@ -100,7 +101,10 @@ public final class TlsContext {
     return current.identity();
   }
 
-  /** The names and addresses for which browsers accept the certificate, in lower case; empty if it is a node's or client's. */
+  /**
+   * The names and addresses for which browsers accept the certificate, in lower case; empty if it
+   * is a node's or client's.
+   */
   public Set<String> hosts() {
     return current.hosts();
   }
@@ -123,7 +127,10 @@ public final class TlsContext {
     return engine;
   }
 
-  /** For a server of HTTP: a client's certificate is welcome but not needed. Changed files are in force a second later. */
+  /**
+   * For a server of HTTP: a client's certificate is welcome but not needed. Changed files are in
+   * force a second later.
+   */
   public SSLEngine httpsEngine() {
     refreshLater();
     SSLEngine engine = current.context().createSSLEngine();
@@ -132,7 +139,10 @@ public final class TlsContext {
     return engine;
   }
 
-  /** For the connecting side. Sessions are not resumed, so that both show their certificates each time. */
+  /**
+   * For the connecting side. Sessions are not resumed, so that both show their certificates each
+   * time.
+   */
   public SSLEngine clientEngine() {
     SSLEngine engine = engine();
     engine.setUseClientMode(true);
@@ -162,7 +172,10 @@ public final class TlsContext {
       }
       if (!Objects.equals(next.identity(), current.identity())) {
         throw new CertificateProblemException(
-            "the new certificate belongs to " + next.identity() + " now, but this is " + current.identity());
+            "the new certificate belongs to "
+                + next.identity()
+                + " now, but this is "
+                + current.identity());
       }
       current = next;
       unusable = "";
@@ -180,12 +193,16 @@ public final class TlsContext {
     }
   }
 
-  /** Like {@link #reload}, but once a second at most, and a problem goes to the log, when it is a new one. */
+  /**
+   * Like {@link #reload}, but once a second at most, and a problem goes to the log, when it is a
+   * new one.
+   */
   public void refresh() {
     long nowNs = System.nanoTime();
     long dueNs = nextRefreshNs.get();
     if (nowNs - dueNs < 0
-        || !nextRefreshNs.compareAndSet(dueNs, nowNs + TimeUnit.MILLISECONDS.toNanos(REFRESH_INTERVAL_MS))) {
+        || !nextRefreshNs.compareAndSet(
+            dueNs, nowNs + TimeUnit.MILLISECONDS.toNanos(REFRESH_INTERVAL_MS))) {
       return;
     }
     try {
@@ -211,20 +228,23 @@ public final class TlsContext {
   /**
    * Who is at the other end of an engine whose handshake is done.
    *
-   * @throws CertificateProblemException if its certificate names no node or client, or has ended since it was shown
+   * @throws CertificateProblemException if its certificate names no node or client, or has ended
+   *     since it was shown
    */
   public static CertificateIdentity peer(SSLEngine engine) throws CertificateProblemException {
     try {
       Certificate certificate = engine.getSession().getPeerCertificates()[0];
       if (!(certificate instanceof X509Certificate x509)) {
-        throw new CertificateProblemException("the certificate is of type " + certificate.getType());
+        throw new CertificateProblemException(
+            "the certificate is of type " + certificate.getType());
       }
       x509.checkValidity();
       return CertificateIdentity.of(x509);
     } catch (SSLPeerUnverifiedException e) {
       throw new CertificateProblemException("no certificate was presented", e);
     } catch (CertificateException e) {
-      throw new CertificateProblemException("the certificate is not valid now: " + e.getMessage(), e);
+      throw new CertificateProblemException(
+          "the certificate is not valid now: " + e.getMessage(), e);
     }
   }
 }

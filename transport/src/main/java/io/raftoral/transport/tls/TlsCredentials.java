@@ -35,14 +35,16 @@ import javax.net.ssl.X509ExtendedKeyManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the files or stores held when they were read, checked: the key belongs to the certificate, the certificate says whose
- * it is, and an authority that is trusted here vouches for it now. Immutable.
+ * What the files or stores held when they were read, checked: the key belongs to the certificate,
+ * the certificate says whose it is, and an authority that is trusted here vouches for it now.
+ * Immutable.
  *
- * @param identity the node or client that the certificate names; null if it is another's, or not known
- * @param hosts the names and addresses for which browsers accept the certificate, in lower case; empty if it is a node's or
- *     client's
- * @param beginsAtMs since when the certificate is valid that ends first, of the own one and those that vouch for it, in
- *     milliseconds since 1970
+ * @param identity the node or client that the certificate names; null if it is another's, or not
+ *     known
+ * @param hosts the names and addresses for which browsers accept the certificate, in lower case;
+ *     empty if it is a node's or client's
+ * @param beginsAtMs since when the certificate is valid that ends first, of the own one and those
+ *     that vouch for it, in milliseconds since 1970
  * @param expiresAtMs when that one ends
  * @param context makes engines
  * @param digest of the content: tells whether it has changed
@@ -54,7 +56,9 @@ record TlsCredentials(
     long expiresAtMs,
     SSLContext context,
     String digest) {
-  /** How long a peer that was let in may resume its session without showing the certificate again. */
+  /**
+   * How long a peer that was let in may resume its session without showing the certificate again.
+   */
   private static final int SESSION_SECONDS = 60;
 
   /** Numbers of the kinds of alternative names that hosts have (RFC 5280, 4.2.1.6). */
@@ -95,7 +99,8 @@ record TlsCredentials(
   /**
    * Checks that the parts fit together.
    *
-   * @param ofHost whether the certificate is to name a host, as any authority issues it, in place of a node or client
+   * @param ofHost whether the certificate is to name a host, as any authority issues it, in place
+   *     of a node or client
    * @param before returned itself if nothing has changed
    */
   static TlsCredentials of(Parts parts, boolean ofHost, @Nullable TlsCredentials before)
@@ -109,7 +114,8 @@ record TlsCredentials(
     if (!ofHost) {
       checkTrust(parts);
     }
-    X509Certificate first = Collections.min(parts.chain(), Comparator.comparing(X509Certificate::getNotAfter));
+    X509Certificate first =
+        Collections.min(parts.chain(), Comparator.comparing(X509Certificate::getNotAfter));
     return new TlsCredentials(
         ofHost ? null : identity(parts.chainName(), own),
         ofHost ? hosts(parts.chainName(), own) : Set.of(),
@@ -119,7 +125,8 @@ record TlsCredentials(
         digest);
   }
 
-  private static CertificateIdentity identity(String name, X509Certificate own) throws CertificateProblemException {
+  private static CertificateIdentity identity(String name, X509Certificate own)
+      throws CertificateProblemException {
     try {
       return CertificateIdentity.of(own);
     } catch (CertificateProblemException e) {
@@ -127,7 +134,8 @@ record TlsCredentials(
     }
   }
 
-  private static Set<String> hosts(String file, X509Certificate certificate) throws CertificateProblemException {
+  private static Set<String> hosts(String file, X509Certificate certificate)
+      throws CertificateProblemException {
     Set<String> hosts = new HashSet<>();
     try {
       Collection<List<?>> names = certificate.getSubjectAlternativeNames();
@@ -142,7 +150,8 @@ record TlsCredentials(
     }
     if (hosts.isEmpty()) {
       throw new CertificateProblemException(
-          file + " names no host, so no browser accepts it: ./raftoral certs --console HOST makes one for development");
+          file
+              + " names no host, so no browser accepts it: ./raftoral certs --console HOST makes one for development");
     }
     return hosts;
   }
@@ -171,7 +180,8 @@ record TlsCredentials(
       match = false;
     }
     if (!match) {
-      throw new CertificateProblemException(parts.keyName() + " is not the key of " + parts.chainName());
+      throw new CertificateProblemException(
+          parts.keyName() + " is not the key of " + parts.chainName());
     }
   }
 
@@ -179,20 +189,31 @@ record TlsCredentials(
     try {
       PKIXParameters parameters =
           new PKIXParameters(
-              parts.authorities().stream().map(ca -> new TrustAnchor(ca, null)).collect(Collectors.toSet()));
+              parts.authorities().stream()
+                  .map(ca -> new TrustAnchor(ca, null))
+                  .collect(Collectors.toSet()));
       parameters.setRevocationEnabled(false);
       var ignored =
           CertPathValidator.getInstance("PKIX")
-              .validate(CertificateFactory.getInstance("X.509").generateCertPath(parts.chain()), parameters);
+              .validate(
+                  CertificateFactory.getInstance("X.509").generateCertPath(parts.chain()),
+                  parameters);
     } catch (CertPathValidatorException e) {
       throw new CertificateProblemException(
           e.getCause() instanceof CertificateExpiredException
-              ? parts.chainName() + " has expired, on " + parts.chain().getFirst().getNotAfter().toInstant()
+              ? parts.chainName()
+                  + " has expired, on "
+                  + parts.chain().getFirst().getNotAfter().toInstant()
                   + ": replace it"
-              : parts.chainName() + " is not trusted by " + parts.authoritiesName() + ": " + e.getMessage(),
+              : parts.chainName()
+                  + " is not trusted by "
+                  + parts.authoritiesName()
+                  + ": "
+                  + e.getMessage(),
           e);
     } catch (GeneralSecurityException e) {
-      throw new CertificateProblemException(parts.authoritiesName() + " cannot be used: " + e.getMessage(), e);
+      throw new CertificateProblemException(
+          parts.authoritiesName() + " cannot be used: " + e.getMessage(), e);
     }
   }
 
@@ -216,8 +237,9 @@ record TlsCredentials(
   }
 
   /**
-   * Shows the one certificate that there is to every peer. The JDK's own manager shows none to a side that would not trust
-   * it, and then that side can only say that it saw none, instead of what is wrong with it.
+   * Shows the one certificate that there is to every peer. The JDK's own manager shows none to a
+   * side that would not trust it, and then that side can only say that it saw none, instead of what
+   * is wrong with it.
    */
   private static final class OwnKey extends X509ExtendedKeyManager {
     private static final String ALIAS = "own";
@@ -230,7 +252,10 @@ record TlsCredentials(
       this.key = key;
     }
 
-    /** The types of TLS 1.3 are names of signature schemes or of algorithms; a key is asked for by its algorithm. */
+    /**
+     * The types of TLS 1.3 are names of signature schemes or of algorithms; a key is asked for by
+     * its algorithm.
+     */
     private @Nullable String aliasFor(String... keyTypes) {
       return Arrays.asList(keyTypes).contains(key.getAlgorithm()) ? ALIAS : null;
     }

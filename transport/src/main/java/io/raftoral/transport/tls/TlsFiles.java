@@ -21,11 +21,11 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Where the certificates of a node or client are: PEM files (RFC 7468), read when first needed and again when their content has
- * changed.
+ * Where the certificates of a node or client are: PEM files (RFC 7468), read when first needed and
+ * again when their content has changed.
  *
- * @param authority the certificates of the authorities that may vouch for others, one or more: while an authority is
- *     being replaced, the old one and the new one
+ * @param authority the certificates of the authorities that may vouch for others, one or more:
+ *     while an authority is being replaced, the old one and the new one
  * @param certificate one's own certificate, then those of intermediate authorities if there are any
  * @param key the private key for it, PKCS#8, not encrypted
  */
@@ -39,15 +39,22 @@ public record TlsFiles(Path authority, Path certificate, Path key) {
   private static final Pattern BLOCK =
       Pattern.compile("-----BEGIN ([A-Z0-9 ]{1,64})-----([^-]*)-----END ([A-Z0-9 ]{1,64})-----");
 
-  /** Kinds of keys that TLS 1.3 can sign with; the encoding says which it is, but no factory takes them all. */
+  /**
+   * Kinds of keys that TLS 1.3 can sign with; the encoding says which it is, but no factory takes
+   * them all.
+   */
   private static final List<String> ALGORITHMS = List.of("EC", "RSA", "EdDSA");
 
   private record Block(String label, byte[] content) {}
 
-  /** The files of {@code name} in a directory: {@code ca.pem}, {@code NAME.pem}, {@code NAME.key}. */
+  /**
+   * The files of {@code name} in a directory: {@code ca.pem}, {@code NAME.pem}, {@code NAME.key}.
+   */
   public static TlsFiles in(Path directory, String name) {
     return new TlsFiles(
-        directory.resolve("ca.pem"), directory.resolve(name + ".pem"), directory.resolve(name + ".key"));
+        directory.resolve("ca.pem"),
+        directory.resolve(name + ".pem"),
+        directory.resolve(name + ".key"));
   }
 
   /** What the files hold now. */
@@ -72,12 +79,14 @@ public record TlsFiles(Path authority, Path certificate, Path key) {
                   CertificateFactory.getInstance("X.509")
                       .generateCertificate(new ByteArrayInputStream(block.content())));
         } catch (CertificateException e) {
-          throw new CertificateProblemException(file + " has a certificate that cannot be read: " + e.getMessage(), e);
+          throw new CertificateProblemException(
+              file + " has a certificate that cannot be read: " + e.getMessage(), e);
         }
       }
     }
     if (certificates.isEmpty()) {
-      throw new CertificateProblemException(file + " has no certificate: want PEM, -----BEGIN CERTIFICATE-----");
+      throw new CertificateProblemException(
+          file + " has no certificate: want PEM, -----BEGIN CERTIFICATE-----");
     }
     return certificates;
   }
@@ -90,14 +99,19 @@ public record TlsFiles(Path authority, Path certificate, Path key) {
       }
       if (block.label().endsWith(PRIVATE_KEY)) {
         throw new CertificateProblemException(
-            file + " has a key of the form " + block.label() + "; want PKCS#8 without a password: convert it with"
+            file
+                + " has a key of the form "
+                + block.label()
+                + "; want PKCS#8 without a password: convert it with"
                 + " openssl pkcs8 -topk8 -nocrypt -in OLD -out NEW");
       }
     }
-    throw new CertificateProblemException(file + " has no private key: want PEM, -----BEGIN PRIVATE KEY-----");
+    throw new CertificateProblemException(
+        file + " has no private key: want PEM, -----BEGIN PRIVATE KEY-----");
   }
 
-  private static PrivateKey privateKey(Path file, PKCS8EncodedKeySpec encoded) throws CertificateProblemException {
+  private static PrivateKey privateKey(Path file, PKCS8EncodedKeySpec encoded)
+      throws CertificateProblemException {
     for (String algorithm : ALGORITHMS) {
       try {
         return KeyFactory.getInstance(algorithm).generatePrivate(encoded);
@@ -107,21 +121,25 @@ public record TlsFiles(Path authority, Path certificate, Path key) {
         throw new CertificateProblemException("this Java has no " + algorithm + " keys", e);
       }
     }
-    throw new CertificateProblemException(file + " has a key that is none of " + ALGORITHMS + ", or is damaged");
+    throw new CertificateProblemException(
+        file + " has a key that is none of " + ALGORITHMS + ", or is damaged");
   }
 
   private static List<Block> blocks(Path file) throws CertificateProblemException {
     // All of it is ASCII, with zeros in between if it was saved as UTF-16, as PowerShell does.
-    Matcher matcher = BLOCK.matcher(new String(bytes(file), StandardCharsets.ISO_8859_1).replace("\0", ""));
+    Matcher matcher =
+        BLOCK.matcher(new String(bytes(file), StandardCharsets.ISO_8859_1).replace("\0", ""));
     List<Block> blocks = new ArrayList<>();
     while (matcher.find()) {
       if (!matcher.group(1).equals(matcher.group(3))) {
-        throw new CertificateProblemException(file + ": BEGIN " + matcher.group(1) + " ends as " + matcher.group(3));
+        throw new CertificateProblemException(
+            file + ": BEGIN " + matcher.group(1) + " ends as " + matcher.group(3));
       }
       try {
         blocks.add(new Block(matcher.group(1), Base64.getMimeDecoder().decode(matcher.group(2))));
       } catch (IllegalArgumentException e) {
-        throw new CertificateProblemException(file + ": " + matcher.group(1) + " is not valid Base64", e);
+        throw new CertificateProblemException(
+            file + ": " + matcher.group(1) + " is not valid Base64", e);
       }
     }
     return blocks;

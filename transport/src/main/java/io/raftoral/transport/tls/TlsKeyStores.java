@@ -13,8 +13,8 @@ import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 
 /**
- * This side's key and certificate, and the authorities that it trusts, in Java's key stores. These are asked for again and
- * again, so that renewed ones are noticed.
+ * This side's key and certificate, and the authorities that it trusts, in Java's key stores. These
+ * are asked for again and again, so that renewed ones are noticed.
  *
  * @param keys has the key with its certificate
  * @param alias of the key; null for the first one
@@ -31,7 +31,8 @@ public record TlsKeyStores(
       String name = alias == null ? firstKey(own) : alias;
       Key key = own.getKey(name, password.toCharArray());
       if (!(key instanceof PrivateKey privateKey)) {
-        throw new CertificateProblemException("the key store has no private key \"" + name + "\", but " + names(own));
+        throw new CertificateProblemException(
+            "the key store has no private key \"" + name + "\", but " + names(own));
       }
       List<X509Certificate> authorities = authorities(trusted.call());
       List<X509Certificate> chain = x509(List.of(own.getCertificateChain(name)));
@@ -63,7 +64,8 @@ public record TlsKeyStores(
     return Collections.list(store.aliases());
   }
 
-  private static String firstKey(KeyStore store) throws GeneralSecurityException, CertificateProblemException {
+  private static String firstKey(KeyStore store)
+      throws GeneralSecurityException, CertificateProblemException {
     for (String name : names(store)) {
       if (store.isKeyEntry(name)) {
         return name;
@@ -72,7 +74,8 @@ public record TlsKeyStores(
     throw new CertificateProblemException("the key store has no key, but " + names(store));
   }
 
-  private static List<X509Certificate> authorities(KeyStore store) throws GeneralSecurityException, CertificateProblemException {
+  private static List<X509Certificate> authorities(KeyStore store)
+      throws GeneralSecurityException, CertificateProblemException {
     List<Certificate> all = new ArrayList<>();
     for (String name : names(store)) {
       if (store.isCertificateEntry(name)) {
@@ -82,11 +85,13 @@ public record TlsKeyStores(
     return x509(all);
   }
 
-  private static List<X509Certificate> x509(List<Certificate> certificates) throws CertificateProblemException {
+  private static List<X509Certificate> x509(List<Certificate> certificates)
+      throws CertificateProblemException {
     List<X509Certificate> all = new ArrayList<>();
     for (Certificate each : certificates) {
       if (!(each instanceof X509Certificate certificate)) {
-        throw new CertificateProblemException("the key stores have a certificate of type " + each.getType() + "; want X.509");
+        throw new CertificateProblemException(
+            "the key stores have a certificate of type " + each.getType() + "; want X.509");
       }
       all.add(certificate);
     }

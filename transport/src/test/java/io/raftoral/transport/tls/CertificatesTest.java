@@ -35,13 +35,16 @@ class CertificatesTest {
     TestAuthority authority = authority();
     for (CertificateIdentity identity :
         new CertificateIdentity[] {
-          NODE, CertificateIdentity.client("a-b.c_d", "-9.x"), CertificateIdentity.node("x".repeat(128), "y")
+          NODE,
+          CertificateIdentity.client("a-b.c_d", "-9.x"),
+          CertificateIdentity.node("x".repeat(128), "y")
         }) {
       TlsFiles files = authority.issue(identity, YEAR);
       assertThat(CertificateIdentity.of(certificate(identity.name() + ".pem"))).isEqualTo(identity);
       assertThat(TlsContext.load(files).identity()).isEqualTo(identity);
     }
-    assertThatThrownBy(() -> CertificateIdentity.node("a:b", "n1")).isInstanceOf(IllegalArgumentException.class);
+    assertThatThrownBy(() -> CertificateIdentity.node("a:b", "n1"))
+        .isInstanceOf(IllegalArgumentException.class);
   }
 
   private static void assertUnusable(TlsFiles files, String reason) {
@@ -58,25 +61,31 @@ class CertificatesTest {
     TestAuthority other = new TestAuthority(elsewhere);
     var _ = other.issue(NODE, YEAR);
 
-    assertUnusable(new TlsFiles(one.authority(), one.certificate(), two.key()), "n2.key is not the key of ");
     assertUnusable(
-        new TlsFiles(elsewhere.resolve("ca.pem"), one.certificate(), one.key()), "n1.pem is not trusted by ");
+        new TlsFiles(one.authority(), one.certificate(), two.key()), "n2.key is not the key of ");
+    assertUnusable(
+        new TlsFiles(elsewhere.resolve("ca.pem"), one.certificate(), one.key()),
+        "n1.pem is not trusted by ");
     assertUnusable(TlsFiles.in(directory, "n3"), "n3.pem does not exist: ./raftoral certs");
     assertUnusable(
         new TlsFiles(one.authority(), one.key(), one.key()), "n1.key has no certificate: want PEM");
     assertUnusable(
-        new TlsFiles(one.authority(), one.certificate(), one.certificate()), "n1.pem has no private key: want PEM");
+        new TlsFiles(one.authority(), one.certificate(), one.certificate()),
+        "n1.pem has no private key: want PEM");
     // An authority's certificate names no node or client.
     assertUnusable(
-        new TlsFiles(one.authority(), one.authority(), directory.resolve("ca.key")), "has no identity");
+        new TlsFiles(one.authority(), one.authority(), directory.resolve("ca.key")),
+        "has no identity");
   }
 
   @Test
   void keysInOtherFormsAreRefusedWithTheRemedy() throws Exception {
     TlsFiles files = authority().issue(NODE, YEAR);
-    Files.writeString(files.key(), "-----BEGIN EC PRIVATE KEY-----\nAAAA\n-----END EC PRIVATE KEY-----\n");
+    Files.writeString(
+        files.key(), "-----BEGIN EC PRIVATE KEY-----\nAAAA\n-----END EC PRIVATE KEY-----\n");
     assertUnusable(files, "openssl pkcs8 -topk8 -nocrypt");
-    Files.writeString(files.key(), "-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----\n");
+    Files.writeString(
+        files.key(), "-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----\n");
     assertUnusable(files, "or is damaged");
   }
 
@@ -85,7 +94,8 @@ class CertificatesTest {
     KeyStore store = KeyStore.getInstance("PKCS12");
     store.load(null, null);
     X509Certificate own = TlsFiles.certificates(files.certificate()).getFirst();
-    Certificate[] chain = withAuthority ? new Certificate[] {own, certificate("ca.pem")} : new Certificate[] {own};
+    Certificate[] chain =
+        withAuthority ? new Certificate[] {own, certificate("ca.pem")} : new Certificate[] {own};
     store.setKeyEntry("own", TlsFiles.privateKey(files.key()), "secret".toCharArray(), chain);
     return store;
   }
@@ -96,8 +106,10 @@ class CertificatesTest {
     KeyStore trusted = KeyStore.getInstance("PKCS12");
     trusted.load(null, null);
     trusted.setCertificateEntry("ca", certificate("ca.pem"));
-    AtomicReference<KeyStore> keys = new AtomicReference<>(store(authority.issue(NODE, YEAR), false));
-    TlsContext context = TlsContext.load(new TlsKeyStores(keys::get, null, "secret", () -> trusted));
+    AtomicReference<KeyStore> keys =
+        new AtomicReference<>(store(authority.issue(NODE, YEAR), false));
+    TlsContext context =
+        TlsContext.load(new TlsKeyStores(keys::get, null, "secret", () -> trusted));
     assertThat(context.identity()).isEqualTo(NODE);
     assertThat(context.reload()).as("nothing has changed").isFalse();
 
@@ -108,15 +120,20 @@ class CertificatesTest {
         .isEqualTo(NODE);
 
     keys.set(store(authority.issue(CertificateIdentity.node("test", "n2"), YEAR), false));
-    assertThatThrownBy(context::reload).hasMessageContaining("belongs to node n2 of cluster 'test' now");
-    assertThatThrownBy(() -> TlsContext.load(new TlsKeyStores(keys::get, null, "wrong", () -> trusted)))
+    assertThatThrownBy(context::reload)
+        .hasMessageContaining("belongs to node n2 of cluster 'test' now");
+    assertThatThrownBy(
+            () -> TlsContext.load(new TlsKeyStores(keys::get, null, "wrong", () -> trusted)))
         .isInstanceOf(CertificateProblemException.class)
         .hasMessageContaining("the key stores cannot be used");
-    assertThatThrownBy(() -> TlsContext.load(new TlsKeyStores(keys::get, "other", "secret", () -> trusted)))
+    assertThatThrownBy(
+            () -> TlsContext.load(new TlsKeyStores(keys::get, "other", "secret", () -> trusted)))
         .hasMessage("the key store has no private key \"other\", but [own]");
-    assertThatThrownBy(() -> TlsContext.load(new TlsKeyStores(() -> trusted, null, "secret", () -> trusted)))
+    assertThatThrownBy(
+            () -> TlsContext.load(new TlsKeyStores(() -> trusted, null, "secret", () -> trusted)))
         .hasMessage("the key store has no key, but [ca]");
-    assertThatThrownBy(() -> TlsContext.load(new TlsKeyStores(keys::get, null, "secret", keys::get)))
+    assertThatThrownBy(
+            () -> TlsContext.load(new TlsKeyStores(keys::get, null, "secret", keys::get)))
         .hasMessageContaining("no trusted CA certificate");
   }
 

@@ -21,8 +21,9 @@ import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * A provider for tests and examples: a server on this machine that speaks the protocols of OpenAI and Anthropic, and says what a script
- * wants, faults included. It costs nothing, and its log shows what was asked.
+ * A provider for tests and examples: a server on this machine that speaks the protocols of OpenAI
+ * and Anthropic, and says what a script wants, faults included. It costs nothing, and its log shows
+ * what was asked.
  *
  * <pre>{@code
  * try (ScriptedProvider provider = ScriptedProvider.start(
@@ -51,7 +52,8 @@ public final class ScriptedProvider implements AutoCloseable {
     try {
       server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), 0);
     } catch (IOException e) {
-      throw new UncheckedIOException("the scripted provider cannot listen on port " + port + " of the loopback address", e);
+      throw new UncheckedIOException(
+          "the scripted provider cannot listen on port " + port + " of the loopback address", e);
     }
     server.setExecutor(threads);
     server.createContext("/", this::serve);
@@ -59,8 +61,9 @@ public final class ScriptedProvider implements AutoCloseable {
   }
 
   /**
-   * A provider whose replies follow the conversation: the first one is for who has not heard the model before, the second for who has heard
-   * it once, and so on. The last is for all later ones. So whoever repeats a question gets the same answer.
+   * A provider whose replies follow the conversation: the first one is for who has not heard the
+   * model before, the second for who has heard it once, and so on. The last is for all later ones.
+   * So whoever repeats a question gets the same answer.
    */
   public static ScriptedProvider start(ScriptedReply... replies) {
     List<ScriptedReply> all = List.of(replies);
@@ -122,17 +125,25 @@ public final class ScriptedProvider implements AutoCloseable {
       }
       boolean aloud = reply.status() == 200 && request.body().path("stream").asBoolean(false);
       if (aloud) {
-        speak(exchange, isAnthropic ? anthropic.streamed(request, reply) : OpenAiProtocol.streamed(request, reply), reply.delay());
+        speak(
+            exchange,
+            isAnthropic
+                ? anthropic.streamed(request, reply)
+                : OpenAiProtocol.streamed(request, reply),
+            reply.delay());
         return;
       }
       Thread.sleep(reply.delay());
       if (reply.status() != 200) {
         if (reply.retryAfter() != null) {
-          exchange.getResponseHeaders().add("Retry-After", String.valueOf(reply.retryAfter().toSeconds()));
+          exchange
+              .getResponseHeaders()
+              .add("Retry-After", String.valueOf(reply.retryAfter().toSeconds()));
         }
         send(exchange, reply.status(), "application/json", error(reply.text()));
       } else {
-        ObjectNode answer = isAnthropic ? anthropic.answer(request, reply) : OpenAiProtocol.answer(request, reply);
+        ObjectNode answer =
+            isAnthropic ? anthropic.answer(request, reply) : OpenAiProtocol.answer(request, reply);
         send(exchange, 200, "application/json", answer.toString());
       }
     } catch (InterruptedException closed) {
@@ -141,7 +152,8 @@ public final class ScriptedProvider implements AutoCloseable {
   }
 
   /** Event by event, within {@code time}. */
-  private static void speak(HttpExchange exchange, List<String> events, Duration time) throws IOException, InterruptedException {
+  private static void speak(HttpExchange exchange, List<String> events, Duration time)
+      throws IOException, InterruptedException {
     exchange.getResponseHeaders().add("Content-Type", "text/event-stream");
     exchange.sendResponseHeaders(200, 0);
     try (OutputStream out = exchange.getResponseBody()) {
@@ -153,7 +165,8 @@ public final class ScriptedProvider implements AutoCloseable {
     }
   }
 
-  private static void send(HttpExchange exchange, int status, String type, String body) throws IOException {
+  private static void send(HttpExchange exchange, int status, String type, String body)
+      throws IOException {
     byte[] bytes = body.getBytes(StandardCharsets.UTF_8);
     exchange.getResponseHeaders().add("Content-Type", type);
     exchange.sendResponseHeaders(status, bytes.length);

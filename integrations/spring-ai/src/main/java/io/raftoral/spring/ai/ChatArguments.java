@@ -7,7 +7,10 @@ import org.springframework.ai.chat.memory.ChatMemory;
 import org.springframework.ai.chat.model.ChatModel;
 import org.springframework.ai.tool.ToolCallbackProvider;
 
-/** What workflow classes take in their constructors, made fit for them. The application's other beans have it as before. */
+/**
+ * What workflow classes take in their constructors, made fit for them. The application's other
+ * beans have it as before.
+ */
 final class ChatArguments implements WorkflowArgumentCustomizer {
   private final DurableChat durable;
 
@@ -23,13 +26,18 @@ final class ChatArguments implements WorkflowArgumentCustomizer {
           case ChatClient client -> durable.builder(client.mutate()).build();
           case ChatModel model -> durable.model(model);
           case ChatMemory memory -> durable.memory(memory);
-          case ToolCallbackProvider tools when parameter == ToolCallbackProvider.class -> DurableChat.tools(tools);
+          case ToolCallbackProvider tools when parameter == ToolCallbackProvider.class ->
+              DurableChat.tools(tools);
           default -> bean;
         };
     if (!parameter.isInstance(fit)) {
       throw new ConfigurationException(
-          "workflow class " + workflow.getName() + " takes a " + parameter.getSimpleName() + ", which would call its provider on every node: inject"
- + " a ChatClient.Builder, ChatClient, ChatModel or ChatMemory, with a @Qualifier if there are several");
+          "workflow class "
+              + workflow.getName()
+              + " takes a "
+              + parameter.getSimpleName()
+              + ", which would call its provider on every node: inject"
+              + " a ChatClient.Builder, ChatClient, ChatModel or ChatMemory, with a @Qualifier if there are several");
     }
     return fit;
   }

@@ -6,7 +6,10 @@ import io.raftoral.agents.ModelAnswer;
 import java.util.function.Consumer;
 import org.springframework.beans.factory.ObjectProvider;
 
-/** Counts what models cost, for which OpenTelemetry has no name. The registry is asked for late, since others' meters need nodes. */
+/**
+ * Counts what models cost, for which OpenTelemetry has no name. The registry is asked for late,
+ * since others' meters need nodes.
+ */
 final class CostMeter implements Consumer<ModelAnswer> {
   static final String NAME = "raftoral.ai.cost";
 

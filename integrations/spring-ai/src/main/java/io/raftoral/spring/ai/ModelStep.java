@@ -28,14 +28,17 @@ import org.springframework.ai.chat.prompt.Prompt;
 import reactor.core.publisher.Flux;
 
 /**
- * The last advisor before the model. What all others do is workflow code, which every node runs; from here on it is a side effect, whose
- * answer is recorded.
+ * The last advisor before the model. What all others do is workflow code, which every node runs;
+ * from here on it is a side effect, whose answer is recorded.
  */
 final class ModelStep implements CallAdvisor, StreamAdvisor {
   /** Leaves room for advisors that are to be a part of the side effect. */
   static final int ORDER = DurableChat.RECORDED - 1;
 
-  /** Of requests whose answers are to be heard while the model speaks: the whole chain, since copies for calls cannot stream. */
+  /**
+   * Of requests whose answers are to be heard while the model speaks: the whole chain, since copies
+   * for calls cannot stream.
+   */
   static final String ALOUD = "raftoral.aloud";
 
   private final ModelCalls calls;
@@ -61,8 +64,17 @@ final class ModelStep implements CallAdvisor, StreamAdvisor {
     // A chain is used up by a call, and there may be several attempts.
     ModelCalls.StreamedCall call =
         request.context().get(ALOUD) instanceof StreamAdvisorChain streaming
-            ? said -> RecordedResponses.writeComplete(whole(responses(streaming.copy((StreamAdvisor) this).nextStream(restored(request))), said), prompt, true)
-            : said -> RecordedResponses.writeComplete(answered(chain.copy(this).nextCall(restored(request))), prompt, false);
+            ? said ->
+                RecordedResponses.writeComplete(
+                    whole(
+                        responses(
+                            streaming.copy((StreamAdvisor) this).nextStream(restored(request))),
+                        said),
+                    prompt,
+                    true)
+            : said ->
+                RecordedResponses.writeComplete(
+                    answered(chain.copy(this).nextCall(restored(request))), prompt, false);
     ChatResponse response = RecordedResponses.read(calls.askAloud(news(prompt), call));
     for (Generation each : response.getResults()) {
       each.getOutput().getToolCalls().forEach(wanted -> WorkflowTool.check(wanted.name(), offered));
@@ -71,7 +83,10 @@ final class ModelStep implements CallAdvisor, StreamAdvisor {
   }
 
   private ChatClientRequest restored(ChatClientRequest request) {
-    return request.mutate().prompt(RecordedResponses.restored(request.prompt(), calls.media())).build();
+    return request
+        .mutate()
+        .prompt(RecordedResponses.restored(request.prompt(), calls.media()))
+        .build();
   }
 
   private static Flux<ChatResponse> responses(Flux<ChatClientResponse> parts) {
@@ -94,13 +109,18 @@ final class ModelStep implements CallAdvisor, StreamAdvisor {
   }
 
   @Override
-  public Flux<ChatClientResponse> adviseStream(ChatClientRequest request, StreamAdvisorChain chain) {
+  public Flux<ChatClientResponse> adviseStream(
+      ChatClientRequest request, StreamAdvisorChain chain) {
     WorkflowBoundary.checkThread(request, "the model");
     if (!Workflow.isEffect()) {
       return chain.nextStream(request);
     }
     Consumer<ModelAnswer> counts = calls.askIn(Workflow.effect());
-    return counting(chain.nextStream(restored(request)), ChatClientResponse::chatResponse, request.prompt(), counts);
+    return counting(
+        chain.nextStream(restored(request)),
+        ChatClientResponse::chatResponse,
+        request.prompt(),
+        counts);
   }
 
   /** Asks within a side effect of the workflow's own. */
@@ -112,15 +132,23 @@ final class ModelStep implements CallAdvisor, StreamAdvisor {
   }
 
   /** The same for an answer that comes bit by bit. */
-  static Flux<ChatResponse> countedStream(ModelCalls calls, Prompt prompt, Flux<ChatResponse> parts) {
+  static Flux<ChatResponse> countedStream(
+      ModelCalls calls, Prompt prompt, Flux<ChatResponse> parts) {
     return counting(parts, part -> part, prompt, calls.askIn(Workflow.effect()));
   }
 
-  private static <T> Flux<T> counting(Flux<T> parts, Function<T, @Nullable ChatResponse> response, Prompt prompt, Consumer<ModelAnswer> counts) {
+  private static <T> Flux<T> counting(
+      Flux<T> parts,
+      Function<T, @Nullable ChatResponse> response,
+      Prompt prompt,
+      Consumer<ModelAnswer> counts) {
     return Flux.defer(
         () -> {
           AnswerParts all = new AnswerParts();
-          return parts.doOnNext(part -> all.add(response.apply(part))).doOnComplete(() -> countStreamed(RecordedResponses.write(all.whole(), prompt), counts));
+          return parts
+              .doOnNext(part -> all.add(response.apply(part)))
+              .doOnComplete(
+                  () -> countStreamed(RecordedResponses.write(all.whole(), prompt), counts));
         });
   }
 
@@ -149,9 +177,17 @@ final class ModelStep implements CallAdvisor, StreamAdvisor {
       if (each.getMessageType() == MessageType.ASSISTANT) {
         news.clear();
       } else if (each instanceof ToolResponseMessage tools) {
-        tools.getResponses().forEach(response -> news.add(ModelInput.ofTool(response.name(), response.id(), response.responseData())));
+        tools
+            .getResponses()
+            .forEach(
+                response ->
+                    news.add(
+                        ModelInput.ofTool(
+                            response.name(), response.id(), response.responseData())));
       } else {
-        news.add(ModelInput.of(each.getMessageType().getValue(), Objects.requireNonNullElse(each.getText(), "")));
+        news.add(
+            ModelInput.of(
+                each.getMessageType().getValue(), Objects.requireNonNullElse(each.getText(), "")));
       }
     }
     return news;

@@ -23,13 +23,19 @@ import org.springframework.util.ReflectionUtils;
 import org.springframework.util.backoff.BackOffExecution;
 import reactor.core.publisher.Flux;
 
-/** The application's model as workflows ask it: without retries of its own where Raftoral has durable ones, and counted by who asks. */
+/**
+ * The application's model as workflows ask it: without retries of its own where Raftoral has
+ * durable ones, and counted by who asks.
+ */
 final class ProviderModel implements ChatModel {
   private static final LibraryRetries RETRIES =
       new LibraryRetries(
           "org.springframework.ai.",
           List.of(ChatModel.class),
-          value -> value instanceof RetryTemplate template && repeats(template) ? new RetryTemplate(RetryPolicy.withMaxRetries(0)) : value,
+          value ->
+              value instanceof RetryTemplate template && repeats(template)
+                  ? new RetryTemplate(RetryPolicy.withMaxRetries(0))
+                  : value,
           model -> Objects.requireNonNullElse(AopProxyUtils.getSingletonTarget(model), model),
           "set spring.ai.openai.max-retries, spring.ai.anthropic.max-retries or spring.ai.retry.max-attempts to 0, or build the model with"
               + " maxRetries(0) or a RetryTemplate without retries");
@@ -52,7 +58,10 @@ final class ProviderModel implements ChatModel {
     };
   }
 
-  /** A copy of a builder whose clients ask their model in this way. Spring AI has no method to change a builder's model. */
+  /**
+   * A copy of a builder whose clients ask their model in this way. Spring AI has no method to
+   * change a builder's model.
+   */
   static ChatClient.Builder in(ChatClient.Builder plain, Duration timeout) {
     ChatClient.Builder copy = plain.clone();
     try {
@@ -64,8 +73,10 @@ final class ProviderModel implements ChatModel {
       return copy;
     } catch (ReflectiveOperationException | IllegalArgumentException changed) {
       throw new ConfigurationException(
-          "the model of a " + copy.getClass().getName() + " cannot be adapted for workflows: use ChatClient.builder(model) with a"
- + " Spring AI version listed in docs/agents.md",
+          "the model of a "
+              + copy.getClass().getName()
+              + " cannot be adapted for workflows: use ChatClient.builder(model) with a"
+              + " Spring AI version listed in docs/agents.md",
           changed);
     }
   }
@@ -79,7 +90,10 @@ final class ProviderModel implements ChatModel {
     return plain;
   }
 
-  /** The options of OpenAI and Anthropic carry a request timeout, 60 seconds by default, which overrides that of their client. */
+  /**
+   * The options of OpenAI and Anthropic carry a request timeout, 60 seconds by default, which
+   * overrides that of their client.
+   */
   private Prompt withAttemptTimeout(Prompt prompt) {
     ChatOptions options = prompt.getOptions() == null ? plain.getOptions() : prompt.getOptions();
     if (options == null || !ClassUtils.hasMethod(options.getClass(), "getTimeout")) {
@@ -96,7 +110,11 @@ final class ProviderModel implements ChatModel {
 
   @Override
   public ChatResponse call(Prompt prompt) {
-    return ModelCalls.countedByCaller(() -> ModelCalls.areRepeatedByCaller() ? plain.call(prompt) : once.call(withAttemptTimeout(prompt)));
+    return ModelCalls.countedByCaller(
+        () ->
+            ModelCalls.areRepeatedByCaller()
+                ? plain.call(prompt)
+                : once.call(withAttemptTimeout(prompt)));
   }
 
   /** A stream's request begins with the subscription. */
@@ -106,7 +124,10 @@ final class ProviderModel implements ChatModel {
         subscriber ->
             ModelCalls.countedByCaller(
                 () -> {
-                  (ModelCalls.areRepeatedByCaller() ? plain.stream(prompt) : once.stream(withAttemptTimeout(prompt))).subscribe(subscriber);
+                  (ModelCalls.areRepeatedByCaller()
+                          ? plain.stream(prompt)
+                          : once.stream(withAttemptTimeout(prompt)))
+                      .subscribe(subscriber);
                   return subscriber;
                 }));
   }

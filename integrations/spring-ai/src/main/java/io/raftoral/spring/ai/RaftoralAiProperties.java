@@ -20,13 +20,16 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * Settings below {@code raftoral.ai}.
  *
  * @param attempts maximum attempts per model call, including the first
- * @param backoff delay after the first failure, doubled after each further one; longer if the provider requests it
+ * @param backoff delay after the first failure, doubled after each further one; longer if the
+ *     provider requests it
  * @param maxBackoff maximum retry delay, unless the provider requests a longer one
  * @param timeout timeout of one model response
- * @param repeatableTools names of other beans' tools that may be executed again if their node fails; all others run at most once
+ * @param repeatableTools names of other beans' tools that may be executed again if their node
+ *     fails; all others run at most once
  * @param stream whether all responses are streamed to listeners, not only those of {@code stream()}
  * @param currency currency of all prices and cost budgets
- * @param prices prices per million tokens by model name prefix, such as {@code prices.gpt-5-mini.input}
+ * @param prices prices per million tokens by model name prefix, such as {@code
+ *     prices.gpt-5-mini.input}
  * @param budget limits on model usage; a model call after the budget is exhausted fails the run
  * @param media storage for images, audio and text that are too large for the journal
  */
@@ -47,7 +50,8 @@ record RaftoralAiProperties(
   /**
    * Storage for large media.
    *
-   * @param directory media directory shared by all nodes; ignored if the application has a MediaStore bean
+   * @param directory media directory shared by all nodes; ignored if the application has a
+   *     MediaStore bean
    */
   record MediaSettings(@Nullable String directory) {}
 
@@ -66,7 +70,8 @@ record RaftoralAiProperties(
    * @param tokens maximum number of input and output tokens combined; 0 for unlimited
    * @param cost maximum cost
    */
-  record RunBudget(@DefaultValue("0") long calls, @DefaultValue("0") long tokens, @Nullable BigDecimal cost) {
+  record RunBudget(
+      @DefaultValue("0") long calls, @DefaultValue("0") long tokens, @Nullable BigDecimal cost) {
     Budget limit() {
       return new Budget(calls, tokens, cost);
     }
@@ -101,22 +106,40 @@ record RaftoralAiProperties(
           String what = name.substring(dot + 1).replace("-", "").toLowerCase(Locale.ROOT);
           if (dot < 1 || !PRICED.contains(what)) {
             throw new ConfigurationException(
-                "raftoral.ai.prices." + name + " is not a price property: the name must end with .input, .output, .cache-read or .cache-write");
+                "raftoral.ai.prices."
+                    + name
+                    + " is not a price property: the name must end with .input, .output, .cache-read or .cache-write");
           }
           try {
-            models.computeIfAbsent(name.substring(0, dot), any -> new HashMap<>()).put(what, new BigDecimal(price.strip()));
+            models
+                .computeIfAbsent(name.substring(0, dot), any -> new HashMap<>())
+                .put(what, new BigDecimal(price.strip()));
           } catch (NumberFormatException noNumber) {
-            throw new ConfigurationException("raftoral.ai.prices." + name + " must be a number such as 0.25, and is \"" + price + "\"", noNumber);
+            throw new ConfigurationException(
+                "raftoral.ai.prices."
+                    + name
+                    + " must be a number such as 0.25, and is \""
+                    + price
+                    + "\"",
+                noNumber);
           }
         });
-    return new Prices(currency, models.entrySet().stream().collect(Collectors.toMap(Map.Entry::getKey, each -> price(each.getKey(), each.getValue()))));
+    return new Prices(
+        currency,
+        models.entrySet().stream()
+            .collect(
+                Collectors.toMap(
+                    Map.Entry::getKey, each -> price(each.getKey(), each.getValue()))));
   }
 
   private static Prices.Price price(String model, Map<String, BigDecimal> of) {
     BigDecimal input = of.get("input");
     BigDecimal output = of.get("output");
     if (input == null || output == null) {
-      throw new ConfigurationException("raftoral.ai.prices." + model + " needs both input and output, as prices per million tokens");
+      throw new ConfigurationException(
+          "raftoral.ai.prices."
+              + model
+              + " needs both input and output, as prices per million tokens");
     }
     return new Prices.Price(input, output, of.get("cacheread"), of.get("cachewrite"));
   }

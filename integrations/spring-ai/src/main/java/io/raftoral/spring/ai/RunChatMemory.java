@@ -16,8 +16,9 @@ import org.springframework.ai.chat.memory.MessageWindowChatMemory;
 import org.springframework.ai.chat.messages.Message;
 
 /**
- * A memory that belongs to the run. It is not recorded: whenever a run is built anew, its code says the same again, with the recorded
- * answers. Outside of workflows it is the memory that the application has.
+ * A memory that belongs to the run. It is not recorded: whenever a run is built anew, its code says
+ * the same again, with the recorded answers. Outside of workflows it is the memory that the
+ * application has.
  */
 final class RunChatMemory implements ChatMemory {
   private final ChatMemory outside;
@@ -25,7 +26,8 @@ final class RunChatMemory implements ChatMemory {
   private final ModelCalls calls;
 
   /** By the context of the thread's run, of which every incarnation has its own. */
-  private final Map<WorkflowContext, ChatMemory> runs = Collections.synchronizedMap(new WeakHashMap<>());
+  private final Map<WorkflowContext, ChatMemory> runs =
+      Collections.synchronizedMap(new WeakHashMap<>());
 
   /**
    * In front of another memory.
@@ -46,8 +48,10 @@ final class RunChatMemory implements ChatMemory {
   static Supplier<ChatMemory> like(ChatMemory memory) {
     if (!(memory instanceof MessageWindowChatMemory)) {
       throw new ConfigurationException(
-          "the application's ChatMemory is a " + memory.getClass().getName() + ", which all runs would share: remove it from the workflow's"
- + " constructor, inject DurableChat, and create a memory per run with memory(() -> …)");
+          "the application's ChatMemory is a "
+              + memory.getClass().getName()
+              + ", which all runs would share: remove it from the workflow's"
+              + " constructor, inject DurableChat, and create a memory per run with memory(() -> …)");
     }
     try {
       Field field = MessageWindowChatMemory.class.getDeclaredField("maxMessages");
@@ -56,22 +60,36 @@ final class RunChatMemory implements ChatMemory {
       return () -> MessageWindowChatMemory.builder().maxMessages(messages).build();
     } catch (ReflectiveOperationException | RuntimeException changed) {
       throw new ConfigurationException(
-          "this release of Spring AI does not expose the window size of a ChatMemory: use a version listed in docs/agents.md", changed);
+          "this release of Spring AI does not expose the window size of a ChatMemory: use a version listed in docs/agents.md",
+          changed);
     }
   }
 
   private ChatMemory present() {
-    return ModelCalls.areRecorded() ? runs.computeIfAbsent(Workflow.context(), any -> fresh.get()) : outside;
+    return ModelCalls.areRecorded()
+        ? runs.computeIfAbsent(Workflow.context(), any -> fresh.get())
+        : outside;
   }
 
   @Override
   public void add(String conversation, List<Message> messages) {
-    present().add(conversation, ModelCalls.areRecorded() ? calls.keep(messages, RunChatMemory::besideTexts) : messages);
+    present()
+        .add(
+            conversation,
+            ModelCalls.areRecorded() ? calls.keep(messages, RunChatMemory::besideTexts) : messages);
   }
 
-  /** Large media are remembered by reference, so that the messages fit into the input of the next run. */
+  /**
+   * Large media are remembered by reference, so that the messages fit into the input of the next
+   * run.
+   */
   private static List<Message> besideTexts(List<Message> messages, UnaryOperator<String> change) {
-    return messages.stream().map(each -> RecordedResponses.change(each, text -> text.equals(each.getText()) ? text : change.apply(text))).toList();
+    return messages.stream()
+        .map(
+            each ->
+                RecordedResponses.change(
+                    each, text -> text.equals(each.getText()) ? text : change.apply(text)))
+        .toList();
   }
 
   @Override

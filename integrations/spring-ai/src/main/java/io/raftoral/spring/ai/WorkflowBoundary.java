@@ -19,18 +19,22 @@ import org.springframework.core.Ordered;
 import reactor.core.publisher.Flux;
 
 /**
- * The first advisor of all. Within a workflow it gives tools the form that they need there, and refuses what would do something else on
- * each node; elsewhere it does nothing.
+ * The first advisor of all. Within a workflow it gives tools the form that they need there, and
+ * refuses what would do something else on each node; elsewhere it does nothing.
  */
 final class WorkflowBoundary implements CallAdvisor, StreamAdvisor {
-  /** Marks requests that workflow code has made; whoever has one in hand on another thread is wrong there. */
+  /**
+   * Marks requests that workflow code has made; whoever has one in hand on another thread is wrong
+   * there.
+   */
   private static final String OF_WORKFLOW = "raftoral.workflow";
 
   /** Marks clients that were made for workflows. */
   static final String OWNED = "raftoral.owned";
 
   /** What advisors have that look for documents. */
-  private static final Pattern RETRIEVAL = Pattern.compile("org\\.springframework\\.ai\\.(vectorstore|rag)\\..*");
+  private static final Pattern RETRIEVAL =
+      Pattern.compile("org\\.springframework\\.ai\\.(vectorstore|rag)\\..*");
 
   private final DurableChat durable;
 
@@ -52,31 +56,50 @@ final class WorkflowBoundary implements CallAdvisor, StreamAdvisor {
     return chain.nextCall(own.build());
   }
 
-  /** In a workflow the answer comes in one piece, when it is recorded; others may hear it before. */
+  /**
+   * In a workflow the answer comes in one piece, when it is recorded; others may hear it before.
+   */
   @Override
-  public Flux<ChatClientResponse> adviseStream(ChatClientRequest request, StreamAdvisorChain chain) {
+  public Flux<ChatClientResponse> adviseStream(
+      ChatClientRequest request, StreamAdvisorChain chain) {
     if (!ModelCalls.areRecorded()) {
       checkOwner(request);
       return chain.nextStream(request);
     }
     return chain instanceof CallAdvisorChain calling
-        ? Flux.just(adviseCall(request.mutate().context(ModelStep.ALOUD, chain).build(), calling.copy(this)))
-        : Flux.error(new IllegalStateException("this advisor chain supports only streaming, which workflow code cannot use: use call()"));
+        ? Flux.just(
+            adviseCall(
+                request.mutate().context(ModelStep.ALOUD, chain).build(), calling.copy(this)))
+        : Flux.error(
+            new IllegalStateException(
+                "this advisor chain supports only streaming, which workflow code cannot use: use call()"));
   }
 
   private ChatClientRequest withTools(ChatClientRequest request) {
     ChatOptions options = request.prompt().getOptions();
-    if (!(options instanceof ToolCallingChatOptions tools) || tools.getToolCallbacks() == null || tools.getToolCallbacks().isEmpty()) {
+    if (!(options instanceof ToolCallingChatOptions tools)
+        || tools.getToolCallbacks() == null
+        || tools.getToolCallbacks().isEmpty()) {
       return request;
     }
     ToolCallingChatOptions fit =
-        tools.mutate().toolCallbacks(tools.getToolCallbacks().stream().map(each -> WorkflowTool.of(each, durable)).toList()).build();
+        tools
+            .mutate()
+            .toolCallbacks(
+                tools.getToolCallbacks().stream()
+                    .map(each -> WorkflowTool.of(each, durable))
+                    .toList())
+            .build();
     return request.mutate().prompt(request.prompt().mutate().chatOptions(fit).build()).build();
   }
 
-  // ---------------------------------------------------------------------------------------------- refusals
+  // ----------------------------------------------------------------------------------------------
+  // refusals
 
-  /** A client that was made for a workflow is used in it alone: what asks from elsewhere has left the workflow's thread. */
+  /**
+   * A client that was made for a workflow is used in it alone: what asks from elsewhere has left
+   * the workflow's thread.
+   */
   private static void checkOwner(ChatClientRequest request) {
     if (request.context().containsKey(OWNED) && !Workflow.isEffect()) {
       throw elsewhere("the ChatClient of a workflow");
@@ -91,32 +114,42 @@ final class WorkflowBoundary implements CallAdvisor, StreamAdvisor {
 
   static IllegalStateException elsewhere(String what) {
     return new IllegalStateException(
-        what + " was called on thread " + Thread.currentThread().getName() + ", which is not a workflow thread: it would be called on every node,"
+        what
+            + " was called on thread "
+            + Thread.currentThread().getName()
+            + ", which is not a workflow thread: it would be called on every node,"
             + " and nothing would be recorded. Use call() in place of subscribers and schedulers, give advisors an executor that runs on"
             + " the caller's thread, such as Runnable::run, or move the whole call into a @SideEffect method");
   }
 
   /**
-   * Refuses advisors that would do something else on each node. A memory that all runs share would have each message once for every node,
-   * and again whenever a run is rebuilt; and a vector store may give every node another answer.
+   * Refuses advisors that would do something else on each node. A memory that all runs share would
+   * have each message once for every node, and again whenever a run is rebuilt; and a vector store
+   * may give every node another answer.
    */
   private static void check(Advisor advisor) {
     if (advisor.getOrder() >= ModelStep.ORDER) {
       return;
     }
-    for (Class<?> type = advisor.getClass(); type != null && type != Object.class; type = type.getSuperclass()) {
+    for (Class<?> type = advisor.getClass();
+        type != null && type != Object.class;
+        type = type.getSuperclass()) {
       for (Field field : type.getDeclaredFields()) {
         if (advisor instanceof MemoryAdvisor
             && ChatMemory.class.isAssignableFrom(field.getType())
             && !(value(field, advisor) instanceof RunChatMemory)) {
           throw new IllegalStateException(
-              advisor.getName() + " keeps messages in a ChatMemory that all runs and nodes share: inject the ChatMemory into the"
- + " workflow's constructor, or use DurableChat.memory(), and create the advisor there, so that each run has its own");
+              advisor.getName()
+                  + " keeps messages in a ChatMemory that all runs and nodes share: inject the ChatMemory into the"
+                  + " workflow's constructor, or use DurableChat.memory(), and create the advisor there, so that each run has its own");
         }
         if (RETRIEVAL.matcher(field.getType().getName()).matches()) {
           throw new IllegalStateException(
-              advisor.getName() + " calls a " + field.getType().getSimpleName() + ", and would do so on every node: give it"
- + " order(DurableChat.RECORDED), so that it runs once, inside the recorded model call");
+              advisor.getName()
+                  + " calls a "
+                  + field.getType().getSimpleName()
+                  + ", and would do so on every node: give it"
+                  + " order(DurableChat.RECORDED), so that it runs once, inside the recorded model call");
         }
       }
     }

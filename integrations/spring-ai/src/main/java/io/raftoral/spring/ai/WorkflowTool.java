@@ -27,8 +27,8 @@ import org.springframework.ai.tool.method.MethodToolCallback;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * A tool as a workflow calls it. Methods of the workflow class are workflow code: they may wait, and call side effects. All others are side
- * effects themselves.
+ * A tool as a workflow calls it. Methods of the workflow class are workflow code: they may wait,
+ * and call side effects. All others are side effects themselves.
  */
 final class WorkflowTool implements ToolCallback {
   private final ToolCallback tool;
@@ -59,24 +59,35 @@ final class WorkflowTool implements ToolCallback {
       String name = each.getToolDefinition().name();
       if (!(each instanceof WorkflowTool)) {
         throw new IllegalStateException(
-            "an advisor has added tool " + name + ", which would run on every node: register it on the prompt or the ChatClient.Builder");
+            "an advisor has added tool "
+                + name
+                + ", which would run on every node: register it on the prompt or the ChatClient.Builder");
       }
       names.add(name);
     }
     return names;
   }
 
-  /** Spring AI would look for other tools among the application's beans, and call them on every node. */
+  /**
+   * Spring AI would look for other tools among the application's beans, and call them on every
+   * node.
+   */
   static void check(String wanted, Set<String> offered) {
     if (!offered.contains(wanted)) {
-      throw new IllegalStateException("the model requested tool " + wanted + ", which was not offered; the offered tools are " + offered);
+      throw new IllegalStateException(
+          "the model requested tool "
+              + wanted
+              + ", which was not offered; the offered tools are "
+              + offered);
     }
   }
 
   /** Whether a tool is a method of the workflow's own object, or of one that belongs to it. */
   private static boolean isWoven(MethodToolCallback method) {
     Object object = field(method, "toolObject");
-    return object != null && (object.getClass().isAnnotationPresent(WovenClass.class) || Twin.original(object.getClass()) != object.getClass());
+    return object != null
+        && (object.getClass().isAnnotationPresent(WovenClass.class)
+            || Twin.original(object.getClass()) != object.getClass());
   }
 
   private static @Nullable Object field(MethodToolCallback method, String name) {
@@ -86,7 +97,8 @@ final class WorkflowTool implements ToolCallback {
       return field.get(method);
     } catch (ReflectiveOperationException | RuntimeException changed) {
       throw new IllegalStateException(
-          "this release of Spring AI does not expose the target object of tool " + method.getToolDefinition().name()
+          "this release of Spring AI does not expose the target object of tool "
+              + method.getToolDefinition().name()
               + ": use a version listed in docs/agents.md",
           changed);
     }
@@ -116,7 +128,10 @@ final class WorkflowTool implements ToolCallback {
     return isWorkflowCode ? here(input, context) : elsewhere(name, input, context);
   }
 
-  /** Spring AI tells the model what a tool has thrown, and goes on. What ends the run is not for the model. */
+  /**
+   * Spring AI tells the model what a tool has thrown, and goes on. What ends the run is not for the
+   * model.
+   */
   private String here(String input, @Nullable ToolContext context) {
     try {
       return forModel(tool.call(input, context));
@@ -134,19 +149,32 @@ final class WorkflowTool implements ToolCallback {
     }
   }
 
-  /** The model is to get a stored text itself, and not the JSON of its record. No other text of a tool is a reference. */
+  /**
+   * The model is to get a stored text itself, and not the JSON of its record. No other text of a
+   * tool is a reference.
+   */
   private String forModel(String result) {
-    boolean isStored = field((MethodToolCallback) tool, "toolMethod") instanceof Method method && method.getReturnType() == StoredText.class;
+    boolean isStored =
+        field((MethodToolCallback) tool, "toolMethod") instanceof Method method
+            && method.getReturnType() == StoredText.class;
     StoredText stored = isStored ? JsonMapper.shared().readValue(result, StoredText.class) : null;
     return stored == null ? LargeMedia.escaped(result) : stored.reference();
   }
 
   private String elsewhere(String name, String input, @Nullable ToolContext context) {
     try {
-      return (String) durable.tools().call(name, input, durable.models().media(), () -> Objects.requireNonNullElse(tool.call(input, context), ""));
+      return (String)
+          durable
+              .tools()
+              .call(
+                  name,
+                  input,
+                  durable.models().media(),
+                  () -> Objects.requireNonNullElse(tool.call(input, context), ""));
     } catch (SideEffectFailedException failed) {
       ToolCalls.throwIfNotForModel(failed);
-      // As Spring AI does with the tool itself: unchecked exceptions are for the model, and others for the caller.
+      // As Spring AI does with the tool itself: unchecked exceptions are for the model, and others
+      // for the caller.
       if (failed.is(ToolExecutionException.class)
           && failed.getCause() instanceof RecordedException recorded
           && recorded.getCause() instanceof RecordedException thrown
@@ -158,7 +186,8 @@ final class WorkflowTool implements ToolCallback {
   }
 
   private ToolExecutionException told(String message, Throwable cause) {
-    return new ToolExecutionException(getToolDefinition(), new ToolFailedException(LargeMedia.escaped(message), cause));
+    return new ToolExecutionException(
+        getToolDefinition(), new ToolFailedException(LargeMedia.escaped(message), cause));
   }
 
   /** What the model is told. */

@@ -29,7 +29,10 @@ import org.springframework.ai.chat.memory.MessageWindowChatMemory;
 import org.springframework.ai.document.Document;
 import org.springframework.ai.rag.advisor.RetrievalAugmentationAdvisor;
 
-/** The table in {@code docs/agents.md}: which advisors of Spring AI work in workflows, need a setting, or are refused. */
+/**
+ * The table in {@code docs/agents.md}: which advisors of Spring AI work in workflows, need a
+ * setting, or are refused.
+ */
 class AdvisorsTest {
   /** Makes an advisor with the memory that the workflow has. */
   @FunctionalInterface
@@ -45,7 +48,11 @@ class AdvisorsTest {
     }
 
     public String run(String question) {
-      return String.valueOf(chat.prompt(question).advisors(advisors -> advisors.param(ChatMemory.CONVERSATION_ID, "c")).call().content());
+      return String.valueOf(
+          chat.prompt(question)
+              .advisors(advisors -> advisors.param(ChatMemory.CONVERSATION_ID, "c"))
+              .call()
+              .content());
     }
   }
 
@@ -56,22 +63,69 @@ class AdvisorsTest {
   }
 
   private static RetrievalAugmentationAdvisor.Builder augmentation() {
-    return RetrievalAugmentationAdvisor.builder().documentRetriever(query -> List.of(new Document("returns take 30 days")));
+    return RetrievalAugmentationAdvisor.builder()
+        .documentRetriever(query -> List.of(new Document("returns take 30 days")));
   }
 
   static Stream<Arguments> advisors() {
     return Stream.of(
         advisor("logs", memory -> new SimpleLoggerAdvisor(), 1, "hello"),
-        advisor("forbidden words", memory -> SafeGuardAdvisor.builder().sensitiveWords(List.of("hi")).failureResponse("no").build(), 0, "no"),
-        advisor("validation", memory -> StructuredOutputValidationAdvisor.builder().outputType(Integer.class).maxRepeatAttempts(2).build(), 3, "hello"),
+        advisor(
+            "forbidden words",
+            memory ->
+                SafeGuardAdvisor.builder()
+                    .sensitiveWords(List.of("hi"))
+                    .failureResponse("no")
+                    .build(),
+            0,
+            "no"),
+        advisor(
+            "validation",
+            memory ->
+                StructuredOutputValidationAdvisor.builder()
+                    .outputType(Integer.class)
+                    .maxRepeatAttempts(2)
+                    .build(),
+            3,
+            "hello"),
         advisor("memory", memory -> MessageChatMemoryAdvisor.builder(memory).build(), 1, "hello"),
-        advisor("shared memory", memory -> MessageChatMemoryAdvisor.builder(MessageWindowChatMemory.builder().build()).build(), 0, "failed: inject the ChatMemory"),
-        advisor("documents", memory -> QuestionAnswerAdvisor.builder(LIBRARY).order(DurableChat.RECORDED).build(), 1, "hello"),
-        advisor("documents on every node", memory -> QuestionAnswerAdvisor.builder(LIBRARY).build(), 0, "failed: order(DurableChat.RECORDED)"),
-        advisor("augmentation", memory -> augmentation().order(DurableChat.RECORDED).build(), 1, "hello"),
-        advisor("augmentation on every node", memory -> augmentation().build(), 0, "failed: order(DurableChat.RECORDED)"),
-        advisor("memory in a store", memory -> VectorStoreChatMemoryAdvisor.builder(LIBRARY).order(DurableChat.RECORDED).build(), 1, "hello"),
-        advisor("memory in a store on every node", memory -> VectorStoreChatMemoryAdvisor.builder(LIBRARY).build(), 0, "failed: order(DurableChat.RECORDED)"));
+        advisor(
+            "shared memory",
+            memory ->
+                MessageChatMemoryAdvisor.builder(MessageWindowChatMemory.builder().build()).build(),
+            0,
+            "failed: inject the ChatMemory"),
+        advisor(
+            "documents",
+            memory -> QuestionAnswerAdvisor.builder(LIBRARY).order(DurableChat.RECORDED).build(),
+            1,
+            "hello"),
+        advisor(
+            "documents on every node",
+            memory -> QuestionAnswerAdvisor.builder(LIBRARY).build(),
+            0,
+            "failed: order(DurableChat.RECORDED)"),
+        advisor(
+            "augmentation",
+            memory -> augmentation().order(DurableChat.RECORDED).build(),
+            1,
+            "hello"),
+        advisor(
+            "augmentation on every node",
+            memory -> augmentation().build(),
+            0,
+            "failed: order(DurableChat.RECORDED)"),
+        advisor(
+            "memory in a store",
+            memory ->
+                VectorStoreChatMemoryAdvisor.builder(LIBRARY).order(DurableChat.RECORDED).build(),
+            1,
+            "hello"),
+        advisor(
+            "memory in a store on every node",
+            memory -> VectorStoreChatMemoryAdvisor.builder(LIBRARY).build(),
+            0,
+            "failed: order(DurableChat.RECORDED)"));
   }
 
   @ParameterizedTest(name = "{0}")
@@ -80,12 +134,18 @@ class AdvisorsTest {
     try (ScriptedProvider provider = ScriptedProvider.start(text("hello"));
         VirtualCluster cluster =
             SimulatedCluster.of(3)
-                .register(Agent.class, DurableChat.DEFAULT.clients(ChatClient.builder(SupportAgentTest.model(provider))), DurableChat.DEFAULT.memory(), kind)
+                .register(
+                    Agent.class,
+                    DurableChat.DEFAULT.clients(
+                        ChatClient.builder(SupportAgentTest.model(provider))),
+                    DurableChat.DEFAULT.memory(),
+                    kind)
                 .effectsMayBlock()
                 .open()) {
       SimulatedRun<String> run = cluster.start(Agent::run, "a", "hi");
       if (outcome.startsWith("failed: ")) {
-        assertThatThrownBy(run::result).hasMessageContaining(outcome.substring("failed: ".length()));
+        assertThatThrownBy(run::result)
+            .hasMessageContaining(outcome.substring("failed: ".length()));
       } else {
         assertThat(run.result()).isEqualTo(outcome);
       }

@@ -67,7 +67,8 @@ class AgentRulesTest {
     private final ChatModel model;
     private final Library library;
 
-    public Agent(ChatClient.Builder chat, Clerk clerk, ChatMemory memory, ChatModel model, Library library) {
+    public Agent(
+        ChatClient.Builder chat, Clerk clerk, ChatMemory memory, ChatModel model, Library library) {
       this.chat = chat.defaultTools(this).build();
       this.clerk = clerk;
       this.memory = memory;
@@ -79,19 +80,31 @@ class AgentRulesTest {
       return Objects.requireNonNull(
           switch (task) {
             case "clerk" -> chat.prompt(task).tools(clerk).call().content();
-            case "stream" -> String.join("", chat.prompt(task).stream().content().collectList().block());
+            case "stream" ->
+                String.join("", chat.prompt(task).stream().content().collectList().block());
             case "entity" -> String.valueOf(chat.prompt(task).call().entity(Shop.Order.class));
             case "model" -> model.call(task);
             case "effect" -> inEffect(task);
             case "elsewhere" -> elsewhere(() -> chat.prompt(task).call().content());
             case "subscriber" -> elsewhere(() -> chat.prompt(task).stream().content().blockLast());
-            case "library" -> chat.prompt(task).advisors(QuestionAnswerAdvisor.builder(library).build()).call().content();
+            case "library" ->
+                chat.prompt(task)
+                    .advisors(QuestionAnswerAdvisor.builder(library).build())
+                    .call()
+                    .content();
             case "recorded library" ->
-                chat.prompt(task).advisors(QuestionAnswerAdvisor.builder(library).order(DurableChat.RECORDED).build()).call().content();
+                chat.prompt(task)
+                    .advisors(
+                        QuestionAnswerAdvisor.builder(library).order(DurableChat.RECORDED).build())
+                    .call()
+                    .content();
             case "added tool" -> chat.prompt(task).advisors(new AddsTool(clerk)).call().content();
             case "memory" -> conversation(memory);
             case "long memory" -> longConversation();
-            case "own memory" -> conversation(DurableChat.DEFAULT.memory(() -> MessageWindowChatMemory.builder().maxMessages(2).build()));
+            case "own memory" ->
+                conversation(
+                    DurableChat.DEFAULT.memory(
+                        () -> MessageWindowChatMemory.builder().maxMessages(2).build()));
             case "shared memory" -> conversation(MessageWindowChatMemory.builder().build());
             default -> chat.prompt(task).call().content();
           });
@@ -105,9 +118,16 @@ class AgentRulesTest {
     }
 
     private String conversation(ChatMemory remembered) {
-      ChatClient remembering = chat.mutate().defaultAdvisors(MessageChatMemoryAdvisor.builder(remembered).build()).build();
+      ChatClient remembering =
+          chat.mutate()
+              .defaultAdvisors(MessageChatMemoryAdvisor.builder(remembered).build())
+              .build();
       for (String each : List.of("my name is ada", "what is my name?")) {
-        remembering.prompt(each).advisors(advisors -> advisors.param(ChatMemory.CONVERSATION_ID, "c")).call().content();
+        remembering
+            .prompt(each)
+            .advisors(advisors -> advisors.param(ChatMemory.CONVERSATION_ID, "c"))
+            .call()
+            .content();
         Workflow.sleep(Duration.ofDays(2));
       }
       return remembered.get("c").size() + " messages";
@@ -164,8 +184,10 @@ class AgentRulesTest {
   private record AddsTool(Clerk clerk) implements BaseAdvisor {
     @Override
     public ChatClientRequest before(ChatClientRequest request, AdvisorChain chain) {
-      ToolCallingChatOptions options = (ToolCallingChatOptions) Objects.requireNonNull(request.prompt().getOptions());
-      ToolCallingChatOptions more = options.mutate().toolCallbacks(ToolCallbacks.from(clerk)).build();
+      ToolCallingChatOptions options =
+          (ToolCallingChatOptions) Objects.requireNonNull(request.prompt().getOptions());
+      ToolCallingChatOptions more =
+          options.mutate().toolCallbacks(ToolCallbacks.from(clerk)).build();
       return request.mutate().prompt(request.prompt().mutate().chatOptions(more).build()).build();
     }
 
@@ -205,7 +227,10 @@ class AgentRulesTest {
   private final ScriptedProvider provider =
       ScriptedProvider.start(
           0,
-          request -> request.lastMessage().equals(NEXT) ? text("begun anew") : script[Math.min(request.turn(), script.length - 1)]);
+          request ->
+              request.lastMessage().equals(NEXT)
+                  ? text("begun anew")
+                  : script[Math.min(request.turn(), script.length - 1)]);
   private final Clerk clerk = new Clerk();
   private final Library library = new Library();
   private final ChatModel model = SupportAgentTest.model(provider);
@@ -217,7 +242,8 @@ class AgentRulesTest {
               Agent.class,
               DurableChat.DEFAULT.clients(ChatClient.builder(model)),
               clerk,
-              DurableChat.DEFAULT.memory(MessageWindowChatMemory.builder().maxMessages(WINDOW).build()),
+              DurableChat.DEFAULT.memory(
+                  MessageWindowChatMemory.builder().maxMessages(WINDOW).build()),
               DurableChat.DEFAULT.model(model),
               library)
           .effectsMayBlock()
@@ -235,32 +261,46 @@ class AgentRulesTest {
 
   @Test
   void toolsOfOtherBeansAreSideEffects() {
-    assertThat(start("clerk", tool("write", "{\"to\": \"ada\"}"), text("sent")).result()).isEqualTo("sent");
+    assertThat(start("clerk", tool("write", "{\"to\": \"ada\"}"), text("sent")).result())
+        .isEqualTo("sent");
     assertThat(provider.requests().getLast().lastMessage()).contains("wrote to ada");
     assertThat(clerk.calls).hasValue(1);
   }
 
   @Test
   void toolsThatWouldRunOnEveryNodeAreRefused() {
-    SimulatedRun<String> added = start("added tool", tool("write", "{\"to\": \"ada\"}"), text("sent"));
+    SimulatedRun<String> added =
+        start("added tool", tool("write", "{\"to\": \"ada\"}"), text("sent"));
     assertThatThrownBy(added::result).hasMessageContaining("an advisor has added tool write");
     script = new ScriptedReply[] {tool("write", "{\"to\": \"ada\"}")};
     SimulatedRun<String> invented = cluster.start(Agent::run, "b", ASK);
-    assertThatThrownBy(invented::result).hasMessageContaining("the model requested tool write, which was not offered");
+    assertThatThrownBy(invented::result)
+        .hasMessageContaining("the model requested tool write, which was not offered");
     assertThat(clerk.calls).hasValue(0);
   }
 
   @Test
   void theModelIsToldWhatAToolHasThrown() {
-    assertThat(start("clerk", tool("write", "{\"to\": \"nobody\"}"), tool("fails", "{}"), text("sorry")).result()).isEqualTo("sorry");
-    assertThat(provider.requests()).extracting(ScriptedRequest::lastMessage).containsExactly("clerk", "nobody has no address", "there is no such order");
+    assertThat(
+            start(
+                    "clerk",
+                    tool("write", "{\"to\": \"nobody\"}"),
+                    tool("fails", "{}"),
+                    text("sorry"))
+                .result())
+        .isEqualTo("sorry");
+    assertThat(provider.requests())
+        .extracting(ScriptedRequest::lastMessage)
+        .containsExactly("clerk", "nobody has no address", "there is no such order");
   }
 
   @Test
   void anUnknownOutcomeIsForAPersonAndNotForTheModel() {
     cluster.killLeader(EffectMoment.DURING, "tool write");
     SimulatedRun<String> run = start("clerk", tool("write", "{\"to\": \"ada\"}"), text("sent"));
-    assertThatThrownBy(run::result).isInstanceOf(WorkflowFailedException.class).hasMessageContaining(OutcomeUnknownException.class.getName());
+    assertThatThrownBy(run::result)
+        .isInstanceOf(WorkflowFailedException.class)
+        .hasMessageContaining(OutcomeUnknownException.class.getName());
     assertThat(clerk.calls).hasValue(1);
     assertThat(provider.requests()).hasSize(1);
   }
@@ -277,13 +317,17 @@ class AgentRulesTest {
 
   @Test
   void aToolMayLetTheRunContinueAsNew() {
-    assertThat(start(ASK, tool("again", "{\"task\": \"next\"}"), text("never")).result()).isEqualTo("begun anew");
-    assertThat(provider.requests()).extracting(ScriptedRequest::lastMessage).containsExactly(ASK, NEXT);
+    assertThat(start(ASK, tool("again", "{\"task\": \"next\"}"), text("never")).result())
+        .isEqualTo("begun anew");
+    assertThat(provider.requests())
+        .extracting(ScriptedRequest::lastMessage)
+        .containsExactly(ASK, NEXT);
   }
 
   @Test
   void streamsAndEntitiesAreRecordedAsAWhole() {
-    assertThat(start("stream", tool("waits", "{\"days\": 3}"), text("word by word")).result()).isEqualTo("word by word");
+    assertThat(start("stream", tool("waits", "{\"days\": 3}"), text("word by word")).result())
+        .isEqualTo("word by word");
     script = new ScriptedReply[] {text("{\"id\": \"o-1\", \"cents\": 5}")};
     assertThat(cluster.start(Agent::run, "b", "entity").result()).contains("o-1");
     assertThat(cluster.start(Agent::run, "c", "model").result()).contains("o-1");
@@ -293,8 +337,10 @@ class AgentRulesTest {
 
   @Test
   void whatLeavesTheThreadOfTheWorkflowIsRefused() {
-    assertThat(start("elsewhere", text("hello")).result()).contains("on thread foreign", "@SideEffect");
-    assertThat(cluster.start(Agent::run, "b", "subscriber").result()).contains("on thread foreign", "@SideEffect");
+    assertThat(start("elsewhere", text("hello")).result())
+        .contains("on thread foreign", "@SideEffect");
+    assertThat(cluster.start(Agent::run, "b", "subscriber").result())
+        .contains("on thread foreign", "@SideEffect");
     assertThat(provider.requests()).isEmpty();
   }
 
@@ -332,7 +378,8 @@ class AgentRulesTest {
   @Test
   void aMemoryThatAllRunsShareIsRefused() {
     SimulatedRun<String> run = start("shared memory", text("hello"));
-    assertThatThrownBy(run::result).hasMessageContaining("inject the ChatMemory into the workflow's constructor");
+    assertThatThrownBy(run::result)
+        .hasMessageContaining("inject the ChatMemory into the workflow's constructor");
     assertThat(provider.requests()).isEmpty();
   }
 
@@ -343,12 +390,16 @@ class AgentRulesTest {
     assertThat(library.searches).hasValue(0);
     assertThat(cluster.start(Agent::run, "b", "recorded library").result()).isEqualTo("30 days");
     assertThat(library.searches).hasValue(1);
-    assertThat(provider.requests()).singleElement().satisfies(asked -> assertThat(asked.lastMessage()).contains("returns take 30 days"));
+    assertThat(provider.requests())
+        .singleElement()
+        .satisfies(asked -> assertThat(asked.lastMessage()).contains("returns take 30 days"));
   }
 
   @Test
   void aBusyProviderIsAskedAgainWhenItSays() {
-    SimulatedRun<String> run = start(ASK, text("at last").after(error(429).withRetryAfter(Duration.ofHours(3)), error(500)));
+    SimulatedRun<String> run =
+        start(
+            ASK, text("at last").after(error(429).withRetryAfter(Duration.ofHours(3)), error(500)));
     cluster.advance(Duration.ofMinutes(170));
     assertThat(provider.requests()).hasSize(1);
     cluster.killLeader();

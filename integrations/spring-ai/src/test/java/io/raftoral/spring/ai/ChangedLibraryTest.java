@@ -30,7 +30,9 @@ import org.springframework.ai.tool.annotation.Tool;
 class ChangedLibraryTest {
   private final ScriptedProvider provider =
       ScriptedProvider.start(
-          tool("orders", "{\"customer\": \"ada\"}"), tool("refund", "{\"order\": \"ada-1\", \"cents\": 1999}"), text("You have your money back."));
+          tool("orders", "{\"customer\": \"ada\"}"),
+          tool("refund", "{\"order\": \"ada-1\", \"cents\": 1999}"),
+          text("You have your money back."));
   private final ChatModel model = SupportAgentTest.model(provider);
 
   @AfterEach
@@ -62,10 +64,21 @@ class ChangedLibraryTest {
     assertThatThrownBy(
             () -> {
               try (SimulatedCluster cluster =
-                  SimulatedCluster.of(3).register(SupportAgent.class, DurableChat.DEFAULT.clients(ChatClient.builder(model)), new Shop()).effectsMayBlock().build().open()) {
+                  SimulatedCluster.of(3)
+                      .register(
+                          SupportAgent.class,
+                          DurableChat.DEFAULT.clients(ChatClient.builder(model)),
+                          new Shop())
+                      .effectsMayBlock()
+                      .build()
+                      .open()) {
                 cluster.start(SupportAgent::run, "s", "my money, please");
                 cluster.advance(Duration.ofDays(1));
-                cluster.deploy(SupportAgent.class, DurableChat.DEFAULT.clients(ChatClient.builder(model).defaultAdvisors(new AsksTwice())), new Shop());
+                cluster.deploy(
+                    SupportAgent.class,
+                    DurableChat.DEFAULT.clients(
+                        ChatClient.builder(model).defaultAdvisors(new AsksTwice())),
+                    new Shop());
                 cluster.advance(Duration.ofDays(1));
               }
             })
@@ -98,14 +111,26 @@ class ChangedLibraryTest {
   void theStrictestLintFindsNothingInAgentsAsTheManualHasThem() {
     NodeBuilder node = Raftoral.node("n1").lint(LintPolicy.parse("error"));
     DurableChat chat = DurableChat.DEFAULT;
-    assertThatCode(() -> node.register(SupportAgent.class, chat.clients(ChatClient.builder(model)), new Shop())).doesNotThrowAnyException();
-    assertThatCode(() -> node.register(TranscriptTest.Talk.class, chat.clients(ChatClient.builder(model)), DurableChat.DEFAULT.memory()))
+    assertThatCode(
+            () ->
+                node.register(
+                    SupportAgent.class, chat.clients(ChatClient.builder(model)), new Shop()))
+        .doesNotThrowAnyException();
+    assertThatCode(
+            () ->
+                node.register(
+                    TranscriptTest.Talk.class,
+                    chat.clients(ChatClient.builder(model)),
+                    DurableChat.DEFAULT.memory()))
         .doesNotThrowAnyException();
   }
 
   @Test
   void theLintLooksIntoTools() {
-    assertThatThrownBy(() -> SimulatedCluster.of(1).register(Impure.class, DurableChat.DEFAULT.clients(ChatClient.builder(model))))
+    assertThatThrownBy(
+            () ->
+                SimulatedCluster.of(1)
+                    .register(Impure.class, DurableChat.DEFAULT.clients(ChatClient.builder(model))))
         .isInstanceOf(ConfigurationException.class)
         .hasMessageContaining("System.currentTimeMillis()")
         .hasMessageContaining("Impure.time");

@@ -49,7 +49,9 @@ class CountedCallsTest {
     }
 
     private String ask(String way) {
-      return way.startsWith("effects") ? summarize(way) : String.valueOf(chat.prompt(way).call().content());
+      return way.startsWith("effects")
+          ? summarize(way)
+          : String.valueOf(chat.prompt(way).call().content());
     }
 
     @SideEffect
@@ -57,7 +59,8 @@ class CountedCallsTest {
       return Objects.requireNonNull(
           switch (way) {
             case "client" -> chat.prompt(way).call().content();
-            case "stream" -> String.join("", chat.prompt(way).stream().content().collectList().block());
+            case "stream" ->
+                String.join("", chat.prompt(way).stream().content().collectList().block());
             case "model" -> model.call(way);
             default -> String.valueOf(model.stream(new Prompt(way)).blockLast());
           });
@@ -72,7 +75,10 @@ class CountedCallsTest {
           ModelCalls.DEFAULT
               .withBudgets(
                   new Budgets(
-                      new Prices("USD", Map.of("scripted", new Price(BigDecimal.ONE, BigDecimal.ONE, null, null))),
+                      new Prices(
+                          "USD",
+                          Map.of(
+                              "scripted", new Price(BigDecimal.ONE, BigDecimal.ONE, null, null))),
                       new Budget(MAX_CALLS, 0, BigDecimal.TEN),
                       null))
               .withListener(told::add),
@@ -80,7 +86,10 @@ class CountedCallsTest {
 
   @RegisterExtension
   final SimulatedCluster cluster =
-      SimulatedCluster.of(3).register(Asker.class, chat.clients(ChatClient.builder(model)), chat.model(model)).effectsMayBlock().build();
+      SimulatedCluster.of(3)
+          .register(Asker.class, chat.clients(ChatClient.builder(model)), chat.model(model))
+          .effectsMayBlock()
+          .build();
 
   @AfterEach
   void close() {
@@ -91,8 +100,12 @@ class CountedCallsTest {
   @ValueSource(strings = {"client", "stream", "model", "effects"})
   void callsWithinSideEffectsUseUpTheBudget(String way) {
     var run = cluster.start(Asker::run, "a", way);
-    assertThatThrownBy(run::result).hasMessageContaining("workflow a has exhausted its model budget (3 of 3 calls)");
+    assertThatThrownBy(run::result)
+        .hasMessageContaining("workflow a has exhausted its model budget (3 of 3 calls)");
     assertThat(provider.requests()).hasSize(MAX_CALLS);
-    assertThat(told).hasSize(MAX_CALLS).allSatisfy(answer -> assertThat(Objects.requireNonNull(answer.cost()).amount()).isPositive());
+    assertThat(told)
+        .hasSize(MAX_CALLS)
+        .allSatisfy(
+            answer -> assertThat(Objects.requireNonNull(answer.cost()).amount()).isPositive());
   }
 }

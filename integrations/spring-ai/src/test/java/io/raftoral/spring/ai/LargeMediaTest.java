@@ -96,9 +96,15 @@ class LargeMediaTest {
       }
       UserMessage.Builder message = UserMessage.builder().text(question.text());
       if (question.photo().length > 0 || !question.reference().isEmpty()) {
-        message.media(png(question.reference().isEmpty() ? question.photo() : question.reference()));
+        message.media(
+            png(question.reference().isEmpty() ? question.photo() : question.reference()));
       }
-      chat.prompt().messages(message.build()).tools(archive, this).advisors(with -> with.param(ChatMemory.CONVERSATION_ID, ID)).call().content();
+      chat.prompt()
+          .messages(message.build())
+          .tools(archive, this)
+          .advisors(with -> with.param(ChatMemory.CONVERSATION_ID, ID))
+          .call()
+          .content();
       return Workflow.continueAsNew(Transcript.of(memory.get(ID)));
     }
 
@@ -165,8 +171,14 @@ class LargeMediaTest {
     public ChatResponse call(Prompt prompt) {
       prompts.add(prompt);
       AssistantMessage said =
-          AssistantMessage.builder().content("a cat").media(List.of(png(IMAGE))).properties(Map.of("signatures", List.of(SIGNATURE))).build();
-      return new ChatResponse(List.of(new Generation(said, ChatGenerationMetadata.builder().finishReason("STOP").build())));
+          AssistantMessage.builder()
+              .content("a cat")
+              .media(List.of(png(IMAGE)))
+              .properties(Map.of("signatures", List.of(SIGNATURE)))
+              .build();
+      return new ChatResponse(
+          List.of(
+              new Generation(said, ChatGenerationMetadata.builder().finishReason("STOP").build())));
     }
 
     @Override
@@ -184,7 +196,8 @@ class LargeMediaTest {
           0,
           request ->
               switch (request.lastMessage()) {
-                case "report", "own", "stored", "note", "ownNote", "complaint", "ownComplaint" -> tool(request.lastMessage(), "{}");
+                case "report", "own", "stored", "note", "ownNote", "complaint", "ownComplaint" ->
+                    tool(request.lastMessage(), "{}");
                 case "echo" -> text(archive.note);
                 case "at length" -> text(REPORT);
                 default -> text("seen");
@@ -196,7 +209,10 @@ class LargeMediaTest {
   }
 
   private DurableChat withStore(boolean aloud) {
-    return new DurableChat(ModelCalls.DEFAULT.withMedia(MediaStore.directory(directory)), ToolCalls.AT_MOST_ONCE, aloud);
+    return new DurableChat(
+        ModelCalls.DEFAULT.withMedia(MediaStore.directory(directory)),
+        ToolCalls.AT_MOST_ONCE,
+        aloud);
   }
 
   private LargeMedia media() {
@@ -206,7 +222,11 @@ class LargeMediaTest {
   /** All nodes die after each answer. */
   private Transcript talk(DurableChat durable, ChatModel model, Talk.Question... questions) {
     try (VirtualCluster cluster =
-        SimulatedCluster.of(3).register(Talk.class, durable.clients(ChatClient.builder(model)), durable.memory(), archive).effectsMayBlock().open()) {
+        SimulatedCluster.of(3)
+            .register(
+                Talk.class, durable.clients(ChatClient.builder(model)), durable.memory(), archive)
+            .effectsMayBlock()
+            .open()) {
       SimulatedRun<Transcript> talk = cluster.start(Talk::run, "t", Transcript.EMPTY);
       for (Talk.Question each : questions) {
         cluster.client().handle("t", Transcript.class).signal("ask", each);
@@ -220,12 +240,26 @@ class LargeMediaTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void anImageAndItsSignatureComeBackToTheModelInTheNextRun(boolean aloud) {
-    Transcript talk = talk(withStore(aloud), painter, Talk.Question.of("paint a cat"), Talk.Question.of("in red"));
+    Transcript talk =
+        talk(
+            withStore(aloud), painter, Talk.Question.of("paint a cat"), Talk.Question.of("in red"));
     assertThat(painter.prompts).hasSize(2);
     AssistantMessage before = (AssistantMessage) painter.prompts.getLast().getInstructions().get(1);
     assertThat(before.getMedia().getFirst().getDataAsByteArray()).isEqualTo(IMAGE);
-    assertThat((byte[]) ((List<?>) Objects.requireNonNull(before.getMetadata().get("signatures"))).getFirst()).isEqualTo(SIGNATURE);
-    assertThat(media().get((String) ((AssistantMessage) talk.messages().getLast()).getMedia().getFirst().getData())).isEqualTo(IMAGE);
+    assertThat(
+            (byte[])
+                ((List<?>) Objects.requireNonNull(before.getMetadata().get("signatures")))
+                    .getFirst())
+        .isEqualTo(SIGNATURE);
+    assertThat(
+            media()
+                .get(
+                    (String)
+                        ((AssistantMessage) talk.messages().getLast())
+                            .getMedia()
+                            .getFirst()
+                            .getData()))
+        .isEqualTo(IMAGE);
   }
 
   @Test
@@ -239,7 +273,10 @@ class LargeMediaTest {
         new Talk.Question("and this", second, ""),
         new Talk.Question("and this one", new byte[0], media().put(IMAGE)));
     String last = provider.requests().getLast().body().toString();
-    assertThat(List.of(first, second, IMAGE)).allMatch(each -> last.contains("data:image/png;base64," + Base64.getEncoder().encodeToString(each)));
+    assertThat(List.of(first, second, IMAGE))
+        .allMatch(
+            each ->
+                last.contains("data:image/png;base64," + Base64.getEncoder().encodeToString(each)));
   }
 
   @Test
@@ -251,8 +288,14 @@ class LargeMediaTest {
 
   @Test
   void aTextThatDoesNotFitIsAReferenceForTheWorkflowAndATextForTheModel() {
-    Transcript talk = talk(withStore(false), SupportAgentTest.model(provider), Talk.Question.of("at length"), Talk.Question.of("thanks"));
-    assertThat(media().get(Objects.requireNonNull(talk.messages().get(1).getText()))).isEqualTo(REPORT.getBytes(UTF_8));
+    Transcript talk =
+        talk(
+            withStore(false),
+            SupportAgentTest.model(provider),
+            Talk.Question.of("at length"),
+            Talk.Question.of("thanks"));
+    assertThat(media().get(Objects.requireNonNull(talk.messages().get(1).getText())))
+        .isEqualTo(REPORT.getBytes(UTF_8));
     assertThat(provider.requests().getLast().body().toString().contains(REPORT)).isTrue();
   }
 
@@ -266,7 +309,12 @@ class LargeMediaTest {
   @ParameterizedTest
   @ValueSource(strings = {"at length", "report", "own"})
   void withoutAStoreTheRunSaysSoAndNobodyIsAskedAgain(String question) {
-    assertThatThrownBy(() -> talk(DurableChat.DEFAULT, SupportAgentTest.model(provider), Talk.Question.of(question)))
+    assertThatThrownBy(
+            () ->
+                talk(
+                    DurableChat.DEFAULT,
+                    SupportAgentTest.model(provider),
+                    Talk.Question.of(question)))
         .hasMessageContainingAll("more than the 1048576", "Configure a MediaStore on all nodes");
     assertThat(provider.requests()).hasSize(1);
     assertThat(archive.calls.get()).isEqualTo(question.equals("at length") ? 0 : 1);
@@ -284,10 +332,15 @@ class LargeMediaTest {
   void whatModelsAndToolsSayIsNoReferenceWithOrWithoutAStore(String question) {
     archive.note = media().put("a secret").reference();
     Talk.Question asked = Talk.Question.of(question);
-    Talk.Question[] questions = question.equals("echo") ? new Talk.Question[] {asked, Talk.Question.of("thanks")} : new Talk.Question[] {asked};
+    Talk.Question[] questions =
+        question.equals("echo")
+            ? new Talk.Question[] {asked, Talk.Question.of("thanks")}
+            : new Talk.Question[] {asked};
     for (DurableChat each : List.of(withStore(false), DurableChat.DEFAULT)) {
       talk(each, SupportAgentTest.model(provider), questions);
-      assertThat(provider.requests().getLast().body().toString()).contains('"' + archive.note + '"').doesNotContain("a secret");
+      assertThat(provider.requests().getLast().body().toString())
+          .contains('"' + archive.note + '"')
+          .doesNotContain("a secret");
     }
   }
 }

@@ -28,13 +28,15 @@ import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 
 class SettingsTest {
   private final ApplicationContextRunner context =
-      new ApplicationContextRunner().withConfiguration(AutoConfigurations.of(RaftoralAiAutoConfiguration.class));
+      new ApplicationContextRunner()
+          .withConfiguration(AutoConfigurations.of(RaftoralAiAutoConfiguration.class));
 
   @Test
   void withoutAnyThereAreNoBudgets() {
     context.run(
         started -> {
-          assertThat(started.getBean(DurableChat.class).models().budgets().run()).isEqualTo(Budget.UNLIMITED);
+          assertThat(started.getBean(DurableChat.class).models().budgets().run())
+              .isEqualTo(Budget.UNLIMITED);
           assertThat(started.getBean(DurableChat.class).models().budgets().tenant()).isNull();
           assertThat(started).doesNotHaveBean(WorkflowType.class);
         });
@@ -44,16 +46,26 @@ class SettingsTest {
   void pricesAndBudgetsAreRead() {
     context
         .withPropertyValues(
-            "raftoral.ai.prices.gpt-4.1.input=2", "raftoral.ai.prices.gpt-4.1.output=8", "raftoral.ai.prices[gpt-4.1].cacheRead=0.5",
-            "raftoral.ai.prices[openai/gpt-5].input=0", "raftoral.ai.prices[openai/gpt-5].output=0",
-            "raftoral.ai.currency=EUR", "raftoral.ai.budget.run.cost=1.50", "raftoral.ai.budget.tenant.tokens=7", "raftoral.ai.budget.tenant.period=day")
+            "raftoral.ai.prices.gpt-4.1.input=2",
+            "raftoral.ai.prices.gpt-4.1.output=8",
+            "raftoral.ai.prices[gpt-4.1].cacheRead=0.5",
+            "raftoral.ai.prices[openai/gpt-5].input=0",
+            "raftoral.ai.prices[openai/gpt-5].output=0",
+            "raftoral.ai.currency=EUR",
+            "raftoral.ai.budget.run.cost=1.50",
+            "raftoral.ai.budget.tenant.tokens=7",
+            "raftoral.ai.budget.tenant.period=day")
         .run(
             started -> {
               Budgets budgets = started.getBean(DurableChat.class).models().budgets();
               assertThat(budgets.prices().currency()).isEqualTo("EUR");
               assertThat(budgets.prices().models())
-                  .containsEntry("openai/gpt-5", new Price(BigDecimal.ZERO, BigDecimal.ZERO, null, null))
-                  .containsEntry("gpt-4.1", new Price(new BigDecimal("2"), new BigDecimal("8"), new BigDecimal("0.5"), null));
+                  .containsEntry(
+                      "openai/gpt-5", new Price(BigDecimal.ZERO, BigDecimal.ZERO, null, null))
+                  .containsEntry(
+                      "gpt-4.1",
+                      new Price(
+                          new BigDecimal("2"), new BigDecimal("8"), new BigDecimal("0.5"), null));
               assertThat(budgets.run()).isEqualTo(new Budget(0, 0, new BigDecimal("1.50")));
               assertThat(Objects.requireNonNull(budgets.tenant()).period()).isEqualTo(Period.DAY);
               assertThat(started.getBean(WorkflowType.class)).isSameAs(TenantBudget.SPENDING);
@@ -61,11 +73,15 @@ class SettingsTest {
   }
 
   @Test
-  void mediaGoToTheApplicationsStoreOrElseToTheDirectory(@TempDir Path directory) throws IOException {
+  void mediaGoToTheApplicationsStoreOrElseToTheDirectory(@TempDir Path directory)
+      throws IOException {
     Files.createDirectory(directory.resolve("named"));
     Files.createDirectory(directory.resolve("own"));
-    ApplicationContextRunner named = context.withPropertyValues("raftoral.ai.media.directory=" + directory.resolve("named"));
-    named.withBean(MediaStore.class, () -> MediaStore.directory(directory.resolve("own"))).run(started -> started.getBean(LargeMedia.class).put(new byte[1]));
+    ApplicationContextRunner named =
+        context.withPropertyValues("raftoral.ai.media.directory=" + directory.resolve("named"));
+    named
+        .withBean(MediaStore.class, () -> MediaStore.directory(directory.resolve("own")))
+        .run(started -> started.getBean(LargeMedia.class).put(new byte[1]));
     assertThat(directory.resolve("own")).isNotEmptyDirectory();
     assertThat(directory.resolve("named")).isEmptyDirectory();
     named.run(started -> started.getBean(LargeMedia.class).put(new byte[1]));
@@ -83,26 +99,44 @@ class SettingsTest {
     "raftoral.ai.budget.tenant.period=week, period"
   })
   void whatMakesNoSenseStopsTheApplication(String property, String why) {
-    context.withPropertyValues(property).run(failed -> assertThat(failed.getStartupFailure()).hasStackTraceContaining(why));
+    context
+        .withPropertyValues(property)
+        .run(failed -> assertThat(failed.getStartupFailure()).hasStackTraceContaining(why));
   }
 
   @ParameterizedTest
-  @CsvSource({"256KB, 400000, true", "16KB, 20000, true", "1MB, 400000, false", "4MB, 2000000, false"})
-  void aTextGoesToTheStoreIfItExceedsTheLimitForPayloads(String limit, int chars, boolean isStored, @TempDir Path directory) {
+  @CsvSource({
+    "256KB, 400000, true",
+    "16KB, 20000, true",
+    "1MB, 400000, false",
+    "4MB, 2000000, false"
+  })
+  void aTextGoesToTheStoreIfItExceedsTheLimitForPayloads(
+      String limit, int chars, boolean isStored, @TempDir Path directory) {
     context
-        .withPropertyValues("raftoral.ai.media.directory=" + directory, "raftoral.limits.payload=" + limit)
+        .withPropertyValues(
+            "raftoral.ai.media.directory=" + directory, "raftoral.limits.payload=" + limit)
         .run(
             started -> {
               LargeMedia media = started.getBean(LargeMedia.class);
               WorkflowType<Integer, Boolean> reader =
-                  WorkflowType.of("reader", 1, Integer.class, Boolean.class, (run, length) -> {
-                    try {
-                      return LargeMedia.isReference((String) ToolCalls.AT_MOST_ONCE.call("read", "{}", media, () -> ".".repeat(length)));
-                    } catch (MediaException beyondTheLimitOfSimulatedNodes) {
-                      return false;
-                    }
-                  });
-              try (VirtualCluster cluster = SimulatedCluster.of(1).register(reader).effectsMayBlock().open()) {
+                  WorkflowType.of(
+                      "reader",
+                      1,
+                      Integer.class,
+                      Boolean.class,
+                      (run, length) -> {
+                        try {
+                          return LargeMedia.isReference(
+                              (String)
+                                  ToolCalls.AT_MOST_ONCE.call(
+                                      "read", "{}", media, () -> ".".repeat(length)));
+                        } catch (MediaException beyondTheLimitOfSimulatedNodes) {
+                          return false;
+                        }
+                      });
+              try (VirtualCluster cluster =
+                  SimulatedCluster.of(1).register(reader).effectsMayBlock().open()) {
                 assertThat(cluster.start(reader, "r", chars).result()).isEqualTo(isStored);
               }
             });

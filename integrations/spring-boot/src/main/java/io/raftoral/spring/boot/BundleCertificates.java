@@ -8,7 +8,10 @@ import org.springframework.boot.ssl.SslBundle;
 import org.springframework.boot.ssl.SslBundles;
 import org.springframework.util.StringUtils;
 
-/** The certificates of an SSL bundle. Raftoral asks again and again, so those of an updated bundle are used. */
+/**
+ * The certificates of an SSL bundle. Raftoral asks again and again, so those of an updated bundle
+ * are used.
+ */
 record BundleCertificates(SslBundles bundles, @Nullable String name) {
   /** Where they are; null if no bundle is named. */
   @Nullable TlsSource source() {
@@ -28,7 +31,9 @@ record BundleCertificates(SslBundles bundles, @Nullable String name) {
   private KeyStore present(@Nullable KeyStore store) {
     if (store == null) {
       throw new ConfigurationException(
-          "raftoral.ssl.bundle: bundle " + name + " needs a key store, with this node's certificate and key, and a trust"
+          "raftoral.ssl.bundle: bundle "
+              + name
+              + " needs a key store, with this node's certificate and key, and a trust"
               + " store, with the CA certificates that sign the other nodes' certificates");
     }
     return store;

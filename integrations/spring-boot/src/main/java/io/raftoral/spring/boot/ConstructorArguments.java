@@ -20,9 +20,9 @@ import org.springframework.core.MethodParameter;
 import org.springframework.core.annotation.MergedAnnotations;
 
 /**
- * What the constructors of workflow classes take, by Spring's rules for beans: which constructor is meant, qualifiers,
- * values, providers. Raftoral makes the objects, one for each run on every replica, and gives them all the same arguments, but for
- * prototypes, of which each has its own.
+ * What the constructors of workflow classes take, by Spring's rules for beans: which constructor is
+ * meant, qualifiers, values, providers. Raftoral makes the objects, one for each run on every
+ * replica, and gives them all the same arguments, but for prototypes, of which each has its own.
  */
 final class ConstructorArguments {
   private static final Set<String> INJECTED =
@@ -50,16 +50,24 @@ final class ConstructorArguments {
     Constructor<?> constructor = constructor(workflow);
     Object[] arguments = new Object[constructor.getParameterCount()];
     for (int i = 0; i < arguments.length; i++) {
-      DependencyDescriptor parameter = new DependencyDescriptor(new MethodParameter(constructor, i), true);
+      DependencyDescriptor parameter =
+          new DependencyDescriptor(new MethodParameter(constructor, i), true);
       Set<String> names = new LinkedHashSet<>();
       Object found = beans.resolveDependency(parameter, workflow.getName(), names, null);
       if (found == null) {
         throw new ConfigurationException(
-            "workflow class " + workflow.getName() + ": there is no bean for parameter " + (i + 1)
-                + " of its constructor; use ObjectProvider<" + constructor.getParameterTypes()[i].getSimpleName()
+            "workflow class "
+                + workflow.getName()
+                + ": there is no bean for parameter "
+                + (i + 1)
+                + " of its constructor; use ObjectProvider<"
+                + constructor.getParameterTypes()[i].getSimpleName()
                 + "> if the bean is optional");
       }
-      boolean isPrototype = names.size() == 1 && names.stream().allMatch(each -> beans.containsBean(each) && beans.isPrototype(each));
+      boolean isPrototype =
+          names.size() == 1
+              && names.stream()
+                  .allMatch(each -> beans.containsBean(each) && beans.isPrototype(each));
       Class<?> type = constructor.getParameterTypes()[i];
       arguments[i] = isPrototype ? ownOf(workflow, parameter, type) : fitted(workflow, type, found);
     }
@@ -68,13 +76,21 @@ final class ConstructorArguments {
 
   private <T> PerRun<T> ownOf(Class<?> workflow, DependencyDescriptor parameter, Class<T> type) {
     return new PerRun<>(
-        type, () -> type.cast(fitted(workflow, type, Objects.requireNonNull(beans.resolveDependency(parameter, workflow.getName())))));
+        type,
+        () ->
+            type.cast(
+                fitted(
+                    workflow,
+                    type,
+                    Objects.requireNonNull(
+                        beans.resolveDependency(parameter, workflow.getName())))));
   }
 
   /** As libraries want workflows to have it. */
   private Object fitted(Class<?> workflow, Class<?> parameter, Object bean) {
     Object fitted = bean;
-    for (WorkflowArgumentCustomizer each : beans.getBeanProvider(WorkflowArgumentCustomizer.class).orderedStream().toList()) {
+    for (WorkflowArgumentCustomizer each :
+        beans.getBeanProvider(WorkflowArgumentCustomizer.class).orderedStream().toList()) {
       fitted = each.customize(workflow, parameter, fitted);
     }
     return fitted;
@@ -82,33 +98,48 @@ final class ConstructorArguments {
 
   private static Constructor<?> constructor(Class<?> workflow) {
     AutowiredAnnotationBeanPostProcessor rules = new AutowiredAnnotationBeanPostProcessor();
-    Constructor<?> @Nullable [] candidates = rules.determineCandidateConstructors(workflow, workflow.getName());
-    return candidates != null && candidates.length == 1 ? candidates[0] : BeanUtils.getResolvableConstructor(workflow);
+    Constructor<?> @Nullable [] candidates =
+        rules.determineCandidateConstructors(workflow, workflow.getName());
+    return candidates != null && candidates.length == 1
+        ? candidates[0]
+        : BeanUtils.getResolvableConstructor(workflow);
   }
 
   /** They would stay null: they would be null when the first run needs them. */
   private static void refuseInjection(Class<?> workflow) {
     List<String> wrong = new ArrayList<>();
-    for (Class<?> each = workflow; each != null && each != Object.class; each = each.getSuperclass()) {
+    for (Class<?> each = workflow;
+        each != null && each != Object.class;
+        each = each.getSuperclass()) {
       for (Field field : each.getDeclaredFields()) {
         if (isInjected(field)) {
-          wrong.add("field " + field.getName() + ": inject a " + field.getType().getSimpleName() + " through the constructor");
+          wrong.add(
+              "field "
+                  + field.getName()
+                  + ": inject a "
+                  + field.getType().getSimpleName()
+                  + " through the constructor");
         }
       }
       for (Method method : each.getDeclaredMethods()) {
         if (isInjected(method)) {
-          wrong.add("method " + method.getName() + ": inject its arguments through the constructor");
+          wrong.add(
+              "method " + method.getName() + ": inject its arguments through the constructor");
         }
       }
     }
     if (!wrong.isEmpty()) {
       throw new ConfigurationException(
-          "workflow class " + workflow.getName() + " is not a bean, and supports only"
- + " constructor injection:\n  - " + String.join("\n  - ", wrong));
+          "workflow class "
+              + workflow.getName()
+              + " is not a bean, and supports only"
+              + " constructor injection:\n  - "
+              + String.join("\n  - ", wrong));
     }
   }
 
   private static boolean isInjected(AnnotatedElement member) {
-    return MergedAnnotations.from(member).stream().anyMatch(each -> INJECTED.contains(each.getType().getName()));
+    return MergedAnnotations.from(member).stream()
+        .anyMatch(each -> INJECTED.contains(each.getType().getName()));
   }
 }

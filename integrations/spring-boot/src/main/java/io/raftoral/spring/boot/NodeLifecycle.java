@@ -10,8 +10,9 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.context.SmartLifecycle;
 
 /**
- * Starts the node when all singletons exist and before the web server opens, and closes it when that has served its last
- * request, before any bean is destroyed. May be started again, as tests do that share a context.
+ * Starts the node when all singletons exist and before the web server opens, and closes it when
+ * that has served its last request, before any bean is destroyed. May be started again, as tests do
+ * that share a context.
  */
 final class NodeLifecycle implements SmartLifecycle {
   /** Web servers are started 2048 before the last phase, and stopped in it. */
@@ -26,7 +27,9 @@ final class NodeLifecycle implements SmartLifecycle {
 
   private volatile @Nullable RaftoralNode node;
 
-  /** Runs the node that {@code builder} describes when {@code completion} has added the last things. */
+  /**
+   * Runs the node that {@code builder} describes when {@code completion} has added the last things.
+   */
   NodeLifecycle(NodeBuilder builder, Consumer<NodeBuilder> completion, Duration drainTimeout) {
     this.builder = builder;
     this.client = builder.client();

@@ -16,12 +16,14 @@ import org.springframework.core.env.Environment;
 import org.springframework.core.env.PropertySource;
 
 /**
- * Where the names of the founders come from. Spring merges maps from all its sources: {@code raftoral.peers.n1} in the jar, for
- * development, and three other names from the environment make a cluster of four, of which one never comes. That cannot be taken
- * back, since the founders count for majorities, so a cluster is only founded with names that one source has all of.
+ * Where the names of the founders come from. Spring merges maps from all its sources: {@code
+ * raftoral.peers.n1} in the jar, for development, and three other names from the environment make a
+ * cluster of four, of which one never comes. That cannot be taken back, since the founders count
+ * for majorities, so a cluster is only founded with names that one source has all of.
  */
 final class PeerSources {
-  private static final ConfigurationPropertyName PEERS = ConfigurationPropertyName.of("raftoral.peers");
+  private static final ConfigurationPropertyName PEERS =
+      ConfigurationPropertyName.of("raftoral.peers");
 
   /** A directory with this file belongs to a node, whose founders are known. */
   private static final String IDENTITY = "identity";
@@ -31,7 +33,8 @@ final class PeerSources {
   /**
    * Refuses names that were put together by accident.
    *
-   * @throws ConfigurationException if a node with the directory {@code data} would found a cluster of them
+   * @throws ConfigurationException if a node with the directory {@code data} would found a cluster
+   *     of them
    */
   static void check(Collection<String> peers, Path data, Environment environment) {
     if (Files.exists(data.resolve(IDENTITY))) {
@@ -46,8 +49,11 @@ final class PeerSources {
     for (ConfigurationPropertySource source : ConfigurationPropertySources.get(environment)) {
       if (named && source.getConfigurationProperty(PEERS) != null) {
         throw new ConfigurationException(
-            "raftoral.peers is a single string in " + nameOf(source) + ", which Spring ignores because other property sources have keys below it: "
-                + all + " would bootstrap a cluster. Write raftoral.peers.NAME=HOST:PORT for each node there too, or remove it");
+            "raftoral.peers is a single string in "
+                + nameOf(source)
+                + ", which Spring ignores because other property sources have keys below it: "
+                + all
+                + " would bootstrap a cluster. Write raftoral.peers.NAME=HOST:PORT for each node there too, or remove it");
       }
     }
     for (ConfigurationPropertySource source : ConfigurationPropertySources.get(environment)) {
@@ -56,13 +62,20 @@ final class PeerSources {
         return;
       }
       if (!names.isEmpty()) {
-        found.append(found.isEmpty() ? "" : "; ").append(String.join(", ", names)).append(" from ").append(nameOf(source));
+        found
+            .append(found.isEmpty() ? "" : "; ")
+            .append(String.join(", ", names))
+            .append(" from ")
+            .append(nameOf(source));
       }
     }
     if (!found.isEmpty()) {
       throw new ConfigurationException(
-          "raftoral.peers would bootstrap a cluster of " + all.size() + " nodes, merged by Spring from several property sources: "
-              + found + ". List all nodes in one of these sources, and remove from the others any names that are not members of this cluster");
+          "raftoral.peers would bootstrap a cluster of "
+              + all.size()
+              + " nodes, merged by Spring from several property sources: "
+              + found
+              + ". List all nodes in one of these sources, and remove from the others any names that are not members of this cluster");
     }
   }
 
@@ -86,6 +99,8 @@ final class PeerSources {
   }
 
   private static String nameOf(ConfigurationPropertySource source) {
-    return source.getUnderlyingSource() instanceof PropertySource<?> known ? known.getName() : source.toString();
+    return source.getUnderlyingSource() instanceof PropertySource<?> known
+        ? known.getName()
+        : source.toString();
   }
 }

@@ -14,14 +14,17 @@ import org.slf4j.LoggerFactory;
 import org.springframework.context.SmartLifecycle;
 
 /**
- * Declares the queues of the settings once the node runs. In the background, since that needs a majority, and the first nodes of a
- * cluster have to come up without one.
+ * Declares the queues of the settings once the node runs. In the background, since that needs a
+ * majority, and the first nodes of a cluster have to come up without one.
  */
 final class QueueDeclarations implements SmartLifecycle {
   private static final Logger LOG = LoggerFactory.getLogger(QueueDeclarations.class);
   private static final Duration AGAIN = Duration.ofSeconds(1);
 
-  /** How long startup waits, so that runners and listeners normally find the queues. Short, because there may be no majority yet. */
+  /**
+   * How long startup waits, so that runners and listeners normally find the queues. Short, because
+   * there may be no majority yet.
+   */
   private static final Duration STARTUP_WAIT = Duration.ofSeconds(3);
 
   /** How long a call of the {@code Schedules} bean waits. */
@@ -42,7 +45,10 @@ final class QueueDeclarations implements SmartLifecycle {
     await(STARTUP_WAIT);
   }
 
-  /** The client's schedules. Calls first wait for the declarations, because a schedule whose queue does not exist is refused. */
+  /**
+   * The client's schedules. Calls first wait for the declarations, because a schedule whose queue
+   * does not exist is refused.
+   */
   Schedules schedules() {
     if (queues.isEmpty()) {
       return client.schedules();
@@ -71,7 +77,8 @@ final class QueueDeclarations implements SmartLifecycle {
   private synchronized Thread declaring() {
     if (thread == null) {
       stopped = false;
-      thread = Thread.ofVirtual().name("raftoral-queues").start(() -> queues.forEach(this::declare));
+      thread =
+          Thread.ofVirtual().name("raftoral-queues").start(() -> queues.forEach(this::declare));
     }
     return thread;
   }

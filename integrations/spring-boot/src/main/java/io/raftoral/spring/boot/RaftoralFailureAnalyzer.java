@@ -19,20 +19,24 @@ final class RaftoralFailureAnalyzer extends AbstractFailureAnalyzer<Configuratio
   protected FailureAnalysis analyze(Throwable root, ConfigurationException cause) {
     String problem = String.valueOf(cause.getMessage());
     BindException unbound = findCause(root, BindException.class);
-    return new FailureAnalysis("Raftoral: " + problem, unbound == null ? action(problem) : action(unbound), cause);
+    return new FailureAnalysis(
+        "Raftoral: " + problem, unbound == null ? action(problem) : action(unbound), cause);
   }
 
   /** A property has a value that it cannot have. */
   private static String action(BindException unbound) {
     ConfigurationProperty property = unbound.getProperty();
-    String where = property == null || property.getOrigin() == null ? "" : " (" + property.getOrigin() + ")";
+    String where =
+        property == null || property.getOrigin() == null ? "" : " (" + property.getOrigin() + ")";
     return "Change " + unbound.getName() + where + ", and start the application again.";
   }
 
   private static String action(String problem) {
     Matcher unset = UNSET.matcher(problem);
     if (unset.find()) {
-      return "Set " + unset.group(1) + ", or raftoral.enabled=false if this application is to run without Raftoral.";
+      return "Set "
+          + unset.group(1)
+          + ", or raftoral.enabled=false if this application is to run without Raftoral.";
     }
     if (problem.contains(" needs Java ")) {
       return "Start it with that Java, or set raftoral.mode=client and raftoral.client.addresses.";
@@ -42,8 +46,14 @@ final class RaftoralFailureAnalyzer extends AbstractFailureAnalyzer<Configuratio
       return "Correct the setting named in the description, and start the application again.";
     }
     boolean renamed = !foreign.group("cluster").equals(foreign.group("wanted"));
-    String setting = renamed ? "raftoral.cluster=" + foreign.group("cluster") : "raftoral.node=" + foreign.group("node");
-    return "Set " + setting + (renamed ? " on every node" : "") + " if this is the same service under another name."
+    String setting =
+        renamed
+            ? "raftoral.cluster=" + foreign.group("cluster")
+            : "raftoral.node=" + foreign.group("node");
+    return "Set "
+        + setting
+        + (renamed ? " on every node" : "")
+        + " if this is the same service under another name."
         + " If it is not, give it a raftoral.data-dir of its own.";
   }
 }

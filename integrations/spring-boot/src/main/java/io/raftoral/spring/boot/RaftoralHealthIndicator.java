@@ -8,9 +8,15 @@ import org.springframework.boot.health.contributor.AbstractHealthIndicator;
 import org.springframework.boot.health.contributor.Health;
 import org.springframework.boot.health.contributor.Status;
 
-/** Shows the node in {@code /actuator/health}: down if it cannot execute workflows, degraded if it has any other problem. */
+/**
+ * Shows the node in {@code /actuator/health}: down if it cannot execute workflows, degraded if it
+ * has any other problem.
+ */
 final class RaftoralHealthIndicator extends AbstractHealthIndicator {
-  /** Boot ignores a status that it does not know when it aggregates, so the application as a whole stays up. */
+  /**
+   * Boot ignores a status that it does not know when it aggregates, so the application as a whole
+   * stays up.
+   */
   private static final Status DEGRADED = new Status("DEGRADED");
 
   private final RaftoralNode node;
@@ -25,7 +31,8 @@ final class RaftoralHealthIndicator extends AbstractHealthIndicator {
     NodeHealth health = node.health();
     String failure = health.failure();
     String leader = health.leader();
-    builder.status(!health.available() ? Status.DOWN : health.problems().isEmpty() ? Status.UP : DEGRADED);
+    builder.status(
+        !health.available() ? Status.DOWN : health.problems().isEmpty() ? Status.UP : DEGRADED);
     if (failure != null) {
       builder.withDetail("failure", failure);
     }

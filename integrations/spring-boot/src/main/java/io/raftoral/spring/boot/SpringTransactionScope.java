@@ -26,9 +26,10 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 import org.springframework.transaction.support.TransactionTemplate;
 
 /**
- * Spring's transactions: what {@code JdbcClient}, repositories and {@code @Transactional} services do takes part. An application with one
- * database has a bean {@code Transactions} that uses them; for others it is {@code Transactions.of(database, new
- * SpringTransactionScope(manager, database))}.
+ * Spring's transactions: what {@code JdbcClient}, repositories and {@code @Transactional} services
+ * do takes part. An application with one database has a bean {@code Transactions} that uses them;
+ * for others it is {@code Transactions.of(database, new SpringTransactionScope(manager,
+ * database))}.
  */
 public final class SpringTransactionScope implements TransactionScope {
   private final PlatformTransactionManager manager;
@@ -43,7 +44,8 @@ public final class SpringTransactionScope implements TransactionScope {
     this(manager, database, TransactionDefinition.ISOLATION_DEFAULT);
   }
 
-  private SpringTransactionScope(PlatformTransactionManager manager, DataSource database, int isolation) {
+  private SpringTransactionScope(
+      PlatformTransactionManager manager, DataSource database, int isolation) {
     this.manager = manager;
     this.database = target(database);
     this.isolation = isolation;
@@ -53,22 +55,28 @@ public final class SpringTransactionScope implements TransactionScope {
   @Override
   public TransactionScope withIsolation(int level) {
     if (Arrays.stream(Isolation.values()).noneMatch(each -> each.value() == level)) {
-      throw new ConfigurationException("isolation level " + level + " is not supported: use a TRANSACTION_ constant of java.sql.Connection");
+      throw new ConfigurationException(
+          "isolation level "
+              + level
+              + " is not supported: use a TRANSACTION_ constant of java.sql.Connection");
     }
     return new SpringTransactionScope(manager, database, level);
   }
 
   /** The data source by which transaction managers know a transaction's connection. */
   static DataSource target(DataSource database) {
-    return database instanceof TransactionAwareDataSourceProxy proxy ? Objects.requireNonNull(proxy.getTargetDataSource()) : database;
+    return database instanceof TransactionAwareDataSourceProxy proxy
+        ? Objects.requireNonNull(proxy.getTargetDataSource())
+        : database;
   }
 
   @Override
-  public <T extends @Nullable Object, E extends Exception> T inTransaction(TransactionBody<T, E> body) throws SQLException, E {
+  public <T extends @Nullable Object, E extends Exception> T inTransaction(
+      TransactionBody<T, E> body) throws SQLException, E {
     if (TransactionSynchronizationManager.isActualTransactionActive()) {
       throw new IllegalStateException(
           "this thread is already in a Spring transaction, which may still roll back: call this outside of @Transactional methods;"
- + " @Transactional methods that the body calls join its transaction");
+              + " @Transactional methods that the body calls join its transaction");
     }
     // Spring would set the level on the session, which PgBouncer shares with other clients.
     boolean local = isolation != TransactionDefinition.ISOLATION_DEFAULT && isPostgres();
@@ -109,7 +117,10 @@ public final class SpringTransactionScope implements TransactionScope {
     return known;
   }
 
-  /** Marks a transaction that this class has begun. Spring suspends the mark while a method runs in another transaction. */
+  /**
+   * Marks a transaction that this class has begun. Spring suspends the mark while a method runs in
+   * another transaction.
+   */
   private static final class Begun implements TransactionSynchronization {
     private final Connection connection;
 
@@ -121,7 +132,10 @@ public final class SpringTransactionScope implements TransactionScope {
     }
   }
 
-  /** Throws if {@code method} has joined a transaction of this class whose isolation level is lower than {@code level}. */
+  /**
+   * Throws if {@code method} has joined a transaction of this class whose isolation level is lower
+   * than {@code level}.
+   */
   static void requireIsolation(int level, String method) {
     Begun begun = synchronization(Begun.class);
     if (begun == null || SpringCommitPhase.hasEnded()) {
@@ -131,20 +145,30 @@ public final class SpringTransactionScope implements TransactionScope {
     try {
       actual = begun.connection.getTransactionIsolation();
     } catch (SQLException failed) {
-      throw new TransactionFailedException("the isolation level for " + method + " cannot be checked: " + failed.getMessage(), failed);
+      throw new TransactionFailedException(
+          "the isolation level for " + method + " cannot be checked: " + failed.getMessage(),
+          failed);
     }
     if (actual < level) {
       begun.rejected =
           new ConfigurationException(
-              method + " requires isolation level " + Dialects.isolationName(level) + ", but joins a transaction at "
-                  + Dialects.isolationName(actual) + ": use Transactions.withIsolation(…) or set raftoral.transactions.isolation");
+              method
+                  + " requires isolation level "
+                  + Dialects.isolationName(level)
+                  + ", but joins a transaction at "
+                  + Dialects.isolationName(actual)
+                  + ": use Transactions.withIsolation(…) or set raftoral.transactions.isolation");
       throw begun.rejected;
     }
   }
 
   private static <S extends TransactionSynchronization> @Nullable S synchronization(Class<S> type) {
     return TransactionSynchronizationManager.isSynchronizationActive()
-        ? TransactionSynchronizationManager.getSynchronizations().stream().filter(type::isInstance).map(type::cast).findFirst().orElse(null)
+        ? TransactionSynchronizationManager.getSynchronizations().stream()
+            .filter(type::isInstance)
+            .map(type::cast)
+            .findFirst()
+            .orElse(null)
         : null;
   }
 
@@ -154,7 +178,8 @@ public final class SpringTransactionScope implements TransactionScope {
   }
 
   @SuppressWarnings("NullAway") // returns what the body does
-  private static <T extends @Nullable Object> T execute(TransactionTemplate template, Callback<T> callback) {
+  private static <T extends @Nullable Object> T execute(
+      TransactionTemplate template, Callback<T> callback) {
     return template.execute(
         status -> {
           try {
@@ -167,7 +192,10 @@ public final class SpringTransactionScope implements TransactionScope {
         });
   }
 
-  /** Where a service has asked for a rollback and its exception was caught, Spring would roll back in silence. */
+  /**
+   * Where a service has asked for a rollback and its exception was caught, Spring would roll back
+   * in silence.
+   */
   private static <T extends @Nullable Object> T committable(TransactionStatus status, T result) {
     if (status.isRollbackOnly()) {
       throw new UnexpectedRollbackException(
@@ -201,19 +229,23 @@ public final class SpringTransactionScope implements TransactionScope {
   @Override
   public Connection current() {
     if (TransactionSynchronizationManager.isActualTransactionActive()) {
-      if (TransactionSynchronizationManager.getResource(database) instanceof ConnectionHolder holder) {
+      if (TransactionSynchronizationManager.getResource(database)
+          instanceof ConnectionHolder holder) {
         return holder.getConnection();
       }
       throw new IllegalStateException(
           "the Spring transaction does not belong to this database, so the rows would not commit atomically: the transaction manager must use"
- + " the same DataSource, such as a JdbcTransactionManager or a JpaTransactionManager");
+              + " the same DataSource, such as a JdbcTransactionManager or a JpaTransactionManager");
     }
     throw new IllegalStateException(
-        "thread " + Thread.currentThread().getName() + " is not in a Spring transaction: call this in a @Transactional method");
+        "thread "
+            + Thread.currentThread().getName()
+            + " is not in a Spring transaction: call this in a @Transactional method");
   }
 
   @Override
-  public <T extends @Nullable Object, E extends Exception> T join(TransactionBody<T, E> statements) throws SQLException, E {
+  public <T extends @Nullable Object, E extends Exception> T join(TransactionBody<T, E> statements)
+      throws SQLException, E {
     Connection connection = current();
     if (SpringCommitPhase.hasEnded()) {
       T result = statements.run(connection);
@@ -235,14 +267,16 @@ public final class SpringTransactionScope implements TransactionScope {
       try {
         Dialects.checkNotAborted(connection);
       } catch (SQLException failed) {
-        throw new TransactionFailedException("a transaction that starts a workflow has failed: " + failed.getMessage(), failed);
+        throw new TransactionFailedException(
+            "a transaction that starts a workflow has failed: " + failed.getMessage(), failed);
       }
     }
   }
 
   @Override
   public void afterCommit(Runnable action) {
-    if (TransactionSynchronizationManager.isActualTransactionActive() && SpringCommitPhase.hasEnded()) {
+    if (TransactionSynchronizationManager.isActualTransactionActive()
+        && SpringCommitPhase.hasEnded()) {
       action.run();
     } else {
       TransactionSynchronizationManager.registerSynchronization(new AfterCommit(action));
@@ -258,10 +292,13 @@ public final class SpringTransactionScope implements TransactionScope {
 
   @Override
   public boolean mayPass(Throwable failure) {
-    // Spring derives this class from the driver's, which MariaDB also uses for permanent errors. The SQL state decides instead.
-    if (failure instanceof TransientDataAccessResourceException && failure.getCause() instanceof SQLException) {
+    // Spring derives this class from the driver's, which MariaDB also uses for permanent errors.
+    // The SQL state decides instead.
+    if (failure instanceof TransientDataAccessResourceException
+        && failure.getCause() instanceof SQLException) {
       return false;
     }
-    return failure instanceof TransientDataAccessException || failure instanceof RecoverableDataAccessException;
+    return failure instanceof TransientDataAccessException
+        || failure instanceof RecoverableDataAccessException;
   }
 }

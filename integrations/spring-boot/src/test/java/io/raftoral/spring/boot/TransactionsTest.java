@@ -52,7 +52,9 @@ class TransactionsTest {
 
   @BeforeEach
   void createOrders() {
-    jdbc.sql("CREATE TABLE IF NOT EXISTS orders (id varchar(100) PRIMARY KEY, cents int, paid int DEFAULT 0)").update();
+    jdbc.sql(
+            "CREATE TABLE IF NOT EXISTS orders (id varchar(100) PRIMARY KEY, cents int, paid int DEFAULT 0)")
+        .update();
   }
 
   private int number(String query) {
@@ -65,10 +67,15 @@ class TransactionsTest {
     shop.order("yes", 500);
     await().until(() -> number("SELECT count(*) FROM raftoral_starts") == 0);
     assertThat(client.handle("yes", String.class).result()).isEqualTo("paid 500");
-    assertThat(client.stream(RunFilter.ALL).map(run -> run.workflowId())).contains("yes").doesNotContain("no");
+    assertThat(client.stream(RunFilter.ALL).map(run -> run.workflowId()))
+        .contains("yes")
+        .doesNotContain("no");
     assertThat(payments.findById("yes").orElseThrow().cents()).isEqualTo(500);
     assertThat(number("SELECT paid FROM orders WHERE id = 'yes'")).isEqualTo(1);
-    assertThat(number("SELECT count(*) FROM raftoral_steps WHERE operation_key LIKE '%/yes/%' AND outcome = '500'")).isEqualTo(1);
+    assertThat(
+            number(
+                "SELECT count(*) FROM raftoral_steps WHERE operation_key LIKE '%/yes/%' AND outcome = '500'"))
+        .isEqualTo(1);
   }
 
   @Test
@@ -79,13 +86,17 @@ class TransactionsTest {
         .isInstanceOf(WorkflowFailedException.class)
         .hasMessageContaining("marked rollback-only");
     assertThat(payments.existsById("unlucky")).isFalse();
-    assertThat(number("SELECT count(*) FROM raftoral_steps WHERE operation_key LIKE '%/unlucky/%'")).isZero();
+    assertThat(number("SELECT count(*) FROM raftoral_steps WHERE operation_key LIKE '%/unlucky/%'"))
+        .isZero();
   }
 
   @Test
   void aTransactionInsideOfSpringsIsRefused() {
     assertThatThrownBy(
-            () -> new TransactionTemplate(manager).execute(status -> transactions.inTransaction(connection -> connection.isClosed())))
+            () ->
+                new TransactionTemplate(manager)
+                    .execute(
+                        status -> transactions.inTransaction(connection -> connection.isClosed())))
         .isInstanceOf(IllegalStateException.class)
         .hasMessageContaining("outside of @Transactional methods");
     assertThatThrownBy(() -> transactions.start("any", "id", "{}"))

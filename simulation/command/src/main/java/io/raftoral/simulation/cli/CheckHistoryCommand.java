@@ -20,7 +20,8 @@ import picocli.CommandLine.Parameters;
     name = "check-history",
     mixinStandardHelpOptions = true,
     exitCodeOnInvalidInput = ExitCodes.USAGE,
-    description = "Check whether register histories in Jepsen's EDN or log format are linearizable.",
+    description =
+        "Check whether register histories in Jepsen's EDN or log format are linearizable.",
     footer = {
       "Exit codes: 0 all are linearizable, 1 at least one is not, 2 at least one is undecided within the budget,",
       "5 invalid usage or history file. All files are checked; the precedence of exit codes is 1, 5, 2."
@@ -39,7 +40,10 @@ public final class CheckHistoryCommand implements Callable<Integer> {
       description = "Maximum search steps per history (default: ${DEFAULT-VALUE}).")
   private long budget = LinearizabilityChecker.DEFAULT_BUDGET_STEPS;
 
-  @Option(names = "--initial", defaultValue = "nil", description = "Initial value of the registers (default: nil).")
+  @Option(
+      names = "--initial",
+      defaultValue = "nil",
+      description = "Initial value of the registers (default: nil).")
   private String initial = "nil";
 
   private final PrintStream console;
@@ -65,10 +69,19 @@ public final class CheckHistoryCommand implements Callable<Integer> {
 
   private int check(Path file) {
     try {
-      List<Operation<CasRegister.Call, String>> operations = JepsenHistory.read(TextInput.read(file));
-      CheckResult result = new LinearizabilityChecker(budget).check(new CasRegister(initial), operations);
+      List<Operation<CasRegister.Call, String>> operations =
+          JepsenHistory.read(TextInput.read(file));
+      CheckResult result =
+          new LinearizabilityChecker(budget).check(new CasRegister(initial), operations);
       console.println(
-          file + ": " + result.verdict() + " (" + operations.size() + " operations, " + result.steps() + " steps)");
+          file
+              + ": "
+              + result.verdict()
+              + " ("
+              + operations.size()
+              + " operations, "
+              + result.steps()
+              + " steps)");
       return switch (result.verdict()) {
         case LINEARIZABLE -> ExitCodes.OK;
         case UNKNOWN -> ExitCodes.LIVENESS;

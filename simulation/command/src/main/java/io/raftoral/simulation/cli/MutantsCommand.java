@@ -12,12 +12,15 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Changes production code in small ways, one at a time, and tells which changes no seed notices. */
+/**
+ * Changes production code in small ways, one at a time, and tells which changes no seed notices.
+ */
 @Command(
     name = "mutants",
     mixinStandardHelpOptions = true,
     exitCodeOnInvalidInput = ExitCodes.USAGE,
-    description = "Run mutation testing: mutate production classes, and list the mutants that no simulation seed detects.",
+    description =
+        "Run mutation testing: mutate production classes, and list the mutants that no simulation seed detects.",
     footer = {
       "A surviving mutant is either equivalent to the original code, or a kind of bug that the simulator",
       "would miss. Exit codes: 0 finished, 5 invalid usage."
@@ -29,22 +32,39 @@ public final class MutantsCommand implements Callable<Integer> {
       description = "Classes or packages to mutate, such as raft.log or raft.Leader.")
   private List<String> names = List.of();
 
-  @Option(names = "--seeds", defaultValue = "1..30", description = "Seeds to run against each mutant (default: ${DEFAULT-VALUE}).")
+  @Option(
+      names = "--seeds",
+      defaultValue = "1..30",
+      description = "Seeds to run against each mutant (default: ${DEFAULT-VALUE}).")
   private String seeds = "1..30";
 
-  @Option(names = "--profile", defaultValue = "swarm", description = "Fault profile (default: ${DEFAULT-VALUE}).")
+  @Option(
+      names = "--profile",
+      defaultValue = "swarm",
+      description = "Fault profile (default: ${DEFAULT-VALUE}).")
   private String profile = "swarm";
 
-  @Option(names = "--sample", defaultValue = "100", description = "Number of mutants to test (default: ${DEFAULT-VALUE}).")
+  @Option(
+      names = "--sample",
+      defaultValue = "100",
+      description = "Number of mutants to test (default: ${DEFAULT-VALUE}).")
   private int sample = 100;
 
-  @Option(names = "--draw", defaultValue = "1", description = "Random seed for sampling the mutants (default: 1).")
+  @Option(
+      names = "--draw",
+      defaultValue = "1",
+      description = "Random seed for sampling the mutants (default: 1).")
   private long draw = 1;
 
-  @Option(names = "--patience", defaultValue = "60s", description = "Timeout after which a mutant counts as non-terminating.")
+  @Option(
+      names = "--patience",
+      defaultValue = "60s",
+      description = "Timeout after which a mutant counts as non-terminating.")
   private String patience = "60s";
 
-  @Option(names = "--time-limit", description = "Stop after this wall-clock time, such as 90s or 10m.")
+  @Option(
+      names = "--time-limit",
+      description = "Stop after this wall-clock time, such as 90s or 10m.")
   private @Nullable String timeLimit;
 
   private final PrintStream console;
@@ -63,8 +83,17 @@ public final class MutantsCommand implements Callable<Integer> {
     try {
       SeedRange range = SeedRange.parse(seeds);
       String limit = timeLimit;
-      new MutantReport(console, Profile.parse(profile), range.first(), range.last(), SimulateCommand.positive(patience))
-          .run(names, sample, draw, limit == null ? Duration.ofDays(365) : SimulateCommand.positive(limit));
+      new MutantReport(
+              console,
+              Profile.parse(profile),
+              range.first(),
+              range.last(),
+              SimulateCommand.positive(patience))
+          .run(
+              names,
+              sample,
+              draw,
+              limit == null ? Duration.ofDays(365) : SimulateCommand.positive(limit));
       return ExitCodes.OK;
     } catch (IllegalArgumentException e) {
       console.println("mutants: " + e.getMessage());

@@ -15,8 +15,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs many seeds, on one or more threads. Each run is a world of its own, so that what a seed does never depends on the
- * threads. The first failure ends it.
+ * Runs many seeds, on one or more threads. Each run is a world of its own, so that what a seed does
+ * never depends on the threads. The first failure ends it.
  */
 final class SeedRunner {
   private final LongFunction<SimPlan> plans;
@@ -27,8 +27,8 @@ final class SeedRunner {
   private final Marks marks = new Marks();
 
   /**
-   * Guards what follows. No monitor: the listener may run a simulation, and the JDK takes the monitors of a thread along with the
-   * virtual threads that it has run.
+   * Guards what follows. No monitor: the listener may run a simulation, and the JDK takes the
+   * monitors of a thread along with the virtual threads that it has run.
    */
   private final ReentrantLock lock = new ReentrantLock();
 
@@ -44,7 +44,11 @@ final class SeedRunner {
    * @param listener told of each result, one at a time
    */
   SeedRunner(
-      LongFunction<SimPlan> plans, long first, long last, BooleanSupplier stop, Consumer<RunResult> listener) {
+      LongFunction<SimPlan> plans,
+      long first,
+      long last,
+      BooleanSupplier stop,
+      Consumer<RunResult> listener) {
     this.plans = plans;
     this.next = new AtomicLong(first);
     this.last = last;
@@ -69,7 +73,9 @@ final class SeedRunner {
 
   private void work() {
     try {
-      for (long seed = next.getAndIncrement(); seed <= last && goesOn(); seed = next.getAndIncrement()) {
+      for (long seed = next.getAndIncrement();
+          seed <= last && goesOn();
+          seed = next.getAndIncrement()) {
         finished(Simulation.run(plans.apply(seed)));
       }
     } catch (RuntimeException | Error e) {
@@ -133,11 +139,13 @@ final class SeedRunner {
         long first = Long.parseLong(dots < 0 ? text : text.substring(0, dots));
         long last = dots < 0 ? first : Long.parseLong(text.substring(dots + 2));
         if (first < 0 || last < first) {
-          throw new IllegalArgumentException("seeds must be an ascending, non-negative range, but are " + text);
+          throw new IllegalArgumentException(
+              "seeds must be an ascending, non-negative range, but are " + text);
         }
         return new SeedRange(first, last);
       } catch (NumberFormatException e) {
-        throw new IllegalArgumentException("seeds must be one number or a range such as 1..10000, but are '" + text + "'", e);
+        throw new IllegalArgumentException(
+            "seeds must be one number or a range such as 1..10000, but are '" + text + "'", e);
       }
     }
 

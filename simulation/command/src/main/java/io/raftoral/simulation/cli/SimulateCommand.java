@@ -44,7 +44,8 @@ import picocli.CommandLine.Option;
     mixinStandardHelpOptions = true,
     exitCodeOnInvalidInput = ExitCodes.USAGE,
     exitCodeOnExecutionException = ExitCodes.CRASH,
-    description = "Run deterministic cluster simulations with fault injection, and check invariants after every event.",
+    description =
+        "Run deterministic cluster simulations with fault injection, and check invariants after every event.",
     footer = {
       "Exit codes: 0 all invariants held, 1 safety violated, 2 liveness violated,",
       "3 crash or assertion failure, 4 nondeterminism (one seed gave two different runs), 5 invalid usage."
@@ -69,7 +70,8 @@ public final class SimulateCommand implements Callable<Integer> {
       names = "--profile",
       defaultValue = "swarm",
       description =
-          "Fault profile: swarm, election, partition, crash, disk, membership, workflow, upgrade, deploy," + " owners, queues (default: swarm).")
+          "Fault profile: swarm, election, partition, crash, disk, membership, workflow, upgrade, deploy,"
+              + " owners, queues (default: swarm).")
   private String profile = "swarm";
 
   @Option(
@@ -118,13 +120,15 @@ public final class SimulateCommand implements Callable<Integer> {
   @Option(
       names = "--out",
       defaultValue = "simulation-failures",
-      description = "Output directory for the plans and timelines of failures (default: ${DEFAULT-VALUE}).")
+      description =
+          "Output directory for the plans and timelines of failures (default: ${DEFAULT-VALUE}).")
   private Path out = Path.of("simulation-failures");
 
   @Option(
       names = "--planted",
       description =
-          "Inject these known bugs (or all) into the production classes one by one, and check that each is" + " detected. --time-limit applies per bug.")
+          "Inject these known bugs (or all) into the production classes one by one, and check that each is"
+              + " detected. --time-limit applies per bug.")
   private @Nullable String planted;
 
   @Option(
@@ -308,7 +312,11 @@ public final class SimulateCommand implements Callable<Integer> {
       return Profile.parse(profile);
     } catch (IllegalArgumentException e) {
       throw new IllegalArgumentException(
-          "unknown profile: " + profile + "; valid profiles are " + Arrays.toString(Profile.values()), e);
+          "unknown profile: "
+              + profile
+              + "; valid profiles are "
+              + Arrays.toString(Profile.values()),
+          e);
     }
   }
 
@@ -325,7 +333,8 @@ public final class SimulateCommand implements Callable<Integer> {
         .findFirst()
         .orElseThrow(
             () ->
-                new IllegalArgumentException("--owners must be leader or every-node, but is " + owners));
+                new IllegalArgumentException(
+                    "--owners must be leader or every-node, but is " + owners));
   }
 
   private int run(SeedRange range, Profile drawn, long limitNanos, AtomicBoolean interrupted)

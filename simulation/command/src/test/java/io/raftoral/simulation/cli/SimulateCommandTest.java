@@ -20,7 +20,10 @@ import picocli.CommandLine;
 
 class SimulateCommandTest {
   private static final String HISTORIES =
-      Path.of(System.getProperty("raftoral.root", "../.."), "simulation/src/test/resources/histories") + "/";
+      Path.of(
+              System.getProperty("raftoral.root", "../.."),
+              "simulation/src/test/resources/histories")
+          + "/";
 
   private final ByteArrayOutputStream printed = new ByteArrayOutputStream();
 
@@ -48,8 +51,22 @@ class SimulateCommandTest {
 
   @Test
   void seedsThatHoldEndWithOk() {
-    assertThat(run("--seeds", "1..3", "--nodes", "3", "--profile", "election", "--jobs", "2", "--stats")).isZero();
-    assertThat(printed()).contains("simulate: ok (3 of 3 seeds").contains("events/s").contains("LEADER_ELECTED");
+    assertThat(
+            run(
+                "--seeds",
+                "1..3",
+                "--nodes",
+                "3",
+                "--profile",
+                "election",
+                "--jobs",
+                "2",
+                "--stats"))
+        .isZero();
+    assertThat(printed())
+        .contains("simulate: ok (3 of 3 seeds")
+        .contains("events/s")
+        .contains("LEADER_ELECTED");
   }
 
   @Test
@@ -69,7 +86,8 @@ class SimulateCommandTest {
   @Test
   void ownersOverrulesWhatTheSeedWouldDraw() {
     assertThat(logOfWorkflows("--seeds", "4")).contains("owners change");
-    assertThat(logOfWorkflows("--seeds", "4", "--owners", "leader")).doesNotContain("owners change");
+    assertThat(logOfWorkflows("--seeds", "4", "--owners", "leader"))
+        .doesNotContain("owners change");
     assertThat(logOfWorkflows("--seeds", "1")).doesNotContain("owners change");
     assertThat(logOfWorkflows("--seeds", "1", "--owners", "every-node")).contains("owners change");
   }
@@ -79,12 +97,15 @@ class SimulateCommandTest {
     SimPlan drawn = PlanGenerator.generate(1, Profile.WORKFLOW, 0);
     Path file = directory.resolve("plan.json");
     PlanJson.write(file, drawn.withWorkload(drawn.workload().withOwners(OwnerPolicy.EVERY_NODE)));
-    assertThat(logOfWorkflows("--plan", file.toString())).isEqualTo(logOfWorkflows("--seeds", "1", "--owners", "every-node"));
+    assertThat(logOfWorkflows("--plan", file.toString()))
+        .isEqualTo(logOfWorkflows("--seeds", "1", "--owners", "every-node"));
   }
 
   private String logOfWorkflows(String... arguments) {
     printed.reset();
-    String[] all = Stream.concat(Stream.of("--profile", "workflow", "--log", "full"), Stream.of(arguments)).toArray(String[]::new);
+    String[] all =
+        Stream.concat(Stream.of("--profile", "workflow", "--log", "full"), Stream.of(arguments))
+            .toArray(String[]::new);
     assertThat(run(all)).isZero();
     return printed();
   }
@@ -114,20 +135,30 @@ class SimulateCommandTest {
 
   @Test
   void historyFilesAreCheckedByTheirVerdict() {
-    assertThat(run("check-history", HISTORIES + "linearizable.edn", HISTORIES + "lines-of-a-log.log")).isZero();
-    assertThat(run("check-history", HISTORIES + "linearizable.edn", HISTORIES + "stale-read.edn")).isEqualTo(1);
+    assertThat(
+            run("check-history", HISTORIES + "linearizable.edn", HISTORIES + "lines-of-a-log.log"))
+        .isZero();
+    assertThat(run("check-history", HISTORIES + "linearizable.edn", HISTORIES + "stale-read.edn"))
+        .isEqualTo(1);
     assertThat(run("check-history", "--budget", "2", HISTORIES + "linearizable.edn")).isEqualTo(2);
     assertThat(run("check-history", HISTORIES + "none.edn")).isEqualTo(5);
   }
 
   @Test
   void fileWithoutAHistoryHidesNothingOfTheOthers() {
-    assertThat(run("check-history", HISTORIES + "stale-read.edn", "pom.xml", HISTORIES + "linearizable.edn")).isEqualTo(1);
+    assertThat(
+            run(
+                "check-history",
+                HISTORIES + "stale-read.edn",
+                "pom.xml",
+                HISTORIES + "linearizable.edn"))
+        .isEqualTo(1);
     assertThat(printed())
         .contains("stale-read.edn: ILLEGAL")
         .contains("pom.xml is not a valid history")
         .contains("linearizable.edn: LINEARIZABLE");
-    assertThat(run("check-history", HISTORIES + "none.edn", HISTORIES + "linearizable.edn")).isEqualTo(5);
+    assertThat(run("check-history", HISTORIES + "none.edn", HISTORIES + "linearizable.edn"))
+        .isEqualTo(5);
   }
 
   @Test

@@ -27,13 +27,15 @@ class MutationsTest {
   @Test
   void mutantsReachTheirWorkerUnchanged() {
     List<Mutant> mutants = Mutations.of(ProductionClasses.bytes("io.raftoral.raft.log.RaftLog"));
-    assertThat(mutants).hasSizeGreaterThan(50).allSatisfy(mutant ->
-        assertThat(Mutant.parse(mutant.encoded())).isEqualTo(mutant));
+    assertThat(mutants)
+        .hasSizeGreaterThan(50)
+        .allSatisfy(mutant -> assertThat(Mutant.parse(mutant.encoded())).isEqualTo(mutant));
   }
 
   @Test
   void aPackageStandsForItsClassesAndAWrongNameIsRefused() {
     assertThat(ProductionClasses.named("raft.log")).contains("io.raftoral.raft.log.RaftLog");
-    assertThatThrownBy(() -> ProductionClasses.named("raft.nowhere")).hasMessageContaining("no such class or package");
+    assertThatThrownBy(() -> ProductionClasses.named("raft.nowhere"))
+        .hasMessageContaining("no such class or package");
   }
 }

@@ -453,7 +453,11 @@ final class Commands {
     if (existing == null && capabilities.isLimited(type, version)) {
       throw new RefusedException(
           RefusedException.Code.UNAVAILABLE,
-          "workflow type " + type + " is restricted to nodes other than " + config.node() + "; try again");
+          "workflow type "
+              + type
+              + " is restricted to nodes other than "
+              + config.node()
+              + "; try again");
     }
     if (existing == null) {
       throw new RefusedException(
@@ -1057,6 +1061,6 @@ final class Commands {
         "workflow \""
             + id
             + "\" has ended and accepts no more requests: raftoral workflow describe shows its outcome,"
- + " and restart resumes it from a journal position");
+            + " and restart resumes it from a journal position");
   }
 }

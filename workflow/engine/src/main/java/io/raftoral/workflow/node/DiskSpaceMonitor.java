@@ -232,7 +232,7 @@ final class DiskSpaceMonitor implements AutoCloseable {
     if (condition.diskLow() && !wasLow) {
       log.warn(
           "Node {} has only {} of disk left, and stops when the disk is full: free up space on the"
- + " disk of its data directory",
+              + " disk of its data directory",
           members.self().name(),
           formatSize(condition.freeDiskBytes()));
     } else if (wasLow && !condition.diskLow()) {

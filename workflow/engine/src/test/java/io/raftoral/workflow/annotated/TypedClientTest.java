@@ -42,7 +42,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Starting workflow classes on a real node: typed as far as Java allows, and checked at once where it does not. */
+/**
+ * Starting workflow classes on a real node: typed as far as Java allows, and checked at once where
+ * it does not.
+ */
 @Timeout(60)
 class TypedClientTest {
   private static final Duration PATIENCE = Duration.ofSeconds(20);
@@ -84,7 +87,9 @@ class TypedClientTest {
   @DistributedWorkflow
   static class Several {
     public List<Receipt> run(List<Order> orders, int times) {
-      return orders.stream().map(order -> new Receipt(order.item(), order.cents() * times)).toList();
+      return orders.stream()
+          .map(order -> new Receipt(order.item(), order.cents() * times))
+          .toList();
     }
   }
 
@@ -189,9 +194,12 @@ class TypedClientTest {
       run.update(Basket::forget);
       assertThat(run.query(Basket::dearerThan, 0)).isEmpty();
 
-      assertThatThrownBy(() -> run.query(Basket::charging)).hasMessageContaining("@Query charging called sideEffect()");
-      assertThatThrownBy(() -> run.query(Basket::closing)).hasMessageContaining("@Query closing assigned closed");
-      assertThatThrownBy(() -> run.query(Basket::hashCode)).hasMessageContaining("hashCode is no @Query method");
+      assertThatThrownBy(() -> run.query(Basket::charging))
+          .hasMessageContaining("@Query charging called sideEffect()");
+      assertThatThrownBy(() -> run.query(Basket::closing))
+          .hasMessageContaining("@Query closing assigned closed");
+      assertThatThrownBy(() -> run.query(Basket::hashCode))
+          .hasMessageContaining("hashCode is no @Query method");
 
       WorkflowRun<Basket> found = node.client().find(Basket.class, "b");
       found.signal(Basket::close);
@@ -243,7 +251,12 @@ class TypedClientTest {
   @Test
   void whatIsSentAgainWithItsRequestIdCountsOnce() {
     try (RaftoralNode node =
-        Raftoral.node("n1").listen("127.0.0.1:0").peers("n1=127.0.0.1:0").dataDir(directory).register(Parcel.class).start()) {
+        Raftoral.node("n1")
+            .listen("127.0.0.1:0")
+            .peers("n1=127.0.0.1:0")
+            .dataDir(directory)
+            .register(Parcel.class)
+            .start()) {
       TypedRun<Parcel, Integer> run = node.client().start(Parcel::run, "p");
       WorkflowRun<Parcel> found = node.client().find(Parcel.class, "p");
       for (int i = 0; i < 3; i++) {
@@ -251,15 +264,19 @@ class TypedClientTest {
         found.signal(Parcel::ping, "event-18");
         assertThat(run.update(Parcel::add, "request-1", 1_000)).isEqualTo(1_101);
         assertThat(found.update(Parcel::more, "request-2")).containsExactly(11_101);
-        assertThat(run.update("more", "request-2", new TypeRef<List<Integer>>() {}, null)).containsExactly(11_101);
+        assertThat(run.update("more", "request-2", new TypeRef<List<Integer>>() {}, null))
+            .containsExactly(11_101);
       }
       run.signal(Parcel::hook, "event-17");
-      assertThat(run.update(Parcel::add, 0)).as("a signal whose value looks like a request id").isEqualTo(11_109);
+      assertThat(run.update(Parcel::add, 0))
+          .as("a signal whose value looks like a request id")
+          .isEqualTo(11_109);
 
       assertThatThrownBy(() -> run.signal(Parcel::hook, "", "x"))
           .isInstanceOf(RefusedException.class)
           .hasMessageContaining("the id of a request must be a string of 1 to 256 bytes");
-      assertThatThrownBy(() -> run.signal(Parcel::close, "event-19")).hasMessageContaining("close is no @Signal method");
+      assertThatThrownBy(() -> run.signal(Parcel::close, "event-19"))
+          .hasMessageContaining("close is no @Signal method");
 
       run.update(Parcel::close, "request-3");
       assertThat(run.result(PATIENCE)).isEqualTo(11_109);
@@ -301,7 +318,8 @@ class TypedClientTest {
 
     void isTurn(String from, String to) {
       if (!from.equals(whose)) {
-        throw new IllegalArgumentException("it is the turn of " + whose + ", so " + from + " cannot pass it to " + to);
+        throw new IllegalArgumentException(
+            "it is the turn of " + whose + ", so " + from + " cannot pass it to " + to);
       }
     }
 
@@ -325,10 +343,16 @@ class TypedClientTest {
   @Test
   void handlersTakeAsManyArgumentsAsAStart() {
     try (RaftoralNode node =
-        Raftoral.node("n1").listen("127.0.0.1:0").peers("n1=127.0.0.1:0").dataDir(directory).register(Turns.class).start()) {
+        Raftoral.node("n1")
+            .listen("127.0.0.1:0")
+            .peers("n1=127.0.0.1:0")
+            .dataDir(directory)
+            .register(Turns.class)
+            .start()) {
       TypedRun<Turns, List<String>> run = node.client().start(Turns::run, "t", "ann", 0);
       assertThat(run.update(Turns::pass, "ann", "bob")).isEqualTo("bob");
-      assertThatThrownBy(() -> run.update(Turns::pass, "ann", "bob")).hasMessageContaining("it is the turn of bob");
+      assertThatThrownBy(() -> run.update(Turns::pass, "ann", "bob"))
+          .hasMessageContaining("it is the turn of bob");
       for (int i = 0; i < 2; i++) {
         assertThat(run.update(Turns::pass, "request-1", "bob", "eve")).isEqualTo("eve");
         run.update(Turns::skip, "request-2", "eve", "ann", "bob");
@@ -337,33 +361,52 @@ class TypedClientTest {
 
       WorkflowRun<Turns> found = node.client().find(Turns.class, "t");
       found.signal(Turns::shout, "hey", 2);
-      await().until(() -> run.query(Turns::between, 0, 0).isEmpty() && found.describe().summary().run() > 1);
+      await()
+          .until(
+              () ->
+                  run.query(Turns::between, 0, 0).isEmpty()
+                      && found.describe().summary().run() > 1);
       found.signal(Turns::shout, "event-1", "ho", 3);
       found.signal(Turns::shout, "event-1", "ho", 3);
-      assertThat(run.result(PATIENCE)).as("of the run that was continued with two inputs").containsExactly("hohoho");
+      assertThat(run.result(PATIENCE))
+          .as("of the run that was continued with two inputs")
+          .containsExactly("hohoho");
     }
   }
 
   @Test
   void aRunMayBeginLater() {
     try (RaftoralNode node =
-        Raftoral.node("n1").listen("127.0.0.1:0").peers("n1=127.0.0.1:0").dataDir(directory).register(Parcel.class).start()) {
+        Raftoral.node("n1")
+            .listen("127.0.0.1:0")
+            .peers("n1=127.0.0.1:0")
+            .dataDir(directory)
+            .register(Parcel.class)
+            .start()) {
       StartOptions later = StartOptions.DEFAULT.withDelay(Duration.ofDays(1));
       TypedRun<Parcel, Integer> tomorrow = node.client().with(later).start(Parcel::run, "tomorrow");
       tomorrow.signal(Parcel::ping);
-      await().until(() -> String.valueOf(tomorrow.describe().summary().activity()).contains("kind=timer"));
-      assertThat(tomorrow.describe().signals()).as("what waits until it begins").containsExactly("ping");
+      await()
+          .until(
+              () ->
+                  String.valueOf(tomorrow.describe().summary().activity()).contains("kind=timer"));
+      assertThat(tomorrow.describe().signals())
+          .as("what waits until it begins")
+          .containsExactly("ping");
       tomorrow.cancel("not needed");
       assertThatThrownBy(() -> tomorrow.result(PATIENCE)).hasMessageContaining("not needed");
 
       Instant before = Instant.now();
-      StartOptions soon = StartOptions.DEFAULT.withDelay(Duration.ofMillis(300)).withSignal("ping", null);
+      StartOptions soon =
+          StartOptions.DEFAULT.withDelay(Duration.ofMillis(300)).withSignal("ping", null);
       TypedRun<Parcel, Integer> run = node.client().with(soon).start(Parcel::run, "soon");
       run.update(Parcel::close);
       assertThat(run.result(PATIENCE)).isEqualTo(100);
       assertThat(Instant.now()).isAfterOrEqualTo(before.plusMillis(300));
-      assertThatThrownBy(() -> later.withDelay(Duration.ofDays(-1))).isInstanceOf(ConfigurationException.class);
-      assertThatThrownBy(() -> later.withDelay(Duration.ofDays(9999))).hasMessageContaining("must be 0 to 3653 days");
+      assertThatThrownBy(() -> later.withDelay(Duration.ofDays(-1)))
+          .isInstanceOf(ConfigurationException.class);
+      assertThatThrownBy(() -> later.withDelay(Duration.ofDays(9999)))
+          .hasMessageContaining("must be 0 to 3653 days");
     }
   }
 
@@ -371,13 +414,17 @@ class TypedClientTest {
   @DistributedWorkflow
   static class Parent {
     public String run() {
-      List<Receipt> several = Workflow.startChild(Several::run, Workflow.id() + "-1", List.of(new Order("x", 2)), 3).result();
+      List<Receipt> several =
+          Workflow.startChild(Several::run, Workflow.id() + "-1", List.of(new Order("x", 2)), 3)
+              .result();
       Workflow.startChild(Nothing::go, Workflow.id() + "-2").result();
       Workflow.startChild(Parcel::run, "left-open", ParentClosePolicy.ABANDON);
       Workflow.startChild(Parcel::run, "ended", ParentClosePolicy.TERMINATE);
       Workflow.startChild(Parcel::run, "ended-too");
       Workflow.startChild(Three::run, "three", "a", 2, 'c', ParentClosePolicy.ABANDON);
-      return several + " " + Workflow.startChild(Three::run, Workflow.id() + "-3", "a", 2, 'c').result();
+      return several
+          + " "
+          + Workflow.startChild(Three::run, Workflow.id() + "-3", "a", 2, 'c').result();
     }
   }
 
@@ -402,7 +449,8 @@ class TypedClientTest {
             .register(Three.class)
             .start()) {
       RaftoralClient client = node.client();
-      assertThat(client.start(Parent::run, "p").result(PATIENCE)).isEqualTo("[Receipt[item=x, paid=6]] a2c");
+      assertThat(client.start(Parent::run, "p").result(PATIENCE))
+          .isEqualTo("[Receipt[item=x, paid=6]] a2c");
       assertThat(client.describe("ended").summary().status()).isEqualTo(RunStatus.TERMINATED);
       assertThat(client.describe("ended-too").summary().status()).isEqualTo(RunStatus.TERMINATED);
       assertThat(client.find(Three.class, "three").<String>result(PATIENCE)).isEqualTo("a2c");
@@ -413,16 +461,20 @@ class TypedClientTest {
       ScheduleTiming yearly = ScheduleTiming.cron("0 0 1 1 *", ZoneOffset.UTC);
       Instant from = Instant.parse("2020-01-01T00:00:00Z");
       schedules.create("none", yearly, Nothing::go, ScheduleOptions.DEFAULT);
-      schedules.create("two", yearly, Several::run, List.of(new Order("x", 2)), 3, ScheduleOptions.DEFAULT);
+      schedules.create(
+          "two", yearly, Several::run, List.of(new Order("x", 2)), 3, ScheduleOptions.DEFAULT);
       schedules.put("three", yearly, Three::run, "a", 1, 'c', ScheduleOptions.DEFAULT);
       schedules.put("three", yearly, Three::run, "b", 2, 'd', ScheduleOptions.DEFAULT);
       for (ScheduleDescription each : schedules.list()) {
         schedules.backfill(each.id(), from, from.plusSeconds(1));
       }
       client.find(Nothing.class, "none@" + from).result(PATIENCE);
-      assertThat(client.find(Several.class, "two@" + from).<List<Receipt>>result(PATIENCE)).containsExactly(new Receipt("x", 6));
-      assertThat(client.find(Three.class, "three@" + from).<String>result(PATIENCE)).isEqualTo("due b2d");
-      assertThatThrownBy(() -> schedules.create("three", yearly, Nothing::go, ScheduleOptions.DEFAULT))
+      assertThat(client.find(Several.class, "two@" + from).<List<Receipt>>result(PATIENCE))
+          .containsExactly(new Receipt("x", 6));
+      assertThat(client.find(Three.class, "three@" + from).<String>result(PATIENCE))
+          .isEqualTo("due b2d");
+      assertThatThrownBy(
+              () -> schedules.create("three", yearly, Nothing::go, ScheduleOptions.DEFAULT))
           .isInstanceOf(RefusedException.class)
           .hasMessageContaining("already exists; replace it");
       schedules.put("three", yearly, Nothing::go, ScheduleOptions.DEFAULT);
@@ -446,8 +498,12 @@ class TypedClientTest {
 
       Receipt byClass = client.start(Checkout.class, "a", new Order("book", 5)).result();
       Receipt byMethod = client.start(Checkout::run, "b", new Order("pen", 7)).result(PATIENCE);
-      Receipt wrapped = client.start((Checkout each, Order order) -> each.run(order), "b2", new Order("cap", 8)).result(PATIENCE);
-      List<Receipt> several = client.start(Several::run, "c", List.of(new Order("x", 2)), 3).result(PATIENCE);
+      Receipt wrapped =
+          client
+              .start((Checkout each, Order order) -> each.run(order), "b2", new Order("cap", 8))
+              .result(PATIENCE);
+      List<Receipt> several =
+          client.start(Several::run, "c", List.of(new Order("x", 2)), 3).result(PATIENCE);
       client.start(Nothing.class, "d").result(PATIENCE);
       client.start(Nothing::go, "d2").result(PATIENCE);
 
@@ -456,7 +512,8 @@ class TypedClientTest {
       assertThat(wrapped).isEqualTo(new Receipt("cap", 8));
       assertThat(several).containsExactly(new Receipt("x", 6));
       assertThat(client.find(Checkout.class, "a").<Receipt>result(PATIENCE)).isEqualTo(byClass);
-      assertThat(client.start("Several", "e", "[[{\"item\":\"y\",\"cents\":1}],2]").result(PATIENCE))
+      assertThat(
+              client.start("Several", "e", "[[{\"item\":\"y\",\"cents\":1}],2]").result(PATIENCE))
           .isEqualTo("[{\"item\":\"y\",\"paid\":2}]");
 
       assertThatThrownBy(() -> client.start(Checkout.class, "f", "book"))
@@ -464,9 +521,15 @@ class TypedClientTest {
           .hasMessageContaining("Checkout.run(Order) was called with (String)");
       assertThatThrownBy(() -> client.start(Checkout.class, "f"))
           .hasMessageContaining("Checkout.run(Order) was called with ()");
-      assertThatThrownBy(() -> client.start((Checkout each, Order order) -> each.run(new Order("y", 2)), "f", new Order("x", 1)))
+      assertThatThrownBy(
+              () ->
+                  client.start(
+                      (Checkout each, Order order) -> each.run(new Order("y", 2)),
+                      "f",
+                      new Order("x", 1)))
           .hasMessageContaining("Checkout is started by its entry method, Checkout::run");
-      assertThatThrownBy(() -> client.start(Checkout::run, "g", new Order("car", 999)).result(PATIENCE))
+      assertThatThrownBy(
+              () -> client.start(Checkout::run, "g", new Order("car", 999)).result(PATIENCE))
           .isInstanceOf(WorkflowFailedException.class)
           .hasMessageContaining("no money");
     }

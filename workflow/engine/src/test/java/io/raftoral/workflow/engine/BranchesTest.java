@@ -21,7 +21,8 @@ class BranchesTest extends Scenarios {
     everywhere(
         (context, input) -> {
           List<String> joined =
-              context.all(List.of(waitsFor(context, "a"), waitsFor(context, "b"), waitsFor(context, "c")));
+              context.all(
+                  List.of(waitsFor(context, "a"), waitsFor(context, "b"), waitsFor(context, "c")));
           return String.join("", joined) + context.receive("d", String.class);
         },
         "a1b2c3d",
@@ -152,7 +153,11 @@ class BranchesTest extends Scenarios {
                         i -> context.startChild(CHILD, "w-" + i, "wait").result())
                     .toString());
     long before = three.runtime.turns();
-    var gone = three.engine(1).requests().execute(new Request.Signal("w-7", "r", "go", json("\"!\""), false));
+    var gone =
+        three
+            .engine(1)
+            .requests()
+            .execute(new Request.Signal("w-7", "r", "go", json("\"!\""), false));
     three.settle();
     assertThat(gone).isCompleted();
     assertThat(three.describe(2, "w-7").result()).isEqualTo("\"wait!\"");
@@ -172,7 +177,8 @@ class BranchesTest extends Scenarios {
                     context.sleep(Duration.ofSeconds(10));
                     return i;
                   });
-          return slept + (context.now().isBefore(began.plusSeconds(30)) ? " too soon" : " in their turns");
+          return slept
+              + (context.now().isBefore(began.plusSeconds(30)) ? " too soon" : " in their turns");
         },
         "[1, 2, 3, 4, 5] in their turns",
         three -> three.advance(5_000),
@@ -216,7 +222,10 @@ class BranchesTest extends Scenarios {
                         3,
                         i -> {
                           context.sleep(Duration.ofSeconds(1));
-                          int one = context.sideEffect("e", Integer.class, effect -> begun.incrementAndGet()).call();
+                          int one =
+                              context
+                                  .sideEffect("e", Integer.class, effect -> begun.incrementAndGet())
+                                  .call();
                           context.sleep(Duration.ofSeconds(1));
                           return one;
                         })
@@ -241,10 +250,15 @@ class BranchesTest extends Scenarios {
                         IntStream.range(0, 50).boxed().toList(),
                         1,
                         i -> {
-                          context.sideEffect("e" + i, Void.class, effect -> {
-                            effects.add(effect.effect());
-                            return null;
-                          }).call();
+                          context
+                              .sideEffect(
+                                  "e" + i,
+                                  Void.class,
+                                  effect -> {
+                                    effects.add(effect.effect());
+                                    return null;
+                                  })
+                              .call();
                           throw new IllegalStateException("part " + i);
                         })
                     .toString());
@@ -254,8 +268,14 @@ class BranchesTest extends Scenarios {
 
   @Test
   void aLimitIsAtLeastOneAndMayBeMoreThanThereAre() {
-    everywhere((context, input) -> context.all(List.of(() -> "a", () -> "b"), Integer.MAX_VALUE) + "" + context.all(List.of(), 1), "[a, b][]");
+    everywhere(
+        (context, input) ->
+            context.all(List.of(() -> "a", () -> "b"), Integer.MAX_VALUE)
+                + ""
+                + context.all(List.of(), 1),
+        "[a, b][]");
     TestCluster three = started((context, input) -> context.all(List.of(() -> "a"), 0).toString());
-    assertThat(three.describe(2, "w").failureMessage()).contains("the branch concurrency must be at least 1, but is 0");
+    assertThat(three.describe(2, "w").failureMessage())
+        .contains("the branch concurrency must be at least 1, but is 0");
   }
 }

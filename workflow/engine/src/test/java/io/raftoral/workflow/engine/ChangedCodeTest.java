@@ -29,8 +29,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 class ChangedCodeTest {
   private static final Pattern ADVICE =
-      Pattern.compile(
-          "if \\(changed\\(\"([^\"]+)\"\\)\\) \\{ new code } else \\{ old code }");
+      Pattern.compile("if \\(changed\\(\"([^\"]+)\"\\)\\) \\{ new code } else \\{ old code }");
 
   private static String effect(WorkflowContext context, String name) {
     return context.sideEffect(name, String.class, call -> name + " ").call();

@@ -20,7 +20,10 @@ class HandedOnChildrenTest extends Scenarios {
   private static final ContinueOptions WITH_CHILDREN = ContinueOptions.DEFAULT.withChildren();
   private static final long RETENTION_MS = 60_000;
 
-  /** Starts children, goes on as a new run as often as its input says, and then returns what they have come to. */
+  /**
+   * Starts children, goes on as a new run as often as its input says, and then returns what they
+   * have come to.
+   */
   private static final WorkflowCode<String, String> LOOP =
       (context, input) -> {
         if (input.equals("in")) {
@@ -34,7 +37,8 @@ class HandedOnChildrenTest extends Scenarios {
           context.startChild(CHILD, "late", "late");
           return context.continueAsNew("2", WITH_CHILDREN);
         }
-        return context.child("open", String.class).result() + context.child("late", String.class).result()
+        return context.child("open", String.class).result()
+            + context.child("late", String.class).result()
             + context.child("over", String.class).result();
       };
 
@@ -50,11 +54,18 @@ class HandedOnChildrenTest extends Scenarios {
 
   @Test
   void aRunWaitsForWhatThoseBeforeItHaveStarted() {
-    everywhere(LOOP, "wait!lateover", TestCluster::announceAll, signalTo("w", "begin"), signalTo("w", "on"), signalTo("open", "go"));
+    everywhere(
+        LOOP,
+        "wait!lateover",
+        TestCluster::announceAll,
+        signalTo("w", "begin"),
+        signalTo("w", "on"),
+        signalTo("open", "go"));
   }
 
   private static TestCluster looping(WorkflowCode<String, String> code) {
-    TestCluster three = TestCluster.of(3, config -> config.withRetentionMs(RETENTION_MS), type(code), CHILD);
+    TestCluster three =
+        TestCluster.of(3, config -> config.withRetentionMs(RETENTION_MS), type(code), CHILD);
     three.elect(1);
     three.settle();
     three.announceAll();
@@ -112,7 +123,9 @@ class HandedOnChildrenTest extends Scenarios {
               try {
                 return child.result();
               } catch (WorkflowFailedException stranger) {
-                return Objects.requireNonNull(stranger.getMessage()).contains("was not started") ? "a stranger" : "";
+                return Objects.requireNonNull(stranger.getMessage()).contains("was not started")
+                    ? "a stranger"
+                    : "";
               }
             });
     assertThat(three.describe(3, "w").result()).isEqualTo("\"a stranger\"");
@@ -133,13 +146,15 @@ class HandedOnChildrenTest extends Scenarios {
 
   @Test
   void whileSomeMemberIsOlderTheRunFailsAndSaysSo() {
-    WorkflowType<String, String> hasty = type((context, input) -> context.continueAsNew("1", WITH_CHILDREN));
+    WorkflowType<String, String> hasty =
+        type((context, input) -> context.continueAsNew("1", WITH_CHILDREN));
     TestCluster three = three(hasty);
     three.submit("w", "w", "\"in\"");
     three.settle();
     for (int node = 1; node <= 3; node++) {
       assertThat(three.describe(node, "w").summary().status()).isEqualTo(RunStatus.FAILED);
-      assertThat(three.describe(node, "w").failureTrace()).contains("children cannot be transferred to the next run while a member");
+      assertThat(three.describe(node, "w").failureTrace())
+          .contains("children cannot be transferred to the next run while a member");
       assertThat(three.node(node).blocked).isEmpty();
     }
   }

@@ -18,7 +18,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What is meant for the run that somebody has seen does nothing to another one that has taken its place. */
+/**
+ * What is meant for the run that somebody has seen does nothing to another one that has taken its
+ * place.
+ */
 class MeantRunTest {
   private static final byte[] NOTHING = "null".getBytes(StandardCharsets.UTF_8);
 
@@ -32,7 +35,10 @@ class MeantRunTest {
           String.class,
           String.class,
           (context, input) -> {
-            var _ = context.sideEffect("charge", Integer.class, effect -> charges.incrementAndGet()).call();
+            var _ =
+                context
+                    .sideEffect("charge", Integer.class, effect -> charges.incrementAndGet())
+                    .call();
             return switch (context.receive("word", String.class)) {
               case "fail" -> throw new IllegalStateException("a bug");
               case "continue" -> context.continueAsNew(input);
@@ -63,7 +69,13 @@ class MeantRunTest {
   }
 
   private Request.Signal word(String word, long run) {
-    return new Request.Signal("w", "word " + ++requests, "word", ('"' + word + '"').getBytes(StandardCharsets.UTF_8), false, run);
+    return new Request.Signal(
+        "w",
+        "word " + ++requests,
+        "word",
+        ('"' + word + '"').getBytes(StandardCharsets.UTF_8),
+        false,
+        run);
   }
 
   private Request.Restart restart(long position, long run) {
@@ -79,7 +91,8 @@ class MeantRunTest {
         .isInstanceOf(CompletionException.class)
         .cause()
         .isInstanceOfSatisfying(
-            RefusedException.class, refused -> assertThat(refused.code()).isEqualTo(RefusedException.Code.RUN_ENDED))
+            RefusedException.class,
+            refused -> assertThat(refused.code()).isEqualTo(RefusedException.Code.RUN_ENDED))
         .hasMessageContaining("\"w\": the targeted run has been replaced by a newer run");
   }
 
@@ -126,7 +139,8 @@ class MeantRunTest {
       assertThat(ask(three, word("continue", first))).isCompleted();
     }
     assertThat(run(three)).isGreaterThan(first + 2);
-    assertThatThrownBy(ask(three, restart(1, first))::join).hasMessageContaining("position 1 belongs to run " + first);
+    assertThatThrownBy(ask(three, restart(1, first))::join)
+        .hasMessageContaining("position 1 belongs to run " + first);
     assertThat(ask(three, restart(0, first))).isCompleted();
     assertReplaced(ask(three, word("continue", first)));
 
@@ -142,8 +156,10 @@ class MeantRunTest {
     TestCluster three = started();
     long first = run(three);
     assertThat(ask(three, word("end", first))).isCompleted();
-    Request.Start start = new Request.Start("order", 0, "w", "\"\"".getBytes(StandardCharsets.UTF_8));
-    assertThat(ask(three, new Request.StartAgain(start, "again", IdReuse.IF_ENDED, "", NOTHING))).isCompleted();
+    Request.Start start =
+        new Request.Start("order", 0, "w", "\"\"".getBytes(StandardCharsets.UTF_8));
+    assertThat(ask(three, new Request.StartAgain(start, "again", IdReuse.IF_ENDED, "", NOTHING)))
+        .isCompleted();
 
     assertReplaced(ask(three, word("fail", first)));
     assertReplaced(ask(three, restart(0, first)));
@@ -188,8 +204,10 @@ class MeantRunTest {
 
     assertThatThrownBy(ask(three, end(run(three)))::join)
         .cause()
-        .isInstanceOfSatisfying(RefusedException.class, refused -> assertThat(refused.retryable()).isFalse())
-        .hasMessageContaining("for run 1 alone needs every member of the cluster to run a newer release, which is missing on n3");
+        .isInstanceOfSatisfying(
+            RefusedException.class, refused -> assertThat(refused.retryable()).isFalse())
+        .hasMessageContaining(
+            "for run 1 alone needs every member of the cluster to run a newer release, which is missing on n3");
     assertThat(ask(three, end(Request.Command.ANY_RUN))).isCompleted();
   }
 }

@@ -20,7 +20,10 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** A signal that its run cannot read is refused, or stands in the journal with the reason: none is dropped unseen. */
+/**
+ * A signal that its run cannot read is refused, or stands in the journal with the reason: none is
+ * dropped unseen.
+ */
 class UnreadableSignalsTest extends Scenarios {
   /** Waits so long that it sleeps. */
   @DistributedWorkflow
@@ -54,7 +57,8 @@ class UnreadableSignalsTest extends Scenarios {
     assertThat(sent).isCompletedExceptionally();
     assertThat(sent.exceptionNow())
         .isInstanceOfSatisfying(
-            RefusedException.class, refused -> assertThat(refused.code()).isEqualTo(RefusedException.Code.BAD_REQUEST))
+            RefusedException.class,
+            refused -> assertThat(refused.code()).isEqualTo(RefusedException.Code.BAD_REQUEST))
         .hasMessageContaining("many");
   }
 
@@ -68,7 +72,11 @@ class UnreadableSignalsTest extends Scenarios {
             });
     assertRefused(sent(three, "handled", "r1", "many", false));
     assertRefused(sent(three, "awaited", "r2", "many", false));
-    var _ = three.engine(1).requests().execute(new Request.Signal("w", "r2", "awaited", json("7"), false));
+    var _ =
+        three
+            .engine(1)
+            .requests()
+            .execute(new Request.Signal("w", "r2", "awaited", json("7"), false));
     three.settle();
     assertThat(three.describe(3, "w").result()).isEqualTo("\"got 7\"");
   }
@@ -87,19 +95,27 @@ class UnreadableSignalsTest extends Scenarios {
     TestCluster three = running(Registration.of(Counter.class, true, LintPolicy.parse("warning")));
     CompletableFuture<?> sent = sent(three, "subtract", "u", "1", true);
     assertThat(sent).isCompletedExceptionally();
-    assertThat(sent.exceptionNow()).hasMessage("workflow \"w\" has no update \"subtract\"; its updates are []");
+    assertThat(sent.exceptionNow())
+        .hasMessage("workflow \"w\" has no update \"subtract\"; its updates are []");
   }
 
   @Test
   void whatIsSentForALaterReceiveIsNotJudgedByThePresentOne() {
     TestCluster three =
         running(
-            (context, input) -> context.<Integer>receive("s", int.class) + context.<String>receive("s", String.class));
-    CompletableFuture<?> first = three.engine(1).requests().execute(new Request.Signal("w", "r1", "s", json("1"), false));
+            (context, input) ->
+                context.<Integer>receive("s", int.class)
+                    + context.<String>receive("s", String.class));
+    CompletableFuture<?> first =
+        three.engine(1).requests().execute(new Request.Signal("w", "r1", "s", json("1"), false));
     three.commit();
     three.deliver(1);
     // The run's thread has not looked yet.
-    CompletableFuture<?> second = three.engine(1).requests().execute(new Request.Signal("w", "r2", "s", json("\"many\""), false));
+    CompletableFuture<?> second =
+        three
+            .engine(1)
+            .requests()
+            .execute(new Request.Signal("w", "r2", "s", json("\"many\""), false));
     three.settle();
     assertThat(first).isCompleted();
     assertThat(second).isCompleted();
@@ -125,10 +141,13 @@ class UnreadableSignalsTest extends Scenarios {
           .anySatisfy(
               entry -> {
                 assertThat(entry.kind()).isEqualTo("signal");
-                assertThat(entry.value()).startsWith("\"many\" (ignored: ").contains("cannot be read");
+                assertThat(entry.value())
+                    .startsWith("\"many\" (ignored: ")
+                    .contains("cannot be read");
               });
     }
-    var _ = three.engine(2).requests().execute(new Request.Signal("w", "r2", "s", json("7"), false));
+    var _ =
+        three.engine(2).requests().execute(new Request.Signal("w", "r2", "s", json("7"), false));
     three.settle();
     assertThat(three.describe(3, "w").result()).isEqualTo("\"0,7\"");
     assertThat(three.node(3).blocked).isEmpty();
@@ -143,7 +162,8 @@ class UnreadableSignalsTest extends Scenarios {
     return context.receive("decision", Decision.class).approved() ? "bought" : "refused";
   }
 
-  private static Request.Signal written(String name, String requestId, String json, boolean update) {
+  private static Request.Signal written(
+      String name, String requestId, String json, boolean update) {
     return new Request.Signal("w", requestId, name, json(json), update).strictly();
   }
 
@@ -155,10 +175,14 @@ class UnreadableSignalsTest extends Scenarios {
       for (int node = 1; node <= 3; node++) {
         StrictJson strict = three.engine(node).views().strictJson();
         for (String name : List.of("decision", "note", "change")) {
-          assertThatThrownBy(() -> strict.check(written(name, "r", "{\"aproved\":true}", name.equals("change"))))
+          assertThatThrownBy(
+                  () ->
+                      strict.check(written(name, "r", "{\"aproved\":true}", name.equals("change"))))
               .as("%s on n%s", name, node)
               .isInstanceOfSatisfying(
-                  RefusedException.class, refused -> assertThat(refused.code()).isEqualTo(RefusedException.Code.BAD_REQUEST))
+                  RefusedException.class,
+                  refused ->
+                      assertThat(refused.code()).isEqualTo(RefusedException.Code.BAD_REQUEST))
               .hasMessageContaining("\"aproved\"")
               .hasMessageContaining("[approved]");
           strict.check(written(name, "r", "{\"approved\":true}", name.equals("change")));
@@ -188,16 +212,23 @@ class UnreadableSignalsTest extends Scenarios {
     assertThat(three.engine(2).requests().execute(misspelt)).isNotNull();
     three.settle();
     assertThat(three.describe(1, "w").summary().status()).isEqualTo(RunStatus.RUNNING);
-    assertThat(three.describe(1, "w").journal().getLast().value()).startsWith("{\"aproved\":true} (ignored: ").contains("does not have");
+    assertThat(three.describe(1, "w").journal().getLast().value())
+        .startsWith("{\"aproved\":true} (ignored: ")
+        .contains("does not have");
 
     var _ = three.engine(2).requests().execute(new Request.Restart("w", 0, 0, "anew"));
     three.settle();
-    assertThat(three.describe(1, "w").summary().status()).as("after it was delivered again").isEqualTo(RunStatus.RUNNING);
+    assertThat(three.describe(1, "w").summary().status())
+        .as("after it was delivered again")
+        .isEqualTo(RunStatus.RUNNING);
     var _ = three.engine(2).requests().execute(written("change", "u", "{\"aproved\":true}", true));
-    var _ = three.engine(2).requests().execute(written("decision", "r2", "{\"approved\":true}", false));
+    var _ =
+        three.engine(2).requests().execute(written("decision", "r2", "{\"approved\":true}", false));
     three.settle();
     assertThat(three.describe(3, "w").result()).isEqualTo("\"bought\"");
-    assertThat(three.describe(3, "w").journal()).anySatisfy(entry -> assertThat(entry.value()).contains("the value of signal change has a field"));
+    assertThat(three.describe(3, "w").journal())
+        .anySatisfy(
+            entry -> assertThat(entry.value()).contains("the value of signal change has a field"));
     assertThat(three.digests().stream().distinct()).hasSize(1);
   }
 }

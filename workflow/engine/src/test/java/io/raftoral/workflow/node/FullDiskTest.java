@@ -98,9 +98,7 @@ class FullDiskTest {
                     .singleElement()
                     .asString()
                     .contains(
-                        "4000 MiB",
-                        "finished runs are kept forever, 1 so far",
-                        "set a retention"));
+                        "4000 MiB", "finished runs are kept forever, 1 so far", "set a retention"));
   }
 
   @Test

@@ -15,14 +15,20 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/** The process writes its log into a pipe that nobody reads, so that whoever writes a line waits. */
+/**
+ * The process writes its log into a pipe that nobody reads, so that whoever writes a line waits.
+ */
 @Isolated("sets System.err, where the log goes")
 @Timeout(120)
 class HangingLogTest {
   private static final WorkflowType<String, String> GREETING =
       WorkflowType.of(
-          "greeting", 1, String.class, String.class,
-          (context, whom) -> context.sideEffect("greet", String.class, effect -> "hello " + whom).call());
+          "greeting",
+          1,
+          String.class,
+          String.class,
+          (context, whom) ->
+              context.sideEffect("greet", String.class, effect -> "hello " + whom).call());
 
   private final CountDownLatch read = new CountDownLatch(1);
 
@@ -51,15 +57,25 @@ class HangingLogTest {
         RaftoralNode leader = cluster.leader();
         cluster.kill(leader);
         // Others lose the connection, elect a leader and connect anew, and say so each time.
-        assertThat(cluster.leader().client().start(GREETING, "after-" + i, "you").result()).isEqualTo("hello you");
+        assertThat(cluster.leader().client().start(GREETING, "after-" + i, "you").result())
+            .isEqualTo("hello you");
         cluster.start(leader.name());
       }
       RaftoralNode any = cluster.leader();
       await()
           .atMost(TestCluster.PATIENCE)
-          .until(() -> any.client().clusterStatus().nodes().getFirst().warnings().toString().contains("its log output has been stalled"));
+          .until(
+              () ->
+                  any.client()
+                      .clusterStatus()
+                      .nodes()
+                      .getFirst()
+                      .warnings()
+                      .toString()
+                      .contains("its log output has been stalled"));
       cluster.stop(cluster.leader());
-      assertThat(cluster.leader().client().start(GREETING, "last", "you").result()).isEqualTo("hello you");
+      assertThat(cluster.leader().client().start(GREETING, "last", "you").result())
+          .isEqualTo("hello you");
     } finally {
       read.countDown();
       System.setErr(original);

@@ -21,8 +21,8 @@ import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Comparator;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Order;
@@ -58,7 +58,9 @@ class MembershipTest {
         .until(
             () ->
                 client.clusterStatus().nodes().stream()
-                    .anyMatch(status -> status.node().equals(node) && List.of(roles).contains(status.role())));
+                    .anyMatch(
+                        status ->
+                            status.node().equals(node) && List.of(roles).contains(status.role())));
   }
 
   @Test
@@ -75,8 +77,12 @@ class MembershipTest {
         awaitRole(client, "n4", "follower");
         client.removeNode(dead.name());
         client.removeNode(dead.name());
-        assertThatThrownBy(() -> client.addNode(dead.name(), "127.0.0.1:1")).hasMessageContaining("was removed");
-        assertThat(client.clusterStatus().nodes()).extracting(NodeStatus::node).contains("n4").doesNotContain(dead.name());
+        assertThatThrownBy(() -> client.addNode(dead.name(), "127.0.0.1:1"))
+            .hasMessageContaining("was removed");
+        assertThat(client.clusterStatus().nodes())
+            .extracting(NodeStatus::node)
+            .contains("n4")
+            .doesNotContain(dead.name());
         assertThat(successor.client().handle("before", Integer.class).result()).isEqualTo(2);
 
         // Two of three are left, and one of them is the new node: nothing works without it.
@@ -100,7 +106,8 @@ class MembershipTest {
       cluster.start("n1");
       cluster.start("n2");
       try (RaftoralNode again = joining(cluster, "n4", fourth).start()) {
-        assertThat(again.client().handle("before", Integer.class).result(TestCluster.PATIENCE)).isEqualTo(2);
+        assertThat(again.client().handle("before", Integer.class).result(TestCluster.PATIENCE))
+            .isEqualTo(2);
         assertThat(again.client().start(TWICE, "after", 2).result()).isEqualTo(4);
       }
     }
@@ -108,7 +115,8 @@ class MembershipTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void aFounderComesBackUnderALeaderThatJoinedWhileItWasAway(boolean withoutItsData) throws IOException {
+  void aFounderComesBackUnderALeaderThatJoinedWhileItWasAway(boolean withoutItsData)
+      throws IOException {
     try (TestCluster cluster = new TestCluster(directory, 3, TWICE).startAll();
         RaftoralClient client = cluster.remote()) {
       client.start(TWICE, "before", 1).result();
@@ -120,7 +128,8 @@ class MembershipTest {
         cluster.stop(cluster.node("n1"));
         await()
             .atMost(TestCluster.PATIENCE)
-            .ignoreExceptionsMatching(refused -> refused instanceof RefusedException known && known.retryable())
+            .ignoreExceptionsMatching(
+                refused -> refused instanceof RefusedException known && known.retryable())
             .until(
                 () -> {
                   cluster.node("n2").transferLeadership();
@@ -161,7 +170,8 @@ class MembershipTest {
         awaitRole(client, "n4", "follower");
         assertThat(joined.client().handle("before", Integer.class).result()).isEqualTo(2);
       }
-      assertThat(DataDirectory.readIdentity(directory.resolve("n4")).origin()).isEqualTo(backup.id());
+      assertThat(DataDirectory.readIdentity(directory.resolve("n4")).origin())
+          .isEqualTo(backup.id());
       try (RaftoralNode again = joining(restored, "n4", fourth).start()) {
         assertThat(again.client().start(TWICE, "after", 2).result()).isEqualTo(4);
       }
@@ -176,7 +186,10 @@ class MembershipTest {
       client.removeNode(leader.name());
 
       ClusterStatus status = client.clusterStatus();
-      assertThat(status.nodes()).extracting(NodeStatus::node).hasSize(2).doesNotContain(leader.name());
+      assertThat(status.nodes())
+          .extracting(NodeStatus::node)
+          .hasSize(2)
+          .doesNotContain(leader.name());
       cluster.stop(leader);
       assertThat(client.start(TWICE, "after", 21).result()).isEqualTo(42);
     }
@@ -220,7 +233,8 @@ class MembershipTest {
   @Test
   void changesThatWouldStopTheClusterOrMakeNoSenseAreRefused() {
     try (TestCluster cluster = new TestCluster(directory, 3, TWICE).startAll();
-        RaftoralClient client = RaftoralClient.connect(cluster.addresses(), Duration.ofSeconds(1))) {
+        RaftoralClient client =
+            RaftoralClient.connect(cluster.addresses(), Duration.ofSeconds(1))) {
       RaftoralNode dead = cluster.follower();
       cluster.kill(dead);
       RaftoralNode alive = cluster.follower();
@@ -234,10 +248,14 @@ class MembershipTest {
                       .hasMessageContaining("there would be no majority")
                       .hasMessageContaining(dead.name()));
       assertThatThrownBy(() -> client.removeNode("n9")).hasMessageContaining("no node is named n9");
-      assertThatThrownBy(() -> client.addNode("n1", fourth)).hasMessageContaining("n1 is a member at");
-      assertThatThrownBy(() -> client.addNode("n4", cluster.address("n1"))).hasMessageContaining("address of n1");
-      assertThatThrownBy(() -> client.addNode("n 4", fourth)).isInstanceOf(ConfigurationException.class);
-      assertThatThrownBy(() -> joining(cluster, "n4", fourth).clientTimeout(Duration.ofSeconds(1)).start())
+      assertThatThrownBy(() -> client.addNode("n1", fourth))
+          .hasMessageContaining("n1 is a member at");
+      assertThatThrownBy(() -> client.addNode("n4", cluster.address("n1")))
+          .hasMessageContaining("address of n1");
+      assertThatThrownBy(() -> client.addNode("n 4", fourth))
+          .isInstanceOf(ConfigurationException.class);
+      assertThatThrownBy(
+              () -> joining(cluster, "n4", fourth).clientTimeout(Duration.ofSeconds(1)).start())
           .isInstanceOf(ConfigurationException.class)
           .hasMessageContaining("raftoral cluster add n4=" + fourth);
     }

@@ -37,22 +37,27 @@ import org.junit.jupiter.api.io.TempDir;
 class OwnWordTest {
   private static final Duration DAY = Duration.ofDays(1);
   private static final WorkflowType<String, String> GREETING =
-      WorkflowType.of("greeting", 1, String.class, String.class, (context, whom) -> "hello " + whom);
+      WorkflowType.of(
+          "greeting", 1, String.class, String.class, (context, whom) -> "hello " + whom);
 
   @TempDir private Path directory;
 
   private static Request announce(long node) {
-    return new Request.Announce(node, "n" + node, List.of(new TypeVersion("other", 1)), "forged-" + node);
+    return new Request.Announce(
+        node, "n" + node, List.of(new TypeVersion("other", 1)), "forged-" + node);
   }
 
   private static Request diverged() {
-    RunProblem problem = new RunProblem(RunProblem.Kind.DIVERGED, "forged", 1, "", "", "", List.of());
+    RunProblem problem =
+        new RunProblem(RunProblem.Kind.DIVERGED, "forged", 1, "", "", "", List.of());
     return new Request.Diverged("w", 1, new RunDivergence("n2", Instant.EPOCH, problem), "forged");
   }
 
-  private static Answer ask(RaftoralNode node, Security security, Request request) throws Exception {
+  private static Answer ask(RaftoralNode node, Security security, Request request)
+      throws Exception {
     HostPort at = HostPort.parse("address", node.address());
-    try (NettyRequestChannel channel = NettyRequestChannel.connect(at.host(), at.port(), "shop", security)) {
+    try (NettyRequestChannel channel =
+        NettyRequestChannel.connect(at.host(), at.port(), "shop", security)) {
       byte[] call = ClientCodec.encode(new ClientCodec.Call(request, false));
       return ClientCodec.decodeReply(channel.request(call, TestCluster.PATIENCE).join()).answer();
     }
@@ -84,22 +89,29 @@ class OwnWordTest {
         // They have taken each other's word: all have announced themselves, and act for a share.
         await()
             .atMost(TestCluster.PATIENCE)
-            .until(() -> node.client().clusterStatus().nodes().stream().map(NodeStatus::share).allMatch(share -> share > 0));
+            .until(
+                () ->
+                    node.client().clusterStatus().nodes().stream()
+                        .map(NodeStatus::share)
+                        .allMatch(share -> share > 0));
         assertThat(node.client().start(GREETING, "a", "you").result()).isEqualTo("hello you");
 
         Security client = security(authority, CertificateIdentity.client("shop", "mia"));
         assertForbidden(ask(node, client, announce(2)));
         assertForbidden(ask(node, client, new Request.Strict(announce(2))));
         assertForbidden(ask(node, client, diverged()));
-        assertForbidden(ask(node, client, new Request.AskPermit(new Holder(2, 1), true, true, false, true, 0)));
+        assertForbidden(
+            ask(node, client, new Request.AskPermit(new Holder(2, 1), true, true, false, true, 0)));
         assertForbidden(ask(node, client, new Request.Bundle(new Holder(2, 1), 1, 1, List.of())));
-        assertThat(ask(node, client, new Request.AskMembers(false))).isInstanceOf(Answer.Members.class);
+        assertThat(ask(node, client, new Request.AskMembers(false)))
+            .isInstanceOf(Answer.Members.class);
 
         Security third = security(authority, CertificateIdentity.node("shop", "n3"));
         assertForbidden(ask(node, third, announce(2)));
         assertThat(ask(node, third, diverged()))
             .isInstanceOfSatisfying(
-                Answer.Refused.class, refused -> assertThat(refused.refusal()).isEqualTo(Refusal.UNKNOWN_WORKFLOW));
+                Answer.Refused.class,
+                refused -> assertThat(refused.refusal()).isEqualTo(Refusal.UNKNOWN_WORKFLOW));
 
         Security former = security(authority, CertificateIdentity.node("shop", "n4"));
         assertForbidden(ask(node, former, diverged()));
@@ -109,7 +121,8 @@ class OwnWordTest {
     }
   }
 
-  private static Security security(TestAuthority authority, CertificateIdentity identity) throws Exception {
+  private static Security security(TestAuthority authority, CertificateIdentity identity)
+      throws Exception {
     return new Security.Tls(TlsContext.load(authority.issue(identity, DAY)));
   }
 
@@ -119,11 +132,17 @@ class OwnWordTest {
       cluster.startAll();
       try (NettyRequestChannel channel =
           NettyRequestChannel.connect(
-              "127.0.0.1", HostPort.parse("address", cluster.address("n1")).port(), "raftoral", Security.loopbackOnly())) {
+              "127.0.0.1",
+              HostPort.parse("address", cluster.address("n1")).port(),
+              "raftoral",
+              Security.loopbackOnly())) {
         byte[] call = ClientCodec.encode(new ClientCodec.Call(diverged(), false));
-        assertThat(ClientCodec.decodeReply(channel.request(call, TestCluster.PATIENCE).join()).answer())
+        assertThat(
+                ClientCodec.decodeReply(channel.request(call, TestCluster.PATIENCE).join())
+                    .answer())
             .isInstanceOfSatisfying(
-                Answer.Refused.class, refused -> assertThat(refused.refusal()).isEqualTo(Refusal.UNKNOWN_WORKFLOW));
+                Answer.Refused.class,
+                refused -> assertThat(refused.refusal()).isEqualTo(Refusal.UNKNOWN_WORKFLOW));
       }
     }
   }

@@ -46,7 +46,11 @@ class SecretRequestsTest {
                 context.replicated("name", String.class, "").set(order.name());
                 return context.receive("go", Order.class).name();
               })
-          .withQuery("length", String.class, String.class, (run, name) -> name + run.input(Order.class).name().length())
+          .withQuery(
+              "length",
+              String.class,
+              String.class,
+              (run, name) -> name + run.input(Order.class).name().length())
           .withSearchable("name", "tenant");
 
   @TempDir private Path directory;
@@ -57,7 +61,8 @@ class SecretRequestsTest {
   @BeforeEach
   void open() {
     cluster = new TestCluster(directory, 1, TYPE);
-    cluster.others = (node, builder) -> builder.valueCodec(AesGcm.of(keys::get)).maxPayloadBytes(2 << 20);
+    cluster.others =
+        (node, builder) -> builder.valueCodec(AesGcm.of(keys::get)).maxPayloadBytes(2 << 20);
     client = cluster.startAll().leader().client();
   }
 
@@ -72,19 +77,33 @@ class SecretRequestsTest {
     WorkflowHandle<String> run = client.start(TYPE, "long", new Order(name, 1));
     run.signal("go", new Order(name, 2));
     assertThat(run.result()).isEqualTo(name);
-    assertThatThrownBy(() -> client.start(TYPE, "longer", new Order(name + "x".repeat(100), 1))).hasMessageContaining("exceeds the payload limit of 2097152");
+    assertThatThrownBy(() -> client.start(TYPE, "longer", new Order(name + "x".repeat(100), 1)))
+        .hasMessageContaining("exceeds the payload limit of 2097152");
   }
 
   @Test
   void whatOnlyLooksEncryptedIsRefusedAndHarmsNobody() {
-    try (RaftoralClient other = RaftoralClient.connect(ClientOptions.of(cluster.addresses()).withTimeout(Duration.ofSeconds(2)))) {
+    try (RaftoralClient other =
+        RaftoralClient.connect(
+            ClientOptions.of(cluster.addresses()).withTimeout(Duration.ofSeconds(2)))) {
       client.start(TYPE, "o", new Order("encrypted(k9:AAAA)", 1));
       // What a signal has to be is known as soon as the run waits for it.
-      await().atMost(TestCluster.PATIENCE).until(() -> client.describe("o").summary().activity() != null);
-      for (String forged : new String[] {"encrypted(k9:AAAA)", "encrypted(k1:AAAA)", "encrypted(", "encrypted(k1:AAAA:BBBB)"}) {
-        assertThatThrownBy(() -> other.query("o", "length", forged)).as(forged).isInstanceOf(RefusedException.class);
-        assertThatThrownBy(() -> other.signal("o", "go", "r" + forged, forged)).as(forged).isInstanceOf(RefusedException.class);
-        assertThatThrownBy(() -> other.start("order", "p" + forged, forged)).as(forged).isInstanceOf(RefusedException.class);
+      await()
+          .atMost(TestCluster.PATIENCE)
+          .until(() -> client.describe("o").summary().activity() != null);
+      for (String forged :
+          new String[] {
+            "encrypted(k9:AAAA)", "encrypted(k1:AAAA)", "encrypted(", "encrypted(k1:AAAA:BBBB)"
+          }) {
+        assertThatThrownBy(() -> other.query("o", "length", forged))
+            .as(forged)
+            .isInstanceOf(RefusedException.class);
+        assertThatThrownBy(() -> other.signal("o", "go", "r" + forged, forged))
+            .as(forged)
+            .isInstanceOf(RefusedException.class);
+        assertThatThrownBy(() -> other.start("order", "p" + forged, forged))
+            .as(forged)
+            .isInstanceOf(RefusedException.class);
       }
       other.signal("o", "go", "good", "{\"name\": \"Ada\", \"cents\": 1}");
       assertThat(client.handle("o", String.class).result()).isEqualTo("Ada");
@@ -99,9 +118,14 @@ class SecretRequestsTest {
     keys.set(OLD.withEncrypting("k2", new byte[16]));
     StartOptions signalled = StartOptions.DEFAULT.withSignal("go", order);
     assertThat(client.start(TYPE, "o", order).result()).isEqualTo("Ada");
-    assertThat(client.start(TYPE, "o", order, StartOptions.DEFAULT.withHeader("a", "b")).result()).isEqualTo("Ada");
-    assertThat(client.start(TYPE, "o", order, signalled.withIdReuse(IdReuse.IF_ENDED)).result()).isEqualTo("Ada");
-    assertThatThrownBy(() -> client.start(TYPE, "o", new Order("Bob", 1), StartOptions.DEFAULT.withHeader("a", "b")))
+    assertThat(client.start(TYPE, "o", order, StartOptions.DEFAULT.withHeader("a", "b")).result())
+        .isEqualTo("Ada");
+    assertThat(client.start(TYPE, "o", order, signalled.withIdReuse(IdReuse.IF_ENDED)).result())
+        .isEqualTo("Ada");
+    assertThatThrownBy(
+            () ->
+                client.start(
+                    TYPE, "o", new Order("Bob", 1), StartOptions.DEFAULT.withHeader("a", "b")))
         .hasMessageContaining("with another input");
   }
 
@@ -112,7 +136,11 @@ class SecretRequestsTest {
     keys.set(OLD.withEncrypting("k2", new byte[16]));
     client.schedules().create("s", daily, TYPE, new Order("Ada", 1), ScheduleOptions.DEFAULT);
     client.schedules().put("s", daily, TYPE, new Order("Ada", 1), ScheduleOptions.DEFAULT);
-    assertThatThrownBy(() -> client.schedules().create("s", daily, TYPE, new Order("Bob", 1), ScheduleOptions.DEFAULT))
+    assertThatThrownBy(
+            () ->
+                client
+                    .schedules()
+                    .create("s", daily, TYPE, new Order("Bob", 1), ScheduleOptions.DEFAULT))
         .hasMessageContaining("another schedule");
   }
 
@@ -121,21 +149,32 @@ class SecretRequestsTest {
     client.start(TYPE, "o", new Order("Ada", 1), StartOptions.DEFAULT.withHeader("tenant", "blue"));
     await().until(() -> client.describe("o").variables().containsValue("\"Ada\""));
     RunFilter all = RunFilter.ALL;
-    assertThatThrownBy(() -> client.list(all.where("name", Comparison.EQUAL, "\"Ada\""))).hasMessageContaining("is encrypted");
+    assertThatThrownBy(() -> client.list(all.where("name", Comparison.EQUAL, "\"Ada\"")))
+        .hasMessageContaining("is encrypted");
     assertThat(client.list(all.where("tenant", Comparison.EQUAL, "\"blue\"")).runs()).hasSize(1);
-    assertThat(client.search(RunSearch.ALL).matches()).singleElement()
-        .satisfies(match -> assertThat(match.values()).containsExactlyEntriesOf(Map.of("tenant", "\"blue\"")));
+    assertThat(client.search(RunSearch.ALL).matches())
+        .singleElement()
+        .satisfies(
+            match ->
+                assertThat(match.values()).containsExactlyEntriesOf(Map.of("tenant", "\"blue\"")));
   }
 
   @Test
   void aSignalThatCannotBeReadIsIgnoredAndItsValueStaysSecret() {
     client.signal(client.start(TYPE, "o", new Order("Ada", 1)).id(), "early", "r", "\"x\"");
     // Before the run waits for it, nobody knows as what it will be read.
-    client.start(TYPE, "p", new Order("Ada", 1), StartOptions.DEFAULT.withSignal("go", "Zaphod")).signal("go", new Order("Bob", 1));
+    client
+        .start(TYPE, "p", new Order("Ada", 1), StartOptions.DEFAULT.withSignal("go", "Zaphod"))
+        .signal("go", new Order("Bob", 1));
     assertThat(client.handle("p", String.class).result()).isEqualTo("Bob");
-    assertThat(client.history("p", "").entries()).extracting(HistoryEntry::value).anyMatch(value -> value.contains("Zaphod") && value.contains("ignored"));
+    assertThat(client.history("p", "").entries())
+        .extracting(HistoryEntry::value)
+        .anyMatch(value -> value.contains("Zaphod") && value.contains("ignored"));
     try (RaftoralClient other = RaftoralClient.connect(ClientOptions.of(cluster.addresses()))) {
-      assertThat(other.history("p", "").toString()).contains("ignored").doesNotContain("Zaphod").doesNotContain("Bob");
+      assertThat(other.history("p", "").toString())
+          .contains("ignored")
+          .doesNotContain("Zaphod")
+          .doesNotContain("Bob");
     }
   }
 }

@@ -39,8 +39,12 @@ class WrongClockTest {
   private void start(int count) {
     machines =
         new OddMachines(
-            directory, count, NOW,
-            name -> new NodeEnvironment(null, () -> System.currentTimeMillis() + aheadMs.getOrDefault(name, 0L)));
+            directory,
+            count,
+            NOW,
+            name ->
+                new NodeEnvironment(
+                    null, () -> System.currentTimeMillis() + aheadMs.getOrDefault(name, 0L)));
   }
 
   @AfterEach
@@ -101,10 +105,15 @@ class WrongClockTest {
     aheadMs.put("n1", DAY);
     await()
         .atMost(TestCluster.PATIENCE)
-        .until(() -> client().start(NOW, "during" + System.nanoTime(), 0L).result() > System.currentTimeMillis() + DAY / 2);
+        .until(
+            () ->
+                client().start(NOW, "during" + System.nanoTime(), 0L).result()
+                    > System.currentTimeMillis() + DAY / 2);
     aheadMs.put("n1", 0L);
     long ahead = client().start(NOW, "after", 0L).result();
     assertThat(ahead).as("never back").isGreaterThan(System.currentTimeMillis() + DAY / 2);
-    await().atMost(TestCluster.PATIENCE).until(() -> leader().warnings().toString().contains("10% slower"));
+    await()
+        .atMost(TestCluster.PATIENCE)
+        .until(() -> leader().warnings().toString().contains("10% slower"));
   }
 }

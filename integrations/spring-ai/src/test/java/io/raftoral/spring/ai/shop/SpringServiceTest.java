@@ -39,7 +39,9 @@ import org.springframework.test.context.DynamicPropertySource;
 import reactor.core.publisher.Flux;
 import reactor.core.scheduler.Schedulers;
 
-/** An ordinary service with one dependency more: the agent's class says nothing of Raftoral's chat. */
+/**
+ * An ordinary service with one dependency more: the agent's class says nothing of Raftoral's chat.
+ */
 @ExtendWith(OutputCaptureExtension.class)
 @SpringBootTest
 @AutoConfigureRaftoral
@@ -53,7 +55,10 @@ class SpringServiceTest {
   private static final ScriptedProvider PROVIDER =
       ScriptedProvider.start(
           0,
-          request -> request.lastMessage().equals("say it slowly") ? text(SLOWLY).withDelay(Duration.ofSeconds(3)) : SCRIPT.get(request.turn()));
+          request ->
+              request.lastMessage().equals("say it slowly")
+                  ? text(SLOWLY).withDelay(Duration.ofSeconds(3))
+                  : SCRIPT.get(request.turn()));
 
   @DynamicPropertySource
   static void provider(DynamicPropertyRegistry properties) {
@@ -99,19 +104,32 @@ class SpringServiceTest {
       run.signal(SupportAgent::approve, "ada-1");
       assertThat(run.result()).isEqualTo("You have your money back.");
       assertThat(PROVIDER.requests()).as("three answers and a fault").hasSize(4);
-      assertThat(client.history(id).filter(each -> each.name().equals("model"))).as("the fault was not hidden by a retry of the library").hasSize(4);
+      assertThat(client.history(id).filter(each -> each.name().equals("model")))
+          .as("the fault was not hidden by a retry of the library")
+          .hasSize(4);
     }
     assertThat(shop.refunds()).isEqualTo(Map.of("refund-ada-1", 1_999));
-    assertThat(meters.get("raftoral.ai.cost").tag("gen_ai.response.model", "scripted").tag("currency", "USD").counter().count()).isPositive();
+    assertThat(
+            meters
+                .get("raftoral.ai.cost")
+                .tag("gen_ai.response.model", "scripted")
+                .tag("currency", "USD")
+                .counter()
+                .count())
+        .isPositive();
   }
 
   @Test
   void whoFollowsARunHearsTheModelWhileItSpeaks() {
     var run = client.start(SupportAgent::run, "l-1", "say it slowly");
-    Flux<AnswerPart> heard = Flux.fromStream(() -> AnswerStream.of(client, "l-1")).subscribeOn(Schedulers.boundedElastic());
+    Flux<AnswerPart> heard =
+        Flux.fromStream(() -> AnswerStream.of(client, "l-1"))
+            .subscribeOn(Schedulers.boundedElastic());
     List<AnswerPart> parts = Objects.requireNonNull(heard.collectList().block());
     assertThat(parts).hasSizeGreaterThan(2).endsWith(new AnswerPart(AnswerPart.Kind.END, ""));
-    assertThat(parts.stream().map(AnswerPart::text).collect(Collectors.joining())).isEqualTo(SLOWLY).isEqualTo(run.result());
+    assertThat(parts.stream().map(AnswerPart::text).collect(Collectors.joining()))
+        .isEqualTo(SLOWLY)
+        .isEqualTo(run.result());
   }
 
   @Test
@@ -126,19 +144,23 @@ class SpringServiceTest {
         .hasMessageContaining("tenant acme has exhausted its model budget (4 of 4 calls)")
         .hasMessageContaining("Raise raftoral.ai.budget.tenant");
     String account = "spending of acme since " + LocalDate.now(ZoneOffset.UTC).withDayOfMonth(1);
-    assertThat(client.query(account, "spent", "null")).contains("\"calls\":4", "\"unpriced\":\"\"").doesNotContain("\"cost\":0,");
+    assertThat(client.query(account, "spent", "null"))
+        .contains("\"calls\":4", "\"unpriced\":\"\"")
+        .doesNotContain("\"cost\":0,");
   }
 
   @Test
   void theSettingsOfAgentsAreKnown(CapturedOutput output) {
     assertThat(output).contains("Node n1 of cluster");
-    assertThat(output.getAll().lines().filter(line -> line.contains("is not a Raftoral property"))).noneMatch(line -> line.contains("raftoral.ai."));
+    assertThat(output.getAll().lines().filter(line -> line.contains("is not a Raftoral property")))
+        .noneMatch(line -> line.contains("raftoral.ai."));
   }
 
   @Test
   void theApplicationsOwnChatsAreAsTheyWere() {
     AssistantMessage before = new AssistantMessage("hello");
-    ChatClient.ChatClientRequestSpec question = others.build().prompt("hi").messages(before, before, new UserMessage("and?"));
+    ChatClient.ChatClientRequestSpec question =
+        others.build().prompt("hi").messages(before, before, new UserMessage("and?"));
     PROVIDER.reset();
     assertThat(question.call().content()).contains("money");
     assertThat(PROVIDER.requests()).as("a fault, and the library's own retry").hasSize(2);

@@ -18,13 +18,17 @@ import org.springframework.test.context.ContextCustomizer;
 import org.springframework.test.context.MergedContextConfiguration;
 import org.springframework.util.FileSystemUtils;
 
-/** Gives an application's node a cluster of its own. All are equal, so that tests share their contexts. */
+/**
+ * Gives an application's node a cluster of its own. All are equal, so that tests share their
+ * contexts.
+ */
 record TestNodeCustomizer() implements ContextCustomizer {
   private static final String FREE_PORT = "127.0.0.1:0";
   private static final String BEAN = "raftoralTestNode";
 
   @Override
-  public void customizeContext(ConfigurableApplicationContext context, MergedContextConfiguration configuration) {
+  public void customizeContext(
+      ConfigurableApplicationContext context, MergedContextConfiguration configuration) {
     ConfigurableEnvironment environment = context.getEnvironment();
     String name = environment.getProperty("raftoral.node", "n1");
     try {
@@ -35,17 +39,26 @@ record TestNodeCustomizer() implements ContextCustomizer {
               new MapPropertySource(
                   "raftoral-test",
                   Map.of(
-                      "raftoral.mode", "node",
-                      "raftoral.node", name,
-                      "raftoral.peers." + name, FREE_PORT,
-                      "raftoral.join", "",
-                      "raftoral.listen", FREE_PORT,
-                      "raftoral.advertise", "",
-                      "raftoral.ssl.bundle", "",
-                      "raftoral.data-dir", node.directory().toString())));
+                      "raftoral.mode",
+                      "node",
+                      "raftoral.node",
+                      name,
+                      "raftoral.peers." + name,
+                      FREE_PORT,
+                      "raftoral.join",
+                      "",
+                      "raftoral.listen",
+                      FREE_PORT,
+                      "raftoral.advertise",
+                      "",
+                      "raftoral.ssl.bundle",
+                      "",
+                      "raftoral.data-dir",
+                      node.directory().toString())));
       environment
           .getPropertySources()
-          .addLast(new MapPropertySource("raftoral-test-defaults", Map.of("raftoral.cluster", "test")));
+          .addLast(
+              new MapPropertySource("raftoral-test-defaults", Map.of("raftoral.cluster", "test")));
       context.getBeanFactory().registerSingleton(BEAN, node);
       // Of singletons that were made elsewhere Spring destroys only those that are named.
       if (context.getBeanFactory() instanceof DefaultSingletonBeanRegistry registry) {
@@ -57,7 +70,8 @@ record TestNodeCustomizer() implements ContextCustomizer {
   }
 
   /** Has the first word, so that customizers of the application can say otherwise. */
-  private record TestNode(String name, Path directory) implements NodeBuilderCustomizer, DisposableBean, Ordered {
+  private record TestNode(String name, Path directory)
+      implements NodeBuilderCustomizer, DisposableBean, Ordered {
     @Override
     public void customize(NodeBuilder builder) {
       // The application may know other peers, which do not run here.

@@ -473,7 +473,8 @@ public final class ReplayGate {
     }
     String found =
         regressions.isEmpty()
-            ? blocked.count() + " runs, which no reachable node with another build can replay either"
+            ? blocked.count()
+                + " runs, which no reachable node with another build can replay either"
             : regressions.size() + " runs that another build can replay";
     String advice =
         status.gated()

@@ -133,7 +133,8 @@ final class ForkJoin {
   <T extends @Nullable Object> List<T> all(
       List<? extends Callable<? extends T>> callables, int atOnce) {
     if (atOnce < 1) {
-      throw new IllegalArgumentException("the branch concurrency must be at least 1, but is " + atOnce);
+      throw new IllegalArgumentException(
+          "the branch concurrency must be at least 1, but is " + atOnce);
     }
     if (callables.isEmpty()) {
       return List.of();

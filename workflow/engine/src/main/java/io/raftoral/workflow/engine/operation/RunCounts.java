@@ -49,7 +49,11 @@ final class RunCounts {
       Map<String, Long> all = sums();
       if (!all.containsKey(name) && all.size() >= MAX_NAMES) {
         throw new IllegalStateException(
-            "a run can have at most " + MAX_NAMES + " counters, so counter " + name + " cannot be added");
+            "a run can have at most "
+                + MAX_NAMES
+                + " counters, so counter "
+                + name
+                + " cannot be added");
       }
       own = sum(own, Map.of(name, amount));
     }

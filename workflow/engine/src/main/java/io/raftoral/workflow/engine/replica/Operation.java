@@ -258,10 +258,10 @@ public sealed interface Operation {
           + "\"), which this run recorded. Restore the call and redeploy; keep it until all such runs have finished";
     }
     return "if the code changed after the run started, keep the old path for existing runs and"
- + " redeploy: if (changed(\""
+        + " redeploy: if (changed(\""
         + suggestChangeId(recorded, isTaken)
         + "\")) { new code } else { old code }. Otherwise the workflow code is not deterministic: move"
- + " nondeterministic calls into a side effect";
+        + " nondeterministic calls into a side effect";
   }
 
   /** Suggests an unused change ID that is derived from the operation's name. */

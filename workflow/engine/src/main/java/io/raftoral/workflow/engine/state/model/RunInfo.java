@@ -535,12 +535,16 @@ public record RunInfo(
     int bytes = id.getBytes(StandardCharsets.UTF_8).length;
     if (bytes == 0 || bytes > MAX_ID_BYTES) {
       throw refused(
-          "a workflow id must have 1 to " + MAX_ID_BYTES + " bytes of UTF-8, but this one has " + bytes);
+          "a workflow id must have 1 to "
+              + MAX_ID_BYTES
+              + " bytes of UTF-8, but this one has "
+              + bytes);
     }
     if (!StandardCharsets.UTF_8.newEncoder().canEncode(id)) {
       // UTF-8 encoding would replace the surrogate with a question mark, and so store a different
       // ID.
-      throw refused("a workflow id must be valid Unicode, but \"" + id + "\" contains an unpaired surrogate");
+      throw refused(
+          "a workflow id must be valid Unicode, but \"" + id + "\" contains an unpaired surrogate");
     }
   }
 
