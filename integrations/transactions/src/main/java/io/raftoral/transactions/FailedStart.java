@@ -3,9 +3,9 @@ package io.raftoral.transactions;
 import java.time.Instant;
 
 /**
- * A workflow that a committed transaction has asked for, and the cluster has refused for good.
+ * A workflow start that a transaction committed to the outbox, but that the cluster rejected permanently.
  *
- * @param problem why
- * @param failedAt by the clock of the node that was refused
+ * @param problem the reason for the rejection
+ * @param failedAt the time of the rejection, by the clock of the dispatcher that sent the start
  */
 public record FailedStart(String workflowId, String workflowType, String problem, Instant failedAt) {}

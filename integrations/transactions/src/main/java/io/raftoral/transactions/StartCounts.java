@@ -3,10 +3,10 @@ package io.raftoral.transactions;
 import java.time.Duration;
 
 /**
- * How many workflows committed transactions have asked for that the cluster does not have yet.
+ * Counts of the workflow starts in the outbox that the cluster has not accepted.
  *
- * @param waiting will be sent, or are on their way
- * @param failed were refused for good; see {@link Transactions#failedStarts}
- * @param oldest how long the first one of those that wait has waited
+ * @param waiting the number of starts that are waiting to be sent or are in flight
+ * @param failed the number of starts that the cluster rejected permanently; see {@link Transactions#failedStarts}
+ * @param oldest the age of the oldest waiting start
  */
 public record StartCounts(long waiting, long failed, Duration oldest) {}

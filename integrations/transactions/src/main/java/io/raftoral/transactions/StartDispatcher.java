@@ -15,10 +15,9 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Brings workflows that committed transactions have asked for to a cluster; see {@link
- * Transactions#dispatch}. It locks some rows, asks for their workflows, and deletes them. If it
- * dies in between, the locks end with it, and another node asks again: the cluster knows the
- * workflow by its id, and does not start it twice as long as it keeps the run.
+ * Sends committed workflow starts from the outbox table to a cluster. Create one with {@link Transactions#dispatch}.
+ *
+ * <p>The dispatcher locks a batch of rows, starts their workflows and deletes the rows. If it crashes in between, the database releases the locks and another dispatcher sends the rows again. The cluster deduplicates starts by workflow ID for as long as it retains the run.
  */
 public final class StartDispatcher implements AutoCloseable {
   /**
@@ -80,7 +79,9 @@ public final class StartDispatcher implements AutoCloseable {
     thread.start();
   }
 
-  /** How many starts wait or have failed, of all nodes of this cluster; some seconds old. */
+  /**
+   * Returns the numbers of waiting and failed starts for the whole cluster. The counts may be several seconds old.
+   */
   public StartCounts counts() {
     return counts;
   }
@@ -213,7 +214,9 @@ public final class StartDispatcher implements AutoCloseable {
     return half.compareTo(LONGEST_POSTPONEMENT) < 0 ? half : LONGEST_POSTPONEMENT;
   }
 
-  /** Stops. What is on its way is sent again by another node, or later. */
+  /**
+   * Stops the dispatcher. Starts that are in flight stay in the outbox, and another or a later dispatcher sends them again.
+   */
   @Override
   public void close() {
     closed = true;

@@ -5,17 +5,17 @@ import java.sql.SQLException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is done in one transaction.
+ * Application code that runs in one database transaction.
  *
- * @param <T> what it returns
- * @param <E> what it throws besides {@link SQLException}
+ * @param <T> the result type
+ * @param <E> the exception that the body may throw in addition to {@link SQLException}
  */
 @FunctionalInterface
 public interface TransactionBody<T extends @Nullable Object, E extends Exception> {
   /**
-   * Reads and writes the application's rows. May run more than once, each time in a transaction that follows one that was rolled back.
+   * Reads and writes the application's data within the transaction. It may be called again, in a new transaction, after the previous one was rolled back.
    *
-   * @param connection of the transaction, which is committed when this returns, and rolled back when it throws
+   * @param connection the transaction's connection; the transaction commits when this method returns, and rolls back when it throws
    */
   T run(Connection connection) throws SQLException, E;
 }

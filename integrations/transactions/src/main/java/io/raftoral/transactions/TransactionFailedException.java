@@ -3,13 +3,14 @@ package io.raftoral.transactions;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A transaction could not be committed, for a reason that its body has not thrown itself; the cause has the database's own words. A
- * step that failed like this can be asked for again with the same key, which the side effect's next attempt does.
+ * Thrown when a transaction fails because of a database error rather than an application exception. The cause is the database's exception. A transactional step that failed this way can safely be retried with the same operation key, as the side effect's next attempt does.
  */
 public final class TransactionFailedException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
-  /** A message that says which transaction has failed, and the database's exception. */
+  /**
+   * Creates an exception with a message that identifies the failed transaction, and the database's exception as its cause.
+   */
   public TransactionFailedException(String message, @Nullable Throwable cause) {
     super(message, cause);
   }

@@ -6,23 +6,21 @@ import java.sql.SQLException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Begins and ends transactions, and knows the one that a thread is in: JDBC's own, or those of a
- * framework, so that code which uses that framework takes part. Safe for use by several threads.
+ * Begins, commits and rolls back transactions, and tracks the current thread's transaction. An implementation uses either plain JDBC or a framework's transaction manager, so that code which uses that framework participates. Implementations must be thread-safe.
  */
 public interface TransactionScope {
   /**
-   * Runs a body in a new transaction, commits it when the body returns, and rolls it back when it
-   * throws.
+   * Runs a body in a new transaction, which commits if the body returns and rolls back if it throws.
    *
-   * @throws IllegalStateException if this thread is in a transaction already
+   * @throws IllegalStateException if the current thread is already in a transaction
    */
   <T extends @Nullable Object, E extends Exception> T inTransaction(TransactionBody<T, E> body)
       throws SQLException, E;
 
   /**
-   * The connection of the transaction that this thread is in.
+   * Returns the connection of the current thread's transaction.
    *
-   * @throws IllegalStateException if it is in none
+   * @throws IllegalStateException if the current thread is not in a transaction
    */
   Connection current();
 
@@ -53,12 +51,13 @@ public interface TransactionScope {
         "the framework that begins these transactions also sets their isolation level: configure it there");
   }
 
-  /** Has something done as soon as the transaction that this thread is in has committed. */
+  /**
+   * Registers an action to run after the current thread's transaction has committed.
+   */
   void afterCommit(Runnable action);
 
   /**
-   * Whether a transaction that has failed like this may succeed if it is run again, beyond what its
-   * {@link SQLException}s tell.
+   * Returns whether a failure is transient, so that retrying the transaction may succeed. This supplements the built-in classification of {@link SQLException}s. The default implementation returns false.
    */
   default boolean mayPass(Throwable failure) {
     return false;

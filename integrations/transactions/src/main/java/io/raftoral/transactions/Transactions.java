@@ -24,9 +24,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Workflows and an application's own database. {@link #once} makes the rows of a side effect
- * exactly once; {@code start(…)} starts a workflow if and only if a transaction commits. Safe for
- * use by several threads; one for each database is enough.
+ * Connects workflows to transactions in the application's database. {@link #once} commits a side effect's database changes exactly once. {@code start(…)} is a transactional outbox: it starts a workflow if and only if the current transaction commits. Instances are thread-safe, so one per database is enough.
  *
  * <pre>{@code
  * @SideEffect private Receipt book(Order order) {
@@ -34,21 +32,16 @@ import org.slf4j.LoggerFactory;
  * }
  * }</pre>
  *
- * <p>Needs the tables {@code raftoral_steps} and {@code raftoral_starts}, for which this artifact
- * has two migrations per database in this package: {@code postgresql.sql} and {@code
- * postgresql-2.sql}, and likewise for {@code mariadb} and {@code h2}. The database must make
- * commits durable before it acknowledges them.
+ * <p>Requires the tables {@code raftoral_steps} and {@code raftoral_starts}. This package contains two migrations per database that create them: {@code postgresql.sql} and {@code postgresql-2.sql}, and likewise for {@code mariadb} and {@code h2}. The database must make commits durable before it acknowledges them.
  */
 public final class Transactions extends WorkflowStarts {
   /**
-   * How long a transaction that meets deadlocks or lost connections is run again, unless told
-   * otherwise.
+   * The default time for which a transaction is retried after deadlocks or lost connections: 30 seconds.
    */
   public static final Duration DEFAULT_PATIENCE = Duration.ofSeconds(30);
 
   /**
-   * The longest outcome or input, in bytes of JSON, unless told otherwise: what nodes accept by
-   * default.
+   * The default size limit for a step result or workflow input, in bytes of JSON: 1 MiB, the same as a node's default limit.
    */
   public static final int DEFAULT_MAX_PAYLOAD_BYTES = 1 << 20;
 
@@ -84,12 +77,16 @@ public final class Transactions extends WorkflowStarts {
     this.envelopes = envelopes;
   }
 
-  /** Transactions of a database, each on a connection of its own. */
+  /**
+   * Creates an instance that runs plain JDBC transactions, each on its own connection from the data source.
+   */
   public static Transactions of(DataSource database) {
     return of(database, new DataSourceScope(database, DataSourceScope.AS_CONFIGURED));
   }
 
-  /** Transactions that a framework begins and ends, on connections of this database. */
+  /**
+   * Creates an instance whose transactions on the given database are managed by a {@link TransactionScope}, such as that of a framework.
+   */
   public static Transactions of(DataSource database, TransactionScope scope) {
     return new Transactions(
         database,
@@ -137,8 +134,7 @@ public final class Transactions extends WorkflowStarts {
   }
 
   /**
-   * Transactions that are run again for so long after a deadlock, a serialization failure or a lost
-   * connection.
+   * Returns a copy that retries a transaction for up to the given time after a deadlock, a serialization failure or a lost connection. The default is {@link #DEFAULT_PATIENCE}.
    */
   public Transactions withPatience(Duration changed) {
     if (changed.isNegative()) {
@@ -148,16 +144,14 @@ public final class Transactions extends WorkflowStarts {
   }
 
   /**
-   * Transactions with another limit for outcomes and inputs; make it that of {@code
-   * NodeBuilder.maxPayloadBytes}.
+   * Returns a copy with the given size limit for step results and workflow inputs. Use the same value as for {@code NodeBuilder.maxPayloadBytes}.
    */
   public Transactions withMaxPayloadBytes(int changed) {
     return new Transactions(database, scope, patience, changed, outbox, envelopes);
   }
 
   /**
-   * Transactions that encrypt outcomes and inputs in their tables, as {@code
-   * NodeBuilder.valueCodec} does elsewhere.
+   * Returns a copy that encrypts the step results and workflow inputs in its tables, as {@code NodeBuilder.valueCodec} does for the values in the cluster.
    */
   public Transactions withValueCodec(ValueCodec codec) {
     return new Transactions(
@@ -165,30 +159,19 @@ public final class Transactions extends WorkflowStarts {
   }
 
   /**
-   * Makes the step of the side effect that runs on this thread: its rows, and the outcome under the
-   * effect's operation key, are one transaction. If that has committed before, in whichever attempt
-   * and on whichever node, the recorded outcome is returned and the body does not run. If it is
-   * under way elsewhere, this waits for its end.
+   * Runs a transactional step: a database transaction that commits exactly once for the current side effect. The body's changes commit together with its result, which is stored under the side effect's operation key. If an earlier attempt on any node has committed that key, this method returns the stored result and does not run the body. If another attempt's transaction is in progress, this method waits for it to end.
    *
-   * <p>After a deadlock, a serialization failure or a lost connection the body is run again, for at
-   * most {@link #withPatience}. So it should do nothing but read and write this database. Any other
-   * exception rolls back and reaches the caller; it is not recorded, and the effect's next attempt
-   * runs the body again.
+   * <p>After a deadlock, a serialization failure or a lost connection, the body is retried for up to the time set by {@link #withPatience}. It should therefore only read and write this database. Any other exception rolls the transaction back and propagates to the caller. The exception is not stored, so the side effect's next attempt runs the body again.
    *
-   * <p>If the {@linkplain #withValueCodec value codec} is unavailable, the transaction is rolled
-   * back. This method then waits for the codec, for as long as the side effect may run, and runs
-   * the body again.
+   * <p>If the {@linkplain #withValueCodec value codec} is unavailable, the transaction is rolled back. This method then waits for the codec, for as long as the side effect may run, and runs the body again.
    *
-   * <p>A cancellation or timeout rolls the transaction back unless its commit has begun; then the
-   * workflow waits for the commit. If the commit or an after-commit hook throws, this method checks
-   * by the key whether the transaction committed, and returns the outcome if so.
+   * <p>A cancellation or timeout rolls the transaction back unless its commit has begun; then the workflow waits for the commit. If the commit or an after-commit hook throws, this method checks by the key whether the transaction committed, and returns the result if so.
    *
-   * @param type the outcome's class; {@code Void.class} for none
-   * @throws IllegalStateException outside a side effect, in a second call of one effect, which
-   *     would have the same key, or on a thread that is in a transaction
-   * @throws LimitExceededException if the outcome is too long, and {@link
-   *     io.raftoral.workflow.PayloadException} if it is no JSON; the transaction is rolled back
-   * @throws TransactionFailedException if the database refuses the transaction
+   * @param type the class of the result, or {@code Void.class} if there is none
+   * @throws IllegalStateException if called outside a side effect, on a thread that is already in a transaction, or a second time in one side effect, which would reuse the key
+   * @throws LimitExceededException if the result exceeds the size limit; the transaction is rolled back
+   * @throws io.raftoral.workflow.PayloadException if the result cannot be serialized as JSON; the transaction is rolled back
+   * @throws TransactionFailedException if the database rejects the transaction
    */
   public <T extends @Nullable Object, E extends Exception> T once(
       Class<? super T> type, TransactionBody<T, E> body) throws E {
@@ -196,8 +179,7 @@ public final class Transactions extends WorkflowStarts {
   }
 
   /**
-   * Makes a step whose outcome has type arguments, such as a list of items; see {@link #once(Class,
-   * TransactionBody)}.
+   * Runs a transactional step whose result has a generic type, such as a list of items. See {@link #once(Class, TransactionBody)}.
    */
   public <T extends @Nullable Object, E extends Exception> T once(
       TypeRef<T> type, TransactionBody<T, E> body) throws E {
@@ -458,11 +440,9 @@ public final class Transactions extends WorkflowStarts {
   }
 
   /**
-   * Runs a body in a transaction, outside of side effects, such as in the handler of a request that
-   * stores an order and {@code start(…)}s its workflow. Runs it once, whatever happens.
+   * Runs a body in an ordinary transaction, without retries or deduplication. Use it outside side effects, for example in a request handler that stores an order and calls {@code start(…)} for its workflow.
    *
-   * @throws TransactionFailedException if the database refuses it, or has rolled it back after an
-   *     error that the body caught; after a lost connection it may have committed all the same
+   * @throws TransactionFailedException if the database rejects the transaction, or rolled it back after an error that the body caught; after a lost connection, the transaction may nevertheless have committed
    */
   public <T extends @Nullable Object, E extends Exception> T inTransaction(
       TransactionBody<T, E> body) throws E {
@@ -494,8 +474,7 @@ public final class Transactions extends WorkflowStarts {
   }
 
   /**
-   * Starts workflows if and only if a transaction commits that the application has begun by itself
-   * on this connection. The cluster gets them within a second after that.
+   * Returns an object that starts workflows as part of a transaction that the application manages itself on the given connection. The workflows start if and only if that transaction commits, and are sent to the cluster within a second of the commit.
    */
   public WorkflowStarts joining(Connection connection) {
     return new WorkflowStarts() {
@@ -536,21 +515,19 @@ public final class Transactions extends WorkflowStarts {
   }
 
   /**
-   * Brings workflows that transactions have started to a cluster, from now on until the result is
-   * closed. Every node of a service does this for all: each start is taken by one of them, and by
-   * another one if that dies.
+   * Starts a dispatcher that sends committed workflow starts from the outbox to a cluster until it is closed. Run one on every node of the service: each start is sent by one dispatcher, and by another if that one fails.
    *
-   * <p>The dispatcher takes the starts of the client's cluster and those that name no cluster.
-   * Unless {@link #withCluster} was used, this call waits up to five seconds for the cluster's
-   * name.
+   * <p>The dispatcher takes the starts of the client's cluster and those that name no cluster. Unless {@link #withCluster} was used, this call waits up to five seconds for the cluster's name.
    *
-   * @param client stays open when the result is closed
+   * @param client the client to send starts with; closing the dispatcher does not close it
    */
   public StartDispatcher dispatch(RaftoralClient client) {
     return new StartDispatcher(database, client, outbox);
   }
 
-  /** Starts that the cluster has refused for good, the newest first, at most a thousand. */
+  /**
+   * Returns up to 1,000 workflow starts that the cluster rejected permanently, newest first.
+   */
   public List<FailedStart> failedStarts() {
     return query(
         "failed starts",
@@ -558,8 +535,7 @@ public final class Transactions extends WorkflowStarts {
   }
 
   /**
-   * Has failed starts of a workflow tried again, after their cause was removed; returns how many
-   * there are.
+   * Queues the failed starts of a workflow ID to be sent again, and returns their number. Call it after fixing the cause of the rejection.
    */
   public int retryFailedStarts(String workflowId) {
     int found =
@@ -573,13 +549,12 @@ public final class Transactions extends WorkflowStarts {
   }
 
   /**
-   * Deletes recorded steps that nobody can ask for again, those of runs that ended before the
-   * oldest backup of the cluster that may still be restored, and at least an hour ago: a restored
-   * cluster asks again with the same keys. Call it periodically. Steps of other clusters are kept,
-   * even if those have the same name.
+   * Deletes the stored results of transactional steps that can no longer be repeated. Call it periodically.
    *
-   * @param oldestBackup when it was taken; the present if there are no backups
-   * @return how many were deleted
+   * <p>A step is deleted if its run ended at least an hour ago and before the oldest cluster backup that may still be restored, because a restored cluster repeats steps with the same keys. Steps of other clusters are kept, even if those clusters have the same name.
+   *
+   * @param oldestBackup when the oldest such backup was taken, or the current time if there are no backups
+   * @return the number of steps deleted
    */
   public long purgeSteps(RaftoralClient client, Instant oldestBackup) {
     try {

@@ -13,12 +13,9 @@ import java.util.ServiceLoader;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Starts workflows if and only if a transaction commits. The start is a row of that transaction; a
- * {@link StartDispatcher} on any node brings it to the cluster soon after. So there is no result to
- * wait for here: {@code client.find(Checkout.class, id)} has it.
+ * Starts workflows through a transactional outbox, so that they start if and only if the transaction commits. Each start inserts a row in the transaction, and a {@link StartDispatcher} on any node sends it to the cluster soon after the commit. These methods therefore return no handle: use {@code client.find(Checkout.class, id)} to wait for the result.
  *
- * <p>Each id stands for one run, as with {@code RaftoralClient.start}. If it belongs to a run of
- * another type or input, the start is kept as {@linkplain Transactions#failedStarts failed}.
+ * <p>A workflow ID identifies one run, as with {@code RaftoralClient.start}. If the ID belongs to a run with another type or input, the start is kept as {@linkplain Transactions#failedStarts failed}.
  */
 public abstract class WorkflowStarts {
   private static final int MAX_ID_BYTES = 256;
@@ -29,7 +26,9 @@ public abstract class WorkflowStarts {
   /** Makes a start part of the transaction. */
   abstract void record(String type, String id, String input, StartOptions options);
 
-  /** Starts whose runs have these options. */
+  /**
+   * Returns a view that starts runs with the given options.
+   */
   public WorkflowStarts with(StartOptions options) {
     WorkflowStarts all = this;
     return new WorkflowStarts() {
@@ -40,7 +39,9 @@ public abstract class WorkflowStarts {
     };
   }
 
-  /** Starts a run by the name of its type, in the newest version, with its input as JSON. */
+  /**
+   * Starts a run of the newest version of the named workflow type, with its input given as JSON.
+   */
   public final void start(String type, String id, String inputJson) {
     int bytes = id.getBytes(StandardCharsets.UTF_8).length;
     if (bytes == 0 || bytes > MAX_ID_BYTES) {
@@ -57,28 +58,33 @@ public abstract class WorkflowStarts {
     record(type, id, inputJson, StartOptions.DEFAULT);
   }
 
-  /** Starts a run of a type, in the newest version. */
+  /**
+   * Starts a run of the newest version of a workflow type.
+   */
   public final <I> void start(WorkflowType<I, ?> type, String id, I input) {
     start(type.name(), id, json(id, type.inputType(), input));
   }
 
   /**
-   * Starts a run of a workflow class by its entry method, such as {@code Checkout::run}: the
-   * compiler checks the types.
+   * Starts a run of a workflow class, identified by a reference to its entry method, such as {@code Checkout::run}. The compiler checks the argument types.
    */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   public final <W, R extends @Nullable Object> void start(Entry.None<W, R> entry, String id) {
     startBy(entry, id);
   }
 
-  /** Starts a run by an entry method with one parameter. */
+  /**
+   * Starts a run of a workflow class whose entry method has one parameter.
+   */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   public final <W, A extends @Nullable Object, R extends @Nullable Object> void start(
       Entry.One<W, A, R> entry, String id, A input) {
     startBy(entry, id, input);
   }
 
-  /** Starts a run by an entry method with two parameters. */
+  /**
+   * Starts a run of a workflow class whose entry method has two parameters.
+   */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   public final <
           W, A extends @Nullable Object, B extends @Nullable Object, R extends @Nullable Object>
@@ -86,7 +92,9 @@ public abstract class WorkflowStarts {
     startBy(entry, id, first, second);
   }
 
-  /** Starts a run by an entry method with three parameters. */
+  /**
+   * Starts a run of a workflow class whose entry method has three parameters.
+   */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   public final <
           W,
@@ -98,27 +106,35 @@ public abstract class WorkflowStarts {
     startBy(entry, id, first, second, third);
   }
 
-  /** Starts a run by an entry method that returns nothing. */
+  /**
+   * Starts a run of a workflow class whose entry method is void and has no parameters.
+   */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   public final <W> void start(Entry.NoneVoid<W> entry, String id) {
     startBy(entry, id);
   }
 
-  /** Starts a run by an entry method with one parameter that returns nothing. */
+  /**
+   * Starts a run of a workflow class whose entry method is void and has one parameter.
+   */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   public final <W, A extends @Nullable Object> void start(
       Entry.OneVoid<W, A> entry, String id, A input) {
     startBy(entry, id, input);
   }
 
-  /** Starts a run by an entry method with two parameters that returns nothing. */
+  /**
+   * Starts a run of a workflow class whose entry method is void and has two parameters.
+   */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   public final <W, A extends @Nullable Object, B extends @Nullable Object> void start(
       Entry.TwoVoid<W, A, B> entry, String id, A first, B second) {
     startBy(entry, id, first, second);
   }
 
-  /** Starts a run by an entry method with three parameters that returns nothing. */
+  /**
+   * Starts a run of a workflow class whose entry method is void and has three parameters.
+   */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   public final <
           W, A extends @Nullable Object, B extends @Nullable Object, C extends @Nullable Object>

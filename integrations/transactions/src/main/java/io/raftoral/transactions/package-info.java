@@ -1,7 +1,5 @@
 /**
- * Steps that commit with an application's own rows, once, and transactions that start workflows. {@link
- * io.raftoral.transactions.Transactions} is where to begin; {@code docs/transactions.md} is the guide. Knows JDBC and the public API
- * of workflows alone.
+ * Exactly-once workflow steps in the application's database, and a transactional outbox that starts workflows. Start with {@link io.raftoral.transactions.Transactions} and the guide in {@code docs/transactions.md}. This package depends only on JDBC and the public workflow API.
  */
 @NullMarked
 package io.raftoral.transactions;

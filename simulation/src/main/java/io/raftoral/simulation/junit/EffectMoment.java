@@ -1,13 +1,21 @@
 package io.raftoral.simulation.junit;
 
-/** When the leader dies at a side effect; see {@link VirtualCluster#killLeader(EffectMoment, String)}. */
+/**
+ * The point in a side effect at which its node is killed. See {@link VirtualCluster#killLeader(EffectMoment, String)}.
+ */
 public enum EffectMoment {
-  /** It was about to run the effect: the world has seen nothing of it. */
+  /**
+   * The node is killed just before the side effect's body runs, so the effect has changed nothing.
+   */
   BEFORE,
 
-  /** The effect has done its work, and no other node has its outcome. */
+  /**
+   * The node is killed after the side effect's body has run, but before its outcome reaches another node.
+   */
   DURING,
 
-  /** The outcome has just been recorded: the next leader goes on with it. */
+  /**
+   * The node is killed just after the side effect's outcome is recorded, so the next node continues with that outcome.
+   */
   AFTER
 }

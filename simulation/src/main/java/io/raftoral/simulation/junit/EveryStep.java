@@ -16,9 +16,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs one workflow on a fresh cluster without any fault, then once more for each of its steps,
- * with a disaster right there. A step is a position of its journal, of one of its branches, of a
- * run that continues it, or of another workflow that runs meanwhile, such as a child.
+ * Tests that a workflow survives a fault at each of its steps. It runs the workflow on a fresh cluster without faults, and then again for each step, injecting a {@link Disaster} at that step. A step is a journal position of the run, of one of its branches, of a run that it continues as, or of another workflow that runs concurrently, such as a child.
  *
  * <pre>{@code
  * cluster.everyStepOf(PAYMENT, "p1", amount)
@@ -27,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  *     .survives(Disaster.COLD_RESTART);
  * }</pre>
  *
- * <p>The {@code with…} methods return a changed copy.
+ * <p>The {@code with…} methods return a modified copy.
  */
 public final class EveryStep<I, O extends @Nullable Object> {
   private final VirtualCluster cluster;
@@ -58,24 +56,22 @@ public final class EveryStep<I, O extends @Nullable Object> {
     this.check = check;
   }
 
-  /** Runs that are started with these options. */
+  /**
+   * Returns a copy that starts each run with the given options.
+   */
   public EveryStep<I, O> withOptions(StartOptions changed) {
     return new EveryStep<>(cluster, type, id, input, changed, requests, later, check);
   }
 
   /**
-   * Runs with requests, which are sent right after the start and again after the disaster, as by a
-   * client without an answer. With the same request ids they count once. Let the workflow wait
-   * before it needs them, for instance in a sleep; otherwise it has passed its steps when the
-   * disaster comes.
+   * Returns a copy that sends client requests immediately after each run starts, and again after the fault, like a client that received no response. Requests with the same request ID are deduplicated. The workflow should wait, for example in a sleep, before it needs the requests; otherwise it has already passed those steps when the fault is injected.
    */
   public EveryStep<I, O> withRequests(Consumer<RaftoralClient> changed) {
     return new EveryStep<>(cluster, type, id, input, options, changed, later, check);
   }
 
   /**
-   * Runs with requests that are sent once, so long after the start, before the disaster or behind
-   * it. May be called for several times:
+   * Returns a copy that sends client requests once, at the given time after each run starts, whether or not the fault has occurred yet. Call it repeatedly to send requests at several times:
    *
    * <pre>{@code
    * cluster.everyStepOf(Subscription::run, "s1", plan)
@@ -94,20 +90,16 @@ public final class EveryStep<I, O extends @Nullable Object> {
   }
 
   /**
-   * Runs with a check of each one after its end, which throws if the run or its side effects are
-   * wrong.
+   * Returns a copy that calls the given check after each run has ended. The check should throw if the run or its side effects are wrong.
    */
   public EveryStep<I, O> withCheck(Consumer<RunDescription> changed) {
     return new EveryStep<>(cluster, type, id, input, options, requests, later, changed);
   }
 
   /**
-   * Runs the workflow once for each step, with the disaster there. Each run has to end as the first
-   * one did, with the same journal on every node. Closes the present cluster, and leaves the last
-   * one open.
+   * Asserts that the workflow survives the given fault at each of its steps. Every run must end like the fault-free run, with the same journal on all nodes. This method closes the current cluster, and leaves the last cluster that it creates open.
    *
-   * @throws AssertionError if one does not, naming the step, what was recorded there, and what was
-   *     different
+   * @throws AssertionError if a run ends differently; the message gives the step, what was recorded there, and the difference
    */
   public void survives(Disaster disaster) {
     if (cluster.nodes().size() < disaster.nodes()) {

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.extension.BeforeEachCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
- * A JUnit extension that gives each test a {@link VirtualCluster} of its own:
+ * A JUnit extension that gives each test a fresh {@link VirtualCluster}.
  *
  * <pre>{@code
  * @RegisterExtension
@@ -40,7 +40,9 @@ public final class SimulatedCluster extends VirtualCluster
     super(settings);
   }
 
-  /** Configures a cluster of {@code nodes} nodes, 1 to 9. */
+  /**
+   * Returns a builder for a cluster with the given number of nodes, from 1 to 9.
+   */
   public static Builder of(int nodes) {
     return VirtualCluster.of(nodes);
   }
@@ -61,7 +63,9 @@ public final class SimulatedCluster extends VirtualCluster
     return this;
   }
 
-  /** Configures a cluster; begins with {@link SimulatedCluster#of} or {@link VirtualCluster#of}. */
+  /**
+   * A builder for a simulated cluster, obtained from {@link SimulatedCluster#of} or {@link VirtualCluster#of}.
+   */
   public static final class Builder {
     final int nodes;
     final List<WorkflowType<?, ?>> types = new ArrayList<>();
@@ -95,8 +99,7 @@ public final class SimulatedCluster extends VirtualCluster
     }
 
     /**
-     * Registers a workflow class on every node, as in production: woven, and refused if it is not
-     * deterministic.
+     * Registers a workflow class on every node. As in production, its bytecode is woven, and it is rejected if it is not deterministic.
      *
      * @param dependencies the arguments of its constructor
      */
@@ -117,7 +120,9 @@ public final class SimulatedCluster extends VirtualCluster
       return this;
     }
 
-    /** Sets the seed, which gives another order of events. Default: 1. */
+    /**
+     * Sets the random seed, which determines the order of simulated events. The default is 1.
+     */
     public Builder seed(long newSeed) {
       seed = newSeed;
       return this;
@@ -130,9 +135,7 @@ public final class SimulatedCluster extends VirtualCluster
     }
 
     /**
-     * Sets which nodes act for workflows, as {@code NodeBuilder.owners} does. With {@link
-     * Owners#EVERY_NODE} the cluster opens when each has its share; {@link SimulatedCluster#owner}
-     * says which one has a workflow.
+     * Sets which nodes execute workflows, as {@code NodeBuilder.owners} does. With {@link Owners#EVERY_NODE}, opening the cluster waits until each node owns its share, and {@link SimulatedCluster#owner} returns the node that executes a given workflow.
      */
     public Builder owners(Owners policy) {
       owners = policy;
@@ -140,8 +143,7 @@ public final class SimulatedCluster extends VirtualCluster
     }
 
     /**
-     * Adds an interceptor of workflow code and side effects on all nodes, inside those that there
-     * are.
+     * Adds an interceptor for workflow code and side effects on all nodes. The first one added is outermost.
      */
     public Builder interceptor(WorkflowInterceptor interceptor) {
       interceptors.add(interceptor);
@@ -149,8 +151,7 @@ public final class SimulatedCluster extends VirtualCluster
     }
 
     /**
-     * Adds an interceptor of the calls of {@link SimulatedCluster#client()}, inside those that
-     * there are.
+     * Adds an interceptor for the calls of {@link SimulatedCluster#client()}. The first one added is outermost.
      */
     public Builder clientInterceptor(ClientInterceptor interceptor) {
       clientInterceptors.add(interceptor);
@@ -158,8 +159,7 @@ public final class SimulatedCluster extends VirtualCluster
     }
 
     /**
-     * Encrypts values on all nodes, as {@code NodeBuilder.valueCodec} does; the cluster's clients
-     * have the codec too.
+     * Sets the codec that encrypts values on all nodes, as {@code NodeBuilder.valueCodec} does. The cluster's clients use it too.
      */
     public Builder valueCodec(ValueCodec codec) {
       valueCodec = codec;
@@ -167,8 +167,7 @@ public final class SimulatedCluster extends VirtualCluster
     }
 
     /**
-     * Sets an action that runs before each cluster is opened, replays included, to clear what
-     * earlier side effects left behind.
+     * Sets an action that runs before each cluster is opened, for example to reset a fake service. It also runs for each cluster that {@link EveryStep} opens.
      */
     public Builder reset(Runnable action) {
       reset = action;
@@ -176,22 +175,22 @@ public final class SimulatedCluster extends VirtualCluster
     }
 
     /**
-     * Allows side effects to block on other threads. The cluster is slower then, and their results
-     * are not repeatable.
+     * Allows side effects to block on other threads. The simulation is then slower and no longer repeatable.
      */
     public Builder effectsMayBlock() {
       threads = EngineThreads.Kind.HANDED_OVER;
       return this;
     }
 
-    /** Creates the cluster, which opens before each test, or by {@link SimulatedCluster#open()}. */
+    /**
+     * Creates the cluster as a JUnit extension. It is opened before each test, or by calling {@link SimulatedCluster#open()}.
+     */
     public SimulatedCluster build() {
       return new SimulatedCluster(this);
     }
 
     /**
-     * Creates a cluster without JUnit, and opens it: to be closed by hand. Returns when there is a
-     * leader.
+     * Creates and opens a cluster for use without JUnit, and returns it once it has a leader. The caller must close it.
      */
     public VirtualCluster open() {
       return new VirtualCluster(this).open();

@@ -5,46 +5,59 @@ import io.raftoral.workflow.WorkflowFailedException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A run on a simulated cluster. What a client can do besides, {@link SimulatedCluster#client()}
- * does by the run's id. Not safe for use by several threads.
+ * A handle to a workflow run on a simulated cluster. For other operations, use {@link SimulatedCluster#client()} with the workflow ID. Not thread-safe.
  *
- * @param <O> its result
+ * @param <O> the workflow's result type
  */
 public interface SimulatedRun<O extends @Nullable Object> {
-  /** The id under which it was started. */
+  /**
+   * Returns the workflow ID with which the run was started.
+   */
   String id();
 
-  /** Whether the run has ended. Lets no time pass. */
+  /**
+   * Returns whether the run has ended, without advancing virtual time.
+   */
   boolean isDone();
 
   /**
-   * Lets time pass until the run has ended, and returns its result.
+   * Advances virtual time until the run has ended, and returns its result.
    *
    * @throws WorkflowFailedException if the workflow threw an exception
-   * @throws AssertionError if it does not end
+   * @throws AssertionError if the run does not end
    */
   O result();
 
-  /** Describes the run. Lets time pass until a node is active. */
+  /**
+   * Returns a description of the run. If no node currently executes the run, virtual time advances until one does.
+   */
   RunDescription describe();
 
-  /** Signals the run, with null for no value. Returns when the signal waits in the run's inbox. */
+  /**
+   * Sends a signal to the run, and returns once the signal is in the run's inbox. Pass null for a signal without a value.
+   */
   default void signal(String signal, @Nullable Object value) {
     throw new UnsupportedOperationException("this run does not accept signal " + signal);
   }
 
-  /** Updates the run, and returns its answer. */
+  /**
+   * Sends an update to the run, and returns the update's result.
+   */
   default <R extends @Nullable Object> R update(
       String update, Class<R> resultClass, @Nullable Object value) {
     throw new UnsupportedOperationException("this run does not accept update " + update);
   }
 
-  /** Queries the run, or one of its variables. */
+  /**
+   * Returns the result of one of the run's queries, or the value of one of its replicated variables.
+   */
   default <R extends @Nullable Object> R query(String query, Class<R> resultClass) {
     throw new UnsupportedOperationException("this run does not support query " + query);
   }
 
-  /** Cancels the run: its code gets an exception where it waits, and may compensate. */
+  /**
+   * Cancels the run. The workflow code receives an exception at the point where it waits, and may then run compensations.
+   */
   default void cancel(String reason) {
     throw new UnsupportedOperationException("this run cannot be cancelled: " + reason);
   }

@@ -5,10 +5,10 @@ import io.raftoral.workflow.TypedRun;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A run of a workflow class on a simulated cluster, with all that clients can do: {@code run.signal(Checkout::useCard, "visa")}.
+ * A typed handle to a run of a workflow class on a simulated cluster. It supports all client operations, as in {@code run.signal(Checkout::useCard, "visa")}.
  *
- * @param <W> the class
- * @param <O> what its entry method returns
+ * @param <W> the workflow class
+ * @param <O> the return type of its entry method
  */
 public interface SimulatedTypedRun<W, O extends @Nullable Object> extends SimulatedRun<O>, TypedRun<W, O> {
   // Both interfaces have these.

@@ -40,9 +40,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A whole Raftoral cluster in one thread and in virtual time, for tests of workflows: production
- * code on a simulated network, disk and clock. {@link SimulatedCluster} is one for each test of
- * JUnit; this class needs none of JUnit's, and is opened by hand:
+ * A simulated Raftoral cluster for workflow tests, which runs on one thread in virtual time. It runs the production code on a simulated network, disk and clock. With JUnit, use the {@link SimulatedCluster} extension. This class does not depend on JUnit, and is opened and closed explicitly:
  *
  * <pre>{@code
  * try (VirtualCluster cluster = VirtualCluster.of(3).register(ReminderWorkflow.TYPE).open()) {
@@ -53,16 +51,11 @@ import org.jspecify.annotations.Nullable;
  * }
  * }</pre>
  *
- * <p>Nodes are named {@code n1}, {@code n2} and so on. Time passes only inside methods of this
- * class and of {@link SimulatedRun}: while they wait, and in {@link #advance}. Time in which
- * nothing happens is skipped, so a sleep of thirty days takes milliseconds. Side effects take no
- * time. A test does the same each time.
+ * <p>Nodes are named {@code n1}, {@code n2} and so on. Virtual time advances only in {@link #advance}, and while a method of this class or of {@link SimulatedRun} waits. Idle time is skipped, so a 30-day sleep takes milliseconds. Side effects take no virtual time. Tests are deterministic.
  *
- * <p>Workflow code and effects run on this thread or on threads that are scheduled by it; they must
- * not block on anything else, such as {@code Thread.sleep} or a socket, unless the builder has
- * {@link SimulatedCluster.Builder#effectsMayBlock}. A test fails if the cluster broke one of
- * Raftoral's own promises, or if a workflow did something else on one node than on another. That
- * shows at its end at the latest, when followers run what the leader has run.
+ * <p>Workflow code and side effects run on the test's thread, or on threads that it schedules. They must not block on anything outside the simulation, such as {@code Thread.sleep} or a socket, unless {@link SimulatedCluster.Builder#effectsMayBlock} is set.
+ *
+ * <p>A test fails if the cluster violates one of Raftoral's guarantees, or if a workflow behaves differently on two nodes. This is detected at the latest when the cluster is closed, because the shadows then catch up with the executing node.
  */
 public class VirtualCluster implements AutoCloseable {
   private static final Duration RETRY = Duration.ofMillis(50);
@@ -88,7 +81,9 @@ public class VirtualCluster implements AutoCloseable {
     return Envelopes.of(settings.valueCodec);
   }
 
-  /** Configures a cluster of {@code nodes} nodes, 1 to 9. */
+  /**
+   * Returns a builder for a cluster with the given number of nodes, from 1 to 9.
+   */
   public static SimulatedCluster.Builder of(int nodes) {
     if (!JavaRelease.RUNS_NODES) {
       throw new ConfigurationException(JavaRelease.tooOldFor("a simulated cluster"));
@@ -101,7 +96,9 @@ public class VirtualCluster implements AutoCloseable {
 
   // ------------------------------------------------------------------------------------------------- life
 
-  /** Starts a fresh cluster, in place of the one before. Returns when there is a leader. */
+  /**
+   * Starts a fresh cluster, replacing any previous one, and returns once it has a leader.
+   */
   public VirtualCluster open() {
     open(Session.SNAPSHOT_ENTRIES);
     return this;
@@ -126,9 +123,9 @@ public class VirtualCluster implements AutoCloseable {
   }
 
   /**
-   * Ends the cluster, when followers have done what the leader has done. Throws an {@link
-   * AssertionError} if a workflow did something else on them, if one of Raftoral's promises was
-   * broken, or if a leader was to die at an effect that never came.
+   * Shuts the cluster down after the shadows of all runs have caught up.
+   *
+   * @throws AssertionError if a workflow diverged on a shadow, if one of Raftoral's guarantees was violated, or if a crash was scheduled for a side effect that no workflow reached
    */
   @Override
   public void close() {
@@ -152,12 +149,16 @@ public class VirtualCluster implements AutoCloseable {
 
   // ------------------------------------------------------------------------------------------------- time
 
-  /** The simulated time. */
+  /**
+   * Returns the current virtual time.
+   */
   public Instant now() {
     return Instant.ofEpochMilli(session().nowMs());
   }
 
-  /** Lets simulated time pass, with its timers, elections and workflows. */
+  /**
+   * Advances virtual time by the given duration, running the timers, elections and workflows that become due.
+   */
   public void advance(Duration duration) {
     session().advance(duration);
   }
@@ -166,9 +167,7 @@ public class VirtualCluster implements AutoCloseable {
   // workflows
 
   /**
-   * A client as in production, for workflow classes, signals, updates and queries. Its calls let
-   * time pass until they are answered; those that take a timeout mean simulated time. To be used on
-   * the test's own thread, and in side effects.
+   * Returns a client for the simulated cluster, with the same API as in production. Each call advances virtual time until its response arrives, and timeouts are in virtual time. Use it only on the test's thread or in side effects.
    */
   public RaftoralClient client() {
     return new ProtocolClient(
@@ -179,9 +178,9 @@ public class VirtualCluster implements AutoCloseable {
   }
 
   /**
-   * Starts a run, or finds it. Returns when the start is committed.
+   * Starts a run, or finds the existing run with this workflow ID, and returns once the start is committed.
    *
-   * @throws RefusedException if the start is refused for good, as in production
+   * @throws RefusedException if the cluster rejects the start permanently, as it would in production
    */
   public <I, O extends @Nullable Object> SimulatedRun<O> start(
       WorkflowType<I, O> type, String id, I input) {
@@ -206,8 +205,7 @@ public class VirtualCluster implements AutoCloseable {
   }
 
   /**
-   * Starts a run of a workflow class, by its entry method: {@code start(Checkout::run, "order-42",
-   * order)}. See {@link #start(WorkflowType, String, Object)}.
+   * Starts a run of a workflow class, identified by a reference to its entry method, as in {@code start(Checkout::run, "order-42", order)}. See {@link #start(WorkflowType, String, Object)}.
    */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   public <W, R extends @Nullable Object> SimulatedTypedRun<W, R> start(
@@ -215,14 +213,16 @@ public class VirtualCluster implements AutoCloseable {
     return startOf(entry, id);
   }
 
-  /** Starts a run by an entry method with one parameter; see {@link #start(Entry.None, String)}. */
+  /**
+   * Starts a run of a workflow class whose entry method has one parameter. See {@link #start(Entry.None, String)}.
+   */
   public <W, A extends @Nullable Object, R extends @Nullable Object> SimulatedTypedRun<W, R> start(
       Entry.One<W, A, R> entry, String id, A input) {
     return startOf(entry, id, input);
   }
 
   /**
-   * Starts a run by an entry method with two parameters; see {@link #start(Entry.None, String)}.
+   * Starts a run of a workflow class whose entry method has two parameters. See {@link #start(Entry.None, String)}.
    */
   public <W, A extends @Nullable Object, B extends @Nullable Object, R extends @Nullable Object>
       SimulatedTypedRun<W, R> start(Entry.Two<W, A, B, R> entry, String id, A first, B second) {
@@ -230,7 +230,7 @@ public class VirtualCluster implements AutoCloseable {
   }
 
   /**
-   * Starts a run by an entry method with three parameters; see {@link #start(Entry.None, String)}.
+   * Starts a run of a workflow class whose entry method has three parameters. See {@link #start(Entry.None, String)}.
    */
   public <
           W,
@@ -244,8 +244,7 @@ public class VirtualCluster implements AutoCloseable {
   }
 
   /**
-   * Starts a run by an entry method without parameters that returns nothing; see {@link
-   * #start(Entry.None, String)}.
+   * Starts a run of a workflow class whose entry method is void and has no parameters. See {@link #start(Entry.None, String)}.
    */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   public <W> SimulatedTypedRun<W, @Nullable Void> start(Entry.NoneVoid<W> entry, String id) {
@@ -253,8 +252,7 @@ public class VirtualCluster implements AutoCloseable {
   }
 
   /**
-   * Starts a run by an entry method with one parameter that returns nothing; see {@link
-   * #start(Entry.None, String)}.
+   * Starts a run of a workflow class whose entry method is void and has one parameter. See {@link #start(Entry.None, String)}.
    */
   public <W, A extends @Nullable Object> SimulatedTypedRun<W, @Nullable Void> start(
       Entry.OneVoid<W, A> entry, String id, A input) {
@@ -262,8 +260,7 @@ public class VirtualCluster implements AutoCloseable {
   }
 
   /**
-   * Starts a run by an entry method with two parameters that returns nothing; see {@link
-   * #start(Entry.None, String)}.
+   * Starts a run of a workflow class whose entry method is void and has two parameters. See {@link #start(Entry.None, String)}.
    */
   public <W, A extends @Nullable Object, B extends @Nullable Object>
       SimulatedTypedRun<W, @Nullable Void> start(
@@ -272,8 +269,7 @@ public class VirtualCluster implements AutoCloseable {
   }
 
   /**
-   * Starts a run by an entry method with three parameters that returns nothing; see {@link
-   * #start(Entry.None, String)}.
+   * Starts a run of a workflow class whose entry method is void and has three parameters. See {@link #start(Entry.None, String)}.
    */
   public <W, A extends @Nullable Object, B extends @Nullable Object, C extends @Nullable Object>
       SimulatedTypedRun<W, @Nullable Void> start(
@@ -312,7 +308,9 @@ public class VirtualCluster implements AutoCloseable {
     return Objects.requireNonNull(session().control().engine(node), "node n" + node + " is down");
   }
 
-  /** Describes a run as the node has it that acts for it. */
+  /**
+   * Returns a description of a run, as seen by the node that executes it.
+   */
   public RunDescription describe(String id) {
     return describe(actsFor(id), id);
   }
@@ -444,9 +442,7 @@ public class VirtualCluster implements AutoCloseable {
   }
 
   /**
-   * Rolls out a new release of the service: every node starts anew, one after the other, with these
-   * types in place of those of the same name and version. Runs that are open go on with the new
-   * code, and the test fails if that does something else than they have recorded.
+   * Deploys new workflow code to all nodes with a rolling restart. The given types replace those with the same name and version. Open runs continue with the new code, and the test fails if that code diverges from their journals.
    *
    * @see Workflow#changed
    */
@@ -455,8 +451,7 @@ public class VirtualCluster implements AutoCloseable {
   }
 
   /**
-   * Rolls out a changed workflow class; see {@link #deploy(WorkflowType...)}. If it is another
-   * class than the one before, both need the same name in {@code @DistributedWorkflow(name = …)}.
+   * Deploys a changed workflow class to all nodes with a rolling restart. If it replaces a different class, both need the same name in {@code @DistributedWorkflow(name = …)}. See {@link #deploy(WorkflowType...)}.
    *
    * @param dependencies the arguments of its constructor
    */
@@ -508,7 +503,9 @@ public class VirtualCluster implements AutoCloseable {
   // -----------------------------------------------------------------------------------------------
   // faults
 
-  /** The names of all nodes. */
+  /**
+   * Returns the names of all nodes.
+   */
   public List<String> nodes() {
     List<String> names = new ArrayList<>();
     for (int node = 1; node <= settings.nodes; node++) {
@@ -518,8 +515,7 @@ public class VirtualCluster implements AutoCloseable {
   }
 
   /**
-   * The node that leads, and runs workflows actively unless they have {@link #owner owners}; lets
-   * time pass until there is one.
+   * Returns the name of the leader, advancing virtual time until there is one. The leader executes all workflows unless they are distributed among {@link #owner owners}.
    */
   public String leader() {
     Session session = session();
@@ -528,16 +524,14 @@ public class VirtualCluster implements AutoCloseable {
   }
 
   /**
-   * The node that acts for a workflow, whether one of this id has begun or not: the leader, unless
-   * the builder has {@link SimulatedCluster.Builder#owners}. Lets time pass until there is one.
+   * Returns the name of the node that owns a workflow ID, whether or not such a workflow has started. This is the leader unless {@link SimulatedCluster.Builder#owners} distributes workflows. Virtual time advances until there is an owner.
    */
   public String owner(String id) {
     return "n" + actsFor(id);
   }
 
   /**
-   * Kills the node that acts for a workflow, as {@link #killLeader()} does the leader. Returns its
-   * name.
+   * Kills the node that owns a workflow, and returns its name. The crash is the same as in {@link #killLeader()}.
    */
   public String killOwner(String id) {
     String owner = owner(id);
@@ -546,8 +540,7 @@ public class VirtualCluster implements AutoCloseable {
   }
 
   /**
-   * Kills the leader: its process dies and its machine loses power. Returns its name. Lets no time
-   * pass.
+   * Kills the leader as if its machine had lost power, and returns its name. Virtual time advances only if there is no leader yet.
    */
   public String killLeader() {
     String leader = leader();
@@ -556,10 +549,7 @@ public class VirtualCluster implements AutoCloseable {
   }
 
   /**
-   * Kills the node that runs a side effect, the next time that one of this name comes, of whichever
-   * workflow: the leader or, where there are {@link SimulatedCluster.Builder#owners}, the
-   * workflow's owner. It starts again two seconds later, so that a test may kill several, one after
-   * the other. Lets no time pass. The test fails if the effect never came.
+   * Schedules a crash of the node that next executes the named side effect, in any workflow. That node is the leader or, with {@link SimulatedCluster.Builder#owners}, the workflow's owner. It restarts two seconds later, so a test can schedule several crashes in sequence. This call does not advance virtual time. The test fails if the side effect is never reached.
    *
    * <pre>{@code
    * cluster.killLeader(EffectMoment.DURING, "charge");
@@ -567,39 +557,43 @@ public class VirtualCluster implements AutoCloseable {
    * assertThat(bank.charges()).hasSize(1);       // the body ran twice, with the same operation key
    * }</pre>
    *
-   * @param effect its name; of a method of a workflow class the method's, unless its annotation
-   *     says another
+   * @param effect the side effect's name; for a method of a workflow class, this is the method name unless its annotation sets another
    */
   public void killLeader(EffectMoment moment, String effect) {
     session().deaths().add(moment, effect);
   }
 
-  /** Kills a node; what it had not synced is lost. It stays down until it is restarted. */
+  /**
+   * Kills a node, which loses its unsynced writes and stays down until it is restarted.
+   */
   public void kill(String node) {
     session().control().kill(number(node));
   }
 
   /**
-   * Kills all workers, so that their running tasks time out when their leases expire. The workers
-   * of {@link SimulatedCluster.Builder#worker} are replaced immediately. Lets no time pass.
+   * Kills all workers, so that their running tasks time out when their leases expire. The workers of {@link SimulatedCluster.Builder#worker} are replaced immediately. This call does not advance virtual time.
    */
   public void killWorkers() {
     session().workers().killAll();
   }
 
-  /** Starts a node that was killed; does nothing if it runs. */
+  /**
+   * Restarts a node that was killed. Does nothing if the node is running.
+   */
   public void restart(String node) {
     session().control().restart(number(node));
   }
 
-  /** All nodes lose power at once and start again. */
+  /**
+   * Kills all nodes at the same time, as in a power failure, and restarts them.
+   */
   public void restartAll() {
     nodes().forEach(this::kill);
     nodes().forEach(this::restart);
   }
 
   /**
-   * Cuts these nodes off from all others; they still reach each other. Adds to earlier partitions.
+   * Partitions the network between the given nodes and all others. The given nodes can still reach each other, and earlier partitions remain in effect.
    */
   public void partition(String... side) {
     TreeSet<Integer> inside = new TreeSet<>();
@@ -615,7 +609,9 @@ public class VirtualCluster implements AutoCloseable {
     }
   }
 
-  /** Heals the network, and starts every node that is down. */
+  /**
+   * Removes all network partitions, and restarts every node that is down.
+   */
   public void heal() {
     session().control().mend();
     nodes().forEach(this::restart);
@@ -633,9 +629,9 @@ public class VirtualCluster implements AutoCloseable {
   // every step
 
   /**
-   * Prepares runs of a workflow, each with a disaster at another step.
+   * Prepares a test that runs a workflow repeatedly, injecting a fault at a different step each time. Call {@link EveryStep#survives} to run it.
    *
-   * @param id of the workflow
+   * @param id the workflow ID
    */
   public <I, O extends @Nullable Object> EveryStep<I, O> everyStepOf(
       WorkflowType<I, O> type, String id, I input) {
@@ -644,8 +640,7 @@ public class VirtualCluster implements AutoCloseable {
   }
 
   /**
-   * Prepares runs of a workflow class, by its entry method; see {@link #everyStepOf(WorkflowType,
-   * String, Object)}.
+   * Prepares a fault-injection test of a workflow class whose entry method has no parameters. See {@link #everyStepOf(WorkflowType, String, Object)}.
    */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   public <W, O extends @Nullable Object> EveryStep<?, ?> everyStepOf(
@@ -653,19 +648,25 @@ public class VirtualCluster implements AutoCloseable {
     return everyStepOfClass(entry, id);
   }
 
-  /** The same for an entry method of another form. */
+  /**
+   * Prepares a fault-injection test of a workflow class whose entry method has one parameter.
+   */
   public <W, I, O extends @Nullable Object> EveryStep<?, ?> everyStepOf(
       Entry.One<W, I, O> entry, String id, I input) {
     return everyStepOfClass(entry, id, input);
   }
 
-  /** The same for an entry method of another form. */
+  /**
+   * Prepares a fault-injection test of a workflow class whose entry method has two parameters.
+   */
   public <W, A extends @Nullable Object, B extends @Nullable Object, O extends @Nullable Object>
       EveryStep<?, ?> everyStepOf(Entry.Two<W, A, B, O> entry, String id, A first, B second) {
     return everyStepOfClass(entry, id, first, second);
   }
 
-  /** The same for an entry method of another form. */
+  /**
+   * Prepares a fault-injection test of a workflow class whose entry method has three parameters.
+   */
   public <
           W,
           A extends @Nullable Object,
@@ -677,25 +678,33 @@ public class VirtualCluster implements AutoCloseable {
     return everyStepOfClass(entry, id, first, second, third);
   }
 
-  /** The same for an entry method of another form. */
+  /**
+   * Prepares a fault-injection test of a workflow class whose entry method is void and has no parameters.
+   */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   public <W> EveryStep<?, ?> everyStepOf(Entry.NoneVoid<W> entry, String id) {
     return everyStepOfClass(entry, id);
   }
 
-  /** The same for an entry method of another form. */
+  /**
+   * Prepares a fault-injection test of a workflow class whose entry method is void and has one parameter.
+   */
   public <W, I extends @Nullable Object> EveryStep<?, ?> everyStepOf(
       Entry.OneVoid<W, I> entry, String id, I input) {
     return everyStepOfClass(entry, id, input);
   }
 
-  /** The same for an entry method of another form. */
+  /**
+   * Prepares a fault-injection test of a workflow class whose entry method is void and has two parameters.
+   */
   public <W, A extends @Nullable Object, B extends @Nullable Object> EveryStep<?, ?> everyStepOf(
       Entry.TwoVoid<W, A, B> entry, String id, A first, B second) {
     return everyStepOfClass(entry, id, first, second);
   }
 
-  /** The same for an entry method of another form. */
+  /**
+   * Prepares a fault-injection test of a workflow class whose entry method is void and has three parameters.
+   */
   public <W, A extends @Nullable Object, B extends @Nullable Object, C extends @Nullable Object>
       EveryStep<?, ?> everyStepOf(
           Entry.ThreeVoid<W, A, B, C> entry, String id, A first, B second, C third) {
@@ -709,15 +718,17 @@ public class VirtualCluster implements AutoCloseable {
   }
 
   /**
-   * Runs a workflow on a fresh cluster without any fault, then once more for each of its steps and
-   * each of three moments, with the leader dying there: as soon as the step is committed; when it
-   * has done what comes next (an effect, say) and no other node has its outcome; and, where an
-   * at-most-once effect comes next, when that was announced and run and no other node has its
-   * outcome. Each run has to end as the first one did. Closes the present cluster. The same as
-   * {@code everyStepOf(…).survives(Disaster.LEADER_CRASH)}; see there for other disasters.
+   * Asserts that a workflow survives a leader crash at each of its steps. It runs the workflow on a fresh cluster without faults, and then again for each step and each of these crash points:
    *
-   * @throws AssertionError if one does not, naming the position, what was recorded there, and what
-   *     was different
+   * <ul>
+   * <li>immediately after the step is committed;
+   * <li>after the leader has executed the next operation, such as a side effect, but before its outcome is replicated;
+   * <li>if the next operation is an at-most-once side effect, after its intent is committed and its body has run, but before its outcome is replicated.
+   * </ul>
+   *
+   * <p>Every run must end like the fault-free run. This method closes the current cluster. It is shorthand for {@code everyStepOf(…).survives(Disaster.LEADER_CRASH)}; see {@link EveryStep} for other faults.
+   *
+   * @throws AssertionError if a run ends differently; the message gives the journal position, what was recorded there, and the difference
    */
   public <I, O extends @Nullable Object> void assertSurvivesCrashAtEveryStep(
       WorkflowType<I, O> type, I input) {
@@ -725,8 +736,7 @@ public class VirtualCluster implements AutoCloseable {
   }
 
   /**
-   * Lets the leader die at every step of a workflow class; see {@link
-   * #assertSurvivesCrashAtEveryStep(WorkflowType, Object)}.
+   * Asserts that a workflow class survives a leader crash at each of its steps. See {@link #assertSurvivesCrashAtEveryStep(WorkflowType, Object)}.
    */
   public <W, I, O extends @Nullable Object> void assertSurvivesCrashAtEveryStep(
       Entry.One<W, I, O> entry, I input) {
@@ -734,11 +744,9 @@ public class VirtualCluster implements AutoCloseable {
   }
 
   /**
-   * Lets the leader die at every step, and checks each run; see {@link
-   * #assertSurvivesCrashAtEveryStep(WorkflowType, Object)}.
+   * Asserts that a workflow survives a leader crash at each of its steps, and applies a check to each run. See {@link #assertSurvivesCrashAtEveryStep(WorkflowType, Object)}.
    *
-   * @param check is given each run when it has ended, and throws if the run or its side effects are
-   *     wrong
+   * @param check called with each run after it has ended; it should throw if the run or its side effects are wrong
    */
   public <I, O extends @Nullable Object> void assertSurvivesCrashAtEveryStep(
       WorkflowType<I, O> type, I input, Consumer<RunDescription> check) {

@@ -1,7 +1,5 @@
 /**
- * A simulated cluster for tests of one's own workflows: virtual time, faults at will, and a replay with a crash of the
- * leader at every step. Stands on {@code cluster} and {@code workflow}; {@code SimulatedCluster} alone needs JUnit's API on
- * the class path.
+ * A simulated cluster for testing an application's workflows, with virtual time, fault injection and crash tests at every step. It builds on the simulator's {@code cluster} and {@code workflow} packages. Only {@code SimulatedCluster} needs the JUnit API on the class path.
  */
 @NullMarked
 package io.raftoral.simulation.junit;

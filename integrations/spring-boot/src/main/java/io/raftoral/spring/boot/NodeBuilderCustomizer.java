@@ -2,9 +2,13 @@ package io.raftoral.spring.boot;
 
 import io.raftoral.workflow.NodeBuilder;
 
-/** A bean that has the last word on how the node is built. Called when all singletons exist. */
+/**
+ * A callback bean that customizes the {@link NodeBuilder} before the node starts. It is called after all singletons are created and all properties are applied, so its settings take precedence.
+ */
 @FunctionalInterface
 public interface NodeBuilderCustomizer {
-  /** Changes the builder, which has everything that the properties say. */
+  /**
+   * Customizes the builder, which is already configured from the application's properties.
+   */
   void customize(NodeBuilder builder);
 }

@@ -29,8 +29,7 @@ import org.springframework.context.annotation.Configuration;
 import org.springframework.core.env.Environment;
 
 /**
- * A node or a client, as {@link RaftoralProperties} say. Each bean steps back for one of the
- * application's own.
+ * Auto-configures a Raftoral node or client from {@link RaftoralProperties}. Each public bean backs off if the application defines its own.
  */
 @AutoConfiguration(after = SslAutoConfiguration.class)
 @ConditionalOnBooleanProperty(name = "raftoral.enabled", matchIfMissing = true)

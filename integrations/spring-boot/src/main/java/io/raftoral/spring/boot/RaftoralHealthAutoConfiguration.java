@@ -11,7 +11,9 @@ import org.springframework.boot.health.autoconfigure.contributor.ConditionalOnEn
 import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.context.annotation.Bean;
 
-/** The node's part in the application's health, readiness and liveness. */
+/**
+ * Auto-configures the node's health indicator, and includes the node in the application's readiness and liveness probes.
+ */
 @AutoConfiguration(
     after = {RaftoralAutoConfiguration.class, ApplicationAvailabilityAutoConfiguration.class},
     beforeName = {

@@ -8,7 +8,9 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.context.annotation.Bean;
 
-/** Binds the node's metrics to the application's registry, as soon as the node runs. */
+/**
+ * Auto-configures the node's metrics, which are bound to the application's meter registry once the node has started.
+ */
 @AutoConfiguration(
     after = RaftoralAutoConfiguration.class,
     afterName = "org.springframework.boot.micrometer.metrics.autoconfigure.CompositeMeterRegistryAutoConfiguration")

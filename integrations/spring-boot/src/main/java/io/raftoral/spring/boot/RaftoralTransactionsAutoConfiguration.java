@@ -24,7 +24,9 @@ import org.springframework.core.env.Environment;
 import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.transaction.PlatformTransactionManager;
 
-/** Steps and starts in the transactions of an application with one database. */
+/**
+ * Auto-configures transactional steps and the transactional outbox for an application with a single database.
+ */
 @AutoConfiguration(
     after = RaftoralAutoConfiguration.class,
     afterName = {

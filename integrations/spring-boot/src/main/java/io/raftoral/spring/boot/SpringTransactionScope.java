@@ -26,10 +26,9 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 import org.springframework.transaction.support.TransactionTemplate;
 
 /**
- * Spring's transactions: what {@code JdbcClient}, repositories and {@code @Transactional} services
- * do takes part. An application with one database has a bean {@code Transactions} that uses them;
- * for others it is {@code Transactions.of(database, new SpringTransactionScope(manager,
- * database))}.
+ * A {@link TransactionScope} backed by a Spring transaction manager, so that {@code JdbcClient}, repositories and {@code @Transactional} services participate in its transactions.
+ *
+ * <p>An application with a single database gets an auto-configured {@code Transactions} bean that uses this scope. With several databases, create one for each: {@code Transactions.of(database, new SpringTransactionScope(manager, database))}.
  */
 public final class SpringTransactionScope implements TransactionScope {
   private final PlatformTransactionManager manager;
@@ -39,7 +38,9 @@ public final class SpringTransactionScope implements TransactionScope {
   /** Null until a transaction with an isolation level needs to know. */
   private volatile @Nullable Boolean postgres;
 
-  /** Transactions that a manager begins on a data source, which has to be its own. */
+  /**
+   * Creates a scope that begins transactions with {@code manager}, which must manage the given data source.
+   */
   public SpringTransactionScope(PlatformTransactionManager manager, DataSource database) {
     this(manager, database, TransactionDefinition.ISOLATION_DEFAULT);
   }

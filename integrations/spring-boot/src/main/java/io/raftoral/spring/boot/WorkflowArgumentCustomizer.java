@@ -1,18 +1,17 @@
 package io.raftoral.spring.boot;
 
 /**
- * Changes what constructors of workflow classes are given, for beans that have to know that a workflow uses them. Any number of beans may
- * implement it; the application itself is given what it always was.
+ * A callback bean that can replace the beans that are injected into the constructors of workflow classes, for example with workflow-aware wrappers. Any number of beans may implement it. The rest of the application still receives the original beans.
  */
 @FunctionalInterface
 public interface WorkflowArgumentCustomizer {
   /**
-   * What a workflow class gets in place of a bean: another object of the parameter's type, or the bean itself.
+   * Returns the object to inject into a workflow class: either the bean itself or a replacement of the parameter's type.
    *
-   * @param workflow the class
-   * @param parameter the type that its constructor declares
-   * @param bean as Spring has found it
-   * @throws io.raftoral.workflow.ConfigurationException if the workflow has to ask for something else
+   * @param workflow the workflow class
+   * @param parameter the declared type of the constructor parameter
+   * @param bean the bean that Spring resolved for the parameter
+   * @throws io.raftoral.workflow.ConfigurationException if workflows cannot use this bean and the constructor must declare another type
    */
   Object customize(Class<?> workflow, Class<?> parameter, Object bean);
 }

@@ -19,8 +19,7 @@ import org.springframework.core.type.filter.AnnotationTypeFilter;
 import org.springframework.util.ClassUtils;
 
 /**
- * The workflows of an application: classes with {@link DistributedWorkflow} in its packages, and beans of type {@link
- * WorkflowType}. A bean takes the place of a class of the same name and version.
+ * Discovers the application's workflows: the {@link DistributedWorkflow} classes in its packages, and its {@link WorkflowType} beans. A bean overrides a class with the same workflow name and version.
  */
 public final class Workflows {
   private final ConfigurableListableBeanFactory beans;
@@ -37,9 +36,9 @@ public final class Workflows {
   }
 
   /**
-   * What a node registers, with the beans that constructors of classes take. To be called when all singletons exist.
+   * Returns the workflow types to register on a node, with beans resolved for the constructors of workflow classes. Call it only after all singletons are created.
    *
-   * @throws io.raftoral.workflow.ConfigurationException if a class cannot be a workflow
+   * @throws io.raftoral.workflow.ConfigurationException if a class is not a valid workflow
    */
   public List<WorkflowType<?, ?>> types() {
     List<WorkflowType<?, ?>> types =

@@ -1,5 +1,5 @@
 /**
- * Raftoral in Spring Boot: settings, beans and a life cycle for one node or client a process. Knows the public API alone.
+ * Spring Boot auto-configuration for Raftoral: the properties, beans and lifecycle of one node or client per process. This package depends only on Raftoral's public API.
  */
 @NullMarked
 package io.raftoral.spring.boot;

@@ -9,10 +9,9 @@ import java.lang.annotation.Target;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * Beside {@code @SpringBootTest}: the application's node is alone in its cluster, on a free port and in a directory of its
- * own, whatever the application's properties say of peers, addresses and certificates. Test methods may have a parameter of
- * type {@link io.raftoral.simulation.junit.SimulatedCluster}: three nodes in virtual time with the application's workflows and
- * beans.
+ * Configures a single-node cluster for a {@code @SpringBootTest}. The node uses a free port and its own data directory, and ignores the application's properties for peers, addresses and certificates.
+ *
+ * <p>A test method may also declare a parameter of type {@link io.raftoral.simulation.junit.SimulatedCluster}. It receives a three-node cluster that runs in virtual time with the application's workflows and beans.
  */
 @Documented
 @Inherited

@@ -15,9 +15,9 @@ import org.springframework.test.context.BootstrapWith;
 import org.springframework.test.context.junit.jupiter.SpringExtension;
 
 /**
- * A test of an application's workflows alone: there are these, a node as with {@link AutoConfigureRaftoral}, and its client,
- * and none of the application's other beans. What constructors of workflows take is given by {@code @MockitoBean},
- * {@code @Import} or {@link #includeFilters}.
+ * Annotates a test slice that loads only the application's workflows, a single node and its client. The node is configured as by {@link AutoConfigureRaftoral}.
+ *
+ * <p>The application's other beans are not loaded. Supply the constructor dependencies of workflows with {@code @MockitoBean}, {@code @Import} or {@link #includeFilters}.
  */
 @Documented
 @Inherited
@@ -30,15 +30,23 @@ import org.springframework.test.context.junit.jupiter.SpringExtension;
 @AutoConfigureRaftoral
 @ImportAutoConfiguration
 public @interface WorkflowTest {
-  /** Properties as {@code name=value}. */
+  /**
+   * Properties to add to the Spring environment, in the form {@code name=value}.
+   */
   String[] properties() default {};
 
-  /** Whether components of the application are left out that no filter includes. */
+  /**
+   * Whether to exclude the application's components unless an include filter matches them.
+   */
   boolean useDefaultFilters() default true;
 
-  /** Components to have after all. */
+  /**
+   * Filters that select components to load although the slice would exclude them.
+   */
   Filter[] includeFilters() default {};
 
-  /** Components to leave out. */
+  /**
+   * Filters that select components to exclude from the application context.
+   */
   Filter[] excludeFilters() default {};
 }

@@ -1,4 +1,6 @@
-/** For tests of Spring Boot services: a node of their own, a slice of the application, a simulated cluster. */
+/**
+ * Test support for Spring Boot applications: a single-node cluster, a workflow test slice and a simulated cluster.
+ */
 @NullMarked
 package io.raftoral.spring.boot.test;
 
