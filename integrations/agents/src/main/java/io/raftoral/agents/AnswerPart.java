@@ -1,21 +1,29 @@
 package io.raftoral.agents;
 
 /**
- * A part of what a model says, for those who hear it while it speaks.
+ * An event in an {@link AnswerStream}: a chunk of a model's response, or a marker that restarts or ends the response.
  *
- * @param text empty unless it is {@link Kind#TEXT}
+ * @param text the chunk of text; empty unless the kind is {@link Kind#TEXT}
  */
 public record AnswerPart(Kind kind, String text) {
   static final AnswerPart ANEW = new AnswerPart(Kind.ANEW, "");
   static final AnswerPart END = new AnswerPart(Kind.END, "");
 
-  /** What a part is. */
+  /**
+   * The kind of event in an answer stream.
+   */
   public enum Kind {
-    /** More text. */
+    /**
+     * The next chunk of the response's text.
+     */
     TEXT,
-    /** What was heard since the last end does not count: the answer begins anew, since its node died, or the provider failed. */
+    /**
+     * The response restarts because its node or the provider failed. Discard the text received since the last {@link #END}.
+     */
     ANEW,
-    /** The answer is complete and recorded. */
+    /**
+     * The response is complete and recorded.
+     */
     END
   }
 

@@ -19,7 +19,9 @@ import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/** What the models of a run say, while they say it, for whoever asks a node or a client: see {@link #of}. */
+/**
+ * Streams a run's model responses to any node or client while they are generated. See {@link #of}.
+ */
 public final class AnswerStream {
   private static final JsonMapper JSON = JsonMapper.shared();
 
@@ -48,12 +50,12 @@ public final class AnswerStream {
   }
 
   /**
-   * Follows the answers of a run, the earlier ones included, until it ends, and those of the runs that it continues as. The texts up to an {@link AnswerPart.Kind#END} are an answer;
-   * those before an {@link AnswerPart.Kind#ANEW} do not count, nor do those at the end of a run that has failed. Models whose answers are not streamed are heard when they have finished. Has
-   * what the run's main branch asks.
+   * Returns a stream of a run's model responses, starting with those already recorded. The stream follows the run through continue-as-new, and ends when the last run ends. It covers only the model calls of the main branch.
    *
-   * @return a stream that waits for more, and is to be read by one thread
-   * @throws RefusedException while it is read, with code {@code UNKNOWN_WORKFLOW} if there is no such run
+   * <p>The text parts up to an {@link AnswerPart.Kind#END} form one response. Discard the text of an unfinished response when an {@link AnswerPart.Kind#ANEW} arrives, or when the stream ends because the run failed. A response that the model does not stream arrives once it is complete.
+   *
+   * @return a stream that blocks while it waits for more parts, and must be read by a single thread
+   * @throws RefusedException while the stream is read, with code {@code UNKNOWN_WORKFLOW}, if there is no such run
    */
   public static Stream<AnswerPart> of(RaftoralClient client, String id) {
     AnswerStream stream = new AnswerStream(client, id);

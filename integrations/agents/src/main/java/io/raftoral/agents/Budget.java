@@ -5,18 +5,21 @@ import java.math.BigDecimal;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How much calls of models may take. Looked at before each call, so those that are under way may
- * exceed it.
+ * Limits on the number, token usage and cost of model calls. A budget is checked before each call, so calls in flight can exceed it.
  *
- * @param calls the most that are answered; 0 for any number
- * @param tokens the most of requests and answers together; 0 for any number
- * @param cost the most money, in the currency of the {@link Prices}; null for any amount
+ * @param calls the maximum number of calls that return a response, or 0 for no limit
+ * @param tokens the maximum number of input and output tokens combined, or 0 for no limit
+ * @param cost the maximum cost in the currency of the {@link Prices}, or null for no limit
  */
 public record Budget(long calls, long tokens, @Nullable BigDecimal cost) {
-  /** As much as it takes. */
+  /**
+   * A budget without limits.
+   */
   public static final Budget UNLIMITED = new Budget(0, 0, null);
 
-  /** Checks the ranges. */
+  /**
+   * Creates a budget. No limit may be negative, and a cost limit must not be zero.
+   */
   public Budget {
     if (calls < 0 || tokens < 0 || cost != null && cost.signum() <= 0) {
       throw new ConfigurationException(

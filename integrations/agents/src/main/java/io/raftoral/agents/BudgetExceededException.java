@@ -1,6 +1,8 @@
 package io.raftoral.agents;
 
-/** A run or its tenant has used up what calls of models may take. The model was not asked. */
+/**
+ * Thrown instead of calling a model when the run or its tenant has exhausted its {@link Budget}.
+ */
 public final class BudgetExceededException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 

@@ -7,14 +7,15 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What calls of models cost, and how much of them there may be. Only the node that asks looks at
- * it, so nodes may have different ones while they are changed.
+ * The prices of model calls and the budgets that limit them. Only the node that calls the model evaluates these settings, so they may differ between nodes during a rollout.
  *
- * @param run for each run
- * @param tenant for all runs of a tenant together, null for none
+ * @param run the budget of each run
+ * @param tenant the budget that all runs of a tenant share, or null for none
  */
 public record Budgets(Prices prices, Budget run, @Nullable TenantBudget tenant) {
-  /** No prices, and no limits. */
+  /**
+   * No prices and no limits.
+   */
   public static final Budgets NONE = new Budgets(Prices.NONE, Budget.UNLIMITED, null);
 
   /** The run's counter of responses that reported no token usage. */

@@ -25,27 +25,26 @@ import org.slf4j.LoggerFactory;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * Lets what is large travel by reference. The side effect that has got it puts it into a {@link
- * MediaStore}, and records a text such as {@code raftoral-media:bytes:9f86…} in its place, with its
- * SHA-256. Workflow code sees the reference alone, on every node; the side effect that next asks a
- * model fetches the content, checks it, and sends it. So no replica reads the store, and one that
- * is down delays calls and makes no run diverge.
+ * Keeps large content out of the journal by storing it in a {@link MediaStore} and passing a reference instead. The side effect that receives the content stores it, and records a reference with its SHA-256 hash, such as {@code raftoral-media:bytes:9f86…}. Workflow code sees only the reference, on every node. The side effect that next calls a model fetches the content, verifies its hash and sends it. Replicas therefore never read the store, and a store outage delays calls but cannot make a run diverge.
  *
- * <p>A model or a tool says whatever somebody makes it say, and a reference among its words would
- * fetch another run's content. So what they say is {@linkplain #escaped escaped} where it enters a
- * run, and {@link #restored} gives the provider the words as they were.
+ * <p>Model and tool output is untrusted: a reference in it could fetch another run's content. Such output is therefore {@linkplain #escaped escaped} when it enters a run, and {@link #restored} recovers the original text for the provider.
  *
- * <p>Applications use {@link #put} for what they give to a run and {@link #get} for what it
- * returns, anywhere but in workflow code.
+ * <p>Applications call {@link #put} for content that they pass to a run, and {@link #get} for content that a run returns. Neither may be called in workflow code.
  */
 public final class LargeMedia {
-  /** Without a store: everything stays in the journal, if it fits. */
+  /**
+   * An instance without a store, which leaves all content in the journal, subject to the payload size limit.
+   */
   public static final LargeMedia NONE = new LargeMedia(null, RunLimits.DEFAULT.maxPayloadBytes());
 
-  /** The name of the side effect that keeps what workflow code has. */
+  /**
+   * The name of the side effect that moves large content from workflow code to the store.
+   */
   public static final String EFFECT = "media";
 
-  /** The most that a medium may have; it is in memory as a whole. */
+  /**
+   * The maximum size of one media object, 64 MiB. An object is held in memory in full.
+   */
   public static final int MAX_BYTES = 64 << 20;
 
   /** Texts of more characters are large, and bytes whose Base64 has more. */
@@ -81,10 +80,14 @@ public final class LargeMedia {
    */
   private final int fittingBytes;
 
-  /** Knows where a value has texts that may be large. */
+  /**
+   * Locates the strings in a value that may be large enough to move to the store.
+   */
   @FunctionalInterface
   public interface Places<T> {
-    /** The value with each of these texts changed. */
+    /**
+     * Returns a copy of the value with the given function applied to each string that may be large.
+     */
     T change(T value, UnaryOperator<String> change);
   }
 
@@ -103,7 +106,9 @@ public final class LargeMedia {
     fittingBytes = maxPayloadBytes - maxPayloadBytes / 20;
   }
 
-  /** Keeps them in a store. */
+  /**
+   * Returns an instance that keeps large content in the given store.
+   */
   public static LargeMedia in(MediaStore store) {
     return in(store, RunLimits.DEFAULT.maxPayloadBytes());
   }
@@ -112,21 +117,25 @@ public final class LargeMedia {
     return new LargeMedia(store, maxPayloadBytes);
   }
 
-  /** Whether a text stands for something in a store. */
+  /**
+   * Returns whether a string is a reference to content in a media store.
+   */
   public static boolean isReference(String text) {
     return REFERENCE.matcher(text).matches();
   }
 
-  /** Whether it stands for bytes, and not for a text. */
+  /**
+   * Returns whether a string is a reference to binary content rather than to text.
+   */
   public static boolean isReferenceToBytes(String text) {
     return text.startsWith(BYTES) && isReference(text);
   }
 
   /**
-   * Keeps bytes.
+   * Stores binary content and returns a reference to it.
    *
-   * @return a reference, which prompts take as the data of a medium
-   * @throws MediaException if there is no store, or they are more than {@link #MAX_BYTES}
+   * @return a reference that can be used as media data in a prompt
+   * @throws MediaException if no store is configured, or the content exceeds {@link #MAX_BYTES}
    * @throws UncheckedIOException if the store fails
    */
   public String put(byte[] bytes) {
@@ -134,17 +143,16 @@ public final class LargeMedia {
   }
 
   /**
-   * Keeps a text, for a tool of the workflow class to return in its place. Throws as {@link
-   * #put(byte[])} does.
+   * Stores a string and returns a reference that a tool of the workflow class can return in its place. Throws the same exceptions as {@link #put(byte[])}.
    */
   public StoredText put(String text) {
     return new StoredText(put(new Content(TEXT, text.getBytes(StandardCharsets.UTF_8))));
   }
 
   /**
-   * What a reference stands for; a text as UTF-8.
+   * Returns the stored content for a reference. Text is returned as UTF-8.
    *
-   * @throws MediaException if the store does not have it, or has something else
+   * @throws MediaException if the content is missing from the store or does not match its hash
    * @throws UncheckedIOException if the store fails
    */
   public byte[] get(String reference) {
@@ -177,8 +185,7 @@ public final class LargeMedia {
   }
 
   /**
-   * A text from outside in a form that is not taken for a reference; nearly always the same text.
-   * {@link #restored} undoes it.
+   * Escapes an untrusted string so that it cannot be mistaken for a media reference. Almost all strings are returned unchanged. {@link #restored} reverses the escaping.
    */
   public static String escaped(String text) {
     return isReference(text) || text.startsWith(ESCAPE) ? ESCAPE + text : text;
@@ -189,8 +196,7 @@ public final class LargeMedia {
   }
 
   /**
-   * The text whose place a reference has taken, which is Base64 for bytes; any other text as it was
-   * said. Throws as {@link #get} does.
+   * Resolves a reference to its stored content, or unescapes any other string. Binary content is returned as Base64. Throws the same exceptions as {@link #get}.
    */
   public String restored(String text) {
     if (!isReference(text)) {
@@ -201,7 +207,9 @@ public final class LargeMedia {
         : new String(get(text), StandardCharsets.UTF_8);
   }
 
-  /** Changes all texts in lists and maps, as JSON has them; see {@link Places}. */
+  /**
+   * Applies a function to every string in a JSON-like structure of lists and maps, except the map keys. See {@link Places}.
+   */
   public static Object inPlain(Object plain, UnaryOperator<String> change) {
     return switch (plain) {
       case String text -> change.apply(text);

@@ -28,14 +28,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Takes a library's own retries out of a model. They would multiply the attempts of {@link
- * ModelCalls}, keep a side effect busy, and die with its node.
+ * Disables an AI library's built-in retries for the models that workflows call. Those retries would multiply the attempts of {@link ModelCalls}, keep a side effect running, and be lost if its node failed.
  *
- * <p>Libraries fix them when a model is built, and have no way to make a changed copy. So this
- * class makes one, field by field: it shares the connections and listeners of the original, which
- * stays as it is for the rest of the application. Only classes of the library are copied, since
- * they keep no state of their own; a model with retries within a class of the application is
- * refused. Decision 0035 has the alternatives.
+ * <p>Libraries fix their retry settings when a model is built, and cannot create a modified copy. This class therefore copies the model field by field. The copy shares the connections and listeners of the original, which remains unchanged for the rest of the application. Only the library's own classes are copied, because they hold no state of their own. An application class that contains a model with retries is rejected. Design decision 0035 discusses the alternatives.
  */
 public final class LibraryRetries {
   /** What LangChain4j's providers call their setting. */
@@ -94,14 +89,13 @@ public final class LibraryRetries {
   }
 
   /**
-   * For the models of one library.
+   * Creates an instance for the models of one AI library.
    *
-   * @param library how the names of its classes begin
-   * @param models its interfaces for models
-   * @param setting gives what a field of a model holds without retries, or the same object if it
-   *     has none
-   * @param target gives the model behind a proxy, or the same object
-   * @param advice how users switch the retries off
+   * @param library the prefix of the library's class names
+   * @param models the library's model interfaces
+   * @param setting maps the value of a model's field to an equivalent without retries, or to itself if it has none
+   * @param target returns the model behind a proxy, or its argument if that is not a proxy
+   * @param advice text for error messages that tells users how to disable the retries
    */
   public LibraryRetries(
       String library,
@@ -117,9 +111,9 @@ public final class LibraryRetries {
   }
 
   /**
-   * A model that sends one request for each call: the same one, or a copy.
+   * Returns a model that sends one request per call: the given model if it has no retries, and otherwise a copy without them.
    *
-   * @throws ConfigurationException if it has retries that cannot be taken out
+   * @throws ConfigurationException if the model has retries that cannot be disabled
    */
   public <M> M off(Class<M> kind, M model) {
     return off(kind, model, ModelCalls.DEFAULT.timeout());

@@ -24,14 +24,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Objects whose types nobody has declared, as what JSON can say, and back. Libraries for models
- * keep things in maps from texts to objects that they expect to find there again: Anthropic's
- * thinking blocks are records, and Gemini's signatures byte arrays. Jackson alone would bring back
- * maps and texts, and the library would leave them out of the next request without a word.
+ * Converts an AI library's untyped metadata to JSON-compatible values and back, preserving the Java types. Libraries keep objects in maps with string keys and expect the same types back: Anthropic's thinking blocks are records, and Gemini's signatures are byte arrays. Jackson alone would deserialize them as maps and strings, which the library would silently omit from the next request.
  *
- * <p>Texts, booleans, {@code int}s, lists and maps are what they are in JSON. Everything else is a
- * map with one key that says what it is, such as {@code {"$long": "5"}} or {@code {"$record":
- * ["com.acme.Thought", {…}]}}. What is neither a value nor a record comes back as its text.
+ * <p>Strings, booleans, {@code int}s, lists and maps use their usual JSON form. Any other value becomes a map with a single key that names its type, such as {@code {"$long": "5"}} or {@code {"$record": ["com.acme.Thought", {…}]}}. An object that is neither a supported value nor a record is read back as its string form.
  */
 public final class LibraryValues {
   private static final String MARK = "$";
@@ -44,9 +39,9 @@ public final class LibraryValues {
   private final ClassLoader loader;
 
   /**
-   * For the objects of a library.
+   * Creates a converter for the objects of one library.
    *
-   * @param loader finds its records and enums
+   * @param loader the class loader for the library's records and enums
    */
   public LibraryValues(ClassLoader loader) {
     this.loader = loader;
@@ -64,14 +59,18 @@ public final class LibraryValues {
   // ----------------------------------------------------------------------------------------------
   // writing
 
-  /** All entries of a map, plainly. */
+  /**
+   * Converts every value in a map to its JSON-compatible form.
+   */
   public Map<String, @Nullable Object> writeAll(Map<String, ? extends @Nullable Object> values) {
     Map<String, @Nullable Object> plain = new LinkedHashMap<>();
     values.forEach((key, value) -> plain.put(key, write(value)));
     return plain;
   }
 
-  /** An object as what JSON can say. */
+  /**
+   * Converts an object to its JSON-compatible form.
+   */
   public @Nullable Object write(@Nullable Object value) {
     return describe(value, 0);
   }
@@ -148,8 +147,7 @@ public final class LibraryValues {
   }
 
   /**
-   * Where a library expects bytes, a {@linkplain LargeMedia reference} to them is in its ASCII.
-   * Null for other bytes.
+   * Returns the {@linkplain LargeMedia media reference} that a byte array contains as ASCII, or null if it contains other data. References take this form where a library expects bytes.
    */
   public static @Nullable String reference(byte[] bytes) {
     String ascii =
@@ -208,7 +206,9 @@ public final class LibraryValues {
   // ----------------------------------------------------------------------------------------------
   // reading
 
-  /** The opposite of {@link #writeAll}, without what is null there. */
+  /**
+   * Restores a map that {@link #writeAll} converted, omitting null values.
+   */
   public Map<String, Object> readAll(Map<String, ? extends @Nullable Object> plain) {
     Map<String, Object> values = new LinkedHashMap<>();
     plain.forEach(
@@ -222,9 +222,9 @@ public final class LibraryValues {
   }
 
   /**
-   * The opposite of {@link #write}.
+   * Restores an object that {@link #write} converted.
    *
-   * @throws IllegalStateException if the library has no such record or enum any more
+   * @throws IllegalStateException if the library no longer has the recorded record or enum type
    */
   public @Nullable Object read(@Nullable Object plain) {
     return switch (plain) {

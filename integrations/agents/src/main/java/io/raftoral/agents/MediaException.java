@@ -5,8 +5,7 @@ import io.raftoral.workflow.SideEffectFailedException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Something large could not be kept, or is not in the {@link MediaStore} any more. It is for a
- * person: no model and no tool is asked again because of it, and the model is not told.
+ * Thrown when large content cannot be stored, or is missing from the {@link MediaStore}. It requires an operator: the model or tool call is not retried, and the error is not passed to the model.
  */
 public final class MediaException extends RuntimeException {
   private static final long serialVersionUID = 1L;
@@ -21,8 +20,7 @@ public final class MediaException extends RuntimeException {
   }
 
   /**
-   * Throws if workflow code has got an exception for the size of a side effect's outcome, or for
-   * its store.
+   * Throws a {@code MediaException} if the given failure means that a side effect's outcome was too large or that the media store failed. Otherwise does nothing.
    */
   public static void throwIfCauseOf(@Nullable Throwable failed) {
     if (failed instanceof MediaException lost) {

@@ -5,25 +5,25 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * Where images, audio and texts are kept that are too large for a journal: a bucket, a table, a shared directory. All nodes need the same
- * one. It is used within side effects alone, by many threads at a time.
+ * Stores images, audio and text that are too large for a journal, for example in a bucket, a table or a shared directory. All nodes must use the same store. Workflows access it only from side effects, and it must be thread-safe.
  *
- * <p>Raftoral deletes nothing there. Let what was not put for longer than your longest conversation expire.
+ * <p>Raftoral never deletes from the store. Expire objects that have not been written for longer than your longest conversation.
  */
 public interface MediaStore {
   /**
-   * Keeps bytes, durably when this returns.
+   * Stores an object, which must be durable when this method returns.
    *
-   * @param name their SHA-256 in 64 hexadecimal digits, so the same name always comes with the same bytes
+   * @param name the SHA-256 hash of the content as 64 hexadecimal digits, so a name always has the same content
    */
   void put(String name, byte[] bytes) throws IOException;
 
-  /** The bytes of a name; empty if there are none. */
+  /**
+   * Returns the content stored under a name, or empty if there is none.
+   */
   Optional<byte[]> get(String name) throws IOException;
 
   /**
-   * Files in a directory; while that is not there, the store is down. With several machines it has to be on a volume that all of them mount,
-   * below the mount point, which would be there without the volume too.
+   * Returns a store that keeps each object as a file in a directory. The store is unavailable while the directory does not exist. With several machines, the directory must be on a volume that all of them mount. Use a subdirectory of the mount point, because the mount point also exists when the volume is not mounted.
    */
   static MediaStore directory(Path directory) {
     return new DirectoryMediaStore(directory.toAbsolutePath());

@@ -7,19 +7,21 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a model has answered, as a run's journal keeps it. Maps hold what {@link LibraryValues} has made of a library's own objects.
+ * A model's response, as recorded in a run's journal. Its maps hold the AI library's objects as converted by {@link LibraryValues}.
  *
- * @param model its name, as the provider says it
- * @param id the provider's for this answer, empty if it has none
- * @param tokens how many the call has cost
- * @param messages what it said; most models send one
- * @param metadata what the library knows besides
- * @param cost by the prices of when it was asked, null if the model has no price or reported no token usage
+ * @param model the model's name, as reported by the provider
+ * @param id the provider's ID for this response, or empty if it has none
+ * @param tokens the token usage of the call
+ * @param messages the messages of the response; most models return one
+ * @param metadata the library's other metadata about the response
+ * @param cost the cost at the prices in effect at the time of the call, or null if the model has no price or reported no token usage
  */
 public record ModelAnswer(
     String model, String id, Tokens tokens, List<Message> messages, Map<String, @Nullable Object> metadata, @Nullable Cost cost) {
 
-  /** An answer of which is not known what it has cost. */
+  /**
+   * Creates a response whose cost is unknown.
+   */
   public ModelAnswer(String model, String id, Tokens tokens, List<Message> messages, Map<String, @Nullable Object> metadata) {
     this(model, id, tokens, messages, metadata, null);
   }
@@ -40,22 +42,24 @@ public record ModelAnswer(
   }
 
   /**
-   * Money.
+   * The monetary cost of a model call.
    *
-   * @param currency such as {@code USD}
+   * @param currency the currency code, such as {@code USD}
    */
   public record Cost(BigDecimal amount, String currency) {}
 
   /**
-   * How many tokens a call has cost.
+   * The token usage of a model call.
    *
-   * @param input of the request, those from a cache included
-   * @param output of the answer
-   * @param cacheRead of the request, taken from the provider's cache
-   * @param cacheWritten of the request, put into it
+   * @param input the input tokens, including cached tokens
+   * @param output the output tokens
+   * @param cacheRead the input tokens that were read from the provider's prompt cache
+   * @param cacheWritten the input tokens that were written to the provider's prompt cache
    */
   public record Tokens(long input, long output, long total, long cacheRead, long cacheWritten) {
-    /** Of a provider that does not say. */
+    /**
+     * The usage of a call for which the provider reported none.
+     */
     public static final Tokens NONE = new Tokens(0, 0, 0, 0, 0);
 
     /** Returns the output tokens, including those that appear only in the total, such as Gemini's thinking tokens. */
@@ -68,7 +72,9 @@ public record ModelAnswer(
       return input + billedOutput() > 0;
     }
 
-    /** Those of the request as the provider says them: some leave out what they cache, which the total shows. */
+    /**
+     * Returns the input token count as the provider reported it. Some providers exclude cached tokens from that count, which is detected from the total.
+     */
     public long said() {
       long cached = cacheRead + cacheWritten;
       return total == input + output - cached ? input - cached : input;
@@ -76,13 +82,13 @@ public record ModelAnswer(
   }
 
   /**
-   * A message of the model.
+   * One message in a model's response.
    *
-   * @param text null if it has none
-   * @param tools which tools it wants to be called
-   * @param finish why it ended there, null if nobody knows
-   * @param metadata what goes with the message into the next request, such as signatures of its thinking
-   * @param details what is known of it besides
+   * @param text the text of the message, or null if it has none
+   * @param tools the tool calls that the model requests
+   * @param finish the finish reason, or null if it is unknown
+   * @param metadata data that is sent with the message in the next request, such as thinking signatures
+   * @param details other information about the message
    */
   public record Message(
       @Nullable String text,
@@ -90,19 +96,21 @@ public record ModelAnswer(
       @Nullable String finish,
       Map<String, @Nullable Object> metadata,
       Map<String, @Nullable Object> details) {
-    /** See {@link LargeMedia.Places}. Arguments of tools stay, since workflow code needs them. */
+    /**
+     * Returns a copy with a function applied to each string that may be large. Tool arguments are left unchanged because workflow code needs them. See {@link LargeMedia.Places}.
+     */
     public Message change(UnaryOperator<String> change) {
       return new Message(text == null ? null : change.apply(text), tools, finish, LargeMedia.inMap(metadata, change), LargeMedia.inMap(details, change));
     }
   }
 
   /**
-   * A tool that the model wants to be called.
+   * A tool call that the model requests.
    *
-   * @param id by which the model knows the result
-   * @param type mostly {@code function}
-   * @param name the tool's
-   * @param arguments as JSON, the way the model wrote them
+   * @param id the ID by which the model matches the result to this call
+   * @param type the type of call, usually {@code function}
+   * @param name the name of the tool
+   * @param arguments the arguments as JSON, exactly as the model wrote them
    */
   public record ToolRequest(String id, String type, String name, String arguments) {}
 }

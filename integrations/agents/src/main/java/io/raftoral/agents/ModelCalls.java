@@ -16,16 +16,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Asks models as a workflow does: each answer is recorded, so that it is asked for once, whatever
- * happens to nodes. A call that is under way when its node dies is repeated, for models change
- * nothing. One that fails is tried again after durable waits, which are as long as the provider
- * says.
+ * Runs model calls as side effects of a workflow, with durable retries, timeouts and budgets. Each response is recorded, and a recorded response is not requested again after a node failure. A call that is in flight when its node fails is repeated, which is safe because a model call changes nothing. A failed call is retried after a durable backoff, or after the delay that the provider requests.
  *
- * @param retry how often, and how long to wait where the provider does not say
- * @param timeout of an attempt
- * @param budgets what answers cost, and how many there may be
- * @param listener is told each answer once, with its cost, by the node that has asked; for metrics
- * @param media where that goes which is too large for a journal
+ * @param retry the number of attempts, and the backoff to use if the provider requests no delay
+ * @param timeout the timeout of one attempt
+ * @param budgets the prices of model calls and the budgets that limit them
+ * @param listener receives each response once, with its cost, on the node that made the call; intended for metrics
+ * @param media stores content that is too large for the journal
  */
 public record ModelCalls(
     RetryPolicy retry,
@@ -33,10 +30,14 @@ public record ModelCalls(
     Budgets budgets,
     Consumer<ModelAnswer> listener,
     LargeMedia media) {
-  /** The name of the side effect. */
+  /**
+   * The name of the side effect that calls a model.
+   */
   public static final String EFFECT = "model";
 
-  /** Twelve attempts within some twenty minutes, of which each may take ten. */
+  /**
+   * The default settings: 12 attempts with about 20 minutes of backoff in total, and a timeout of 10 minutes per attempt.
+   */
   public static final ModelCalls DEFAULT =
       new ModelCalls(
           new RetryPolicy(
@@ -48,7 +49,9 @@ public record ModelCalls(
   /** Set while a model is asked whose answer the caller counts. */
   private static final ThreadLocal<Boolean> COUNTED = new ThreadLocal<>();
 
-  /** Leaves alone what no repetition can mend. */
+  /**
+   * Creates the settings, adding the failures that a retry cannot fix to the retry policy's non-retryable exceptions.
+   */
   public ModelCalls {
     List<String> hopeless =
         List.of(
@@ -65,60 +68,64 @@ public record ModelCalls(
             retry.jitter());
   }
 
-  /** Calls without budgets. */
+  /**
+   * Creates settings without budgets, a listener or a media store.
+   */
   public ModelCalls(RetryPolicy retry, Duration timeout) {
     this(retry, timeout, Budgets.NONE, nobody -> {}, LargeMedia.NONE);
   }
 
-  /** The same with budgets. */
+  /**
+   * Returns a copy with the given prices and budgets.
+   */
   public ModelCalls withBudgets(Budgets changed) {
     return new ModelCalls(retry, timeout, changed, listener, media);
   }
 
-  /** The same with a listener. */
+  /**
+   * Returns a copy that passes each response to the given listener.
+   */
   public ModelCalls withListener(Consumer<ModelAnswer> changed) {
     return new ModelCalls(retry, timeout, budgets, changed, media);
   }
 
-  /** The same with a store for what is too large for a journal. */
+  /**
+   * Returns a copy that moves content that is too large for the journal to the given store.
+   */
   public ModelCalls withMedia(MediaStore store) {
     return new ModelCalls(retry, timeout, budgets, listener, LargeMedia.in(store));
   }
 
   /**
-   * The same with a store, for nodes that were given another {@code NodeBuilder.maxPayloadBytes}.
+   * Returns a copy with the given media store, for nodes whose {@code NodeBuilder.maxPayloadBytes} is not the default.
    */
   public ModelCalls withMedia(MediaStore store, int maxPayloadBytes) {
     return new ModelCalls(retry, timeout, budgets, listener, LargeMedia.in(store, maxPayloadBytes));
   }
 
   /**
-   * Messages that workflow code has, with references in place of what is large. A side effect keeps
-   * that, if there is any.
+   * Returns the given messages with their large content replaced by media references. Call it in workflow code. If there is any large content, a side effect stores it.
    */
   public <T> T keep(T messages, LargeMedia.Places<T> places) {
     return media.kept(messages, places, retry, timeout);
   }
 
   /**
-   * Whether a call belongs to a workflow: its own code runs on this thread, and not that of a side
-   * effect, which is recorded as a whole.
+   * Returns whether a model call on the current thread is recorded individually. This is true in workflow code, but not inside a side effect, which is recorded as a whole.
    */
   public static boolean areRecorded() {
     return Workflow.isRunning() && !Workflow.isEffect();
   }
 
   /**
-   * Whether a side effect of the application's own runs on this thread: what fails there is not
-   * repeated durably, call by call.
+   * Returns whether the current thread is running a side effect other than a recorded model call. Model calls made there do not get individual durable retries.
    */
   public static boolean areRepeatedByCaller() {
     return Workflow.isEffect() && !Workflow.effect().effect().equals(EFFECT);
   }
 
   /**
-   * Asks a model whose answer the caller counts: others who see the call on this thread do not
-   * count it again.
+   * Runs a model call whose usage the caller counts, so that other observers on this thread do not count it again.
    */
   public static <T extends @Nullable Object> T countedByCaller(Supplier<T> call) {
     if (areCountedByCaller()) {
@@ -132,37 +139,41 @@ public record ModelCalls(
     }
   }
 
-  /** Whether this thread is within {@link #countedByCaller}. */
+  /**
+   * Returns whether the current thread is inside {@link #countedByCaller}.
+   */
   public static boolean areCountedByCaller() {
     return COUNTED.get() != null;
   }
 
-  /** Asks a model that answers bit by bit. */
+  /**
+   * A model call that streams its response.
+   */
   @FunctionalInterface
   public interface StreamedCall {
     /**
-     * Called on the node that acts for the workflow.
+     * Calls the model on the node that executes the workflow.
      *
-     * @param said takes what the model says while it says it, from any thread
-     * @return the whole answer
+     * @param said receives each chunk of text as it is generated; it may be called from any thread
+     * @return the complete response
      */
     ModelAnswer call(Consumer<String> said) throws Exception;
   }
 
-  /** Asks the model, or takes its answer from the journal; see {@link #askAloud}. */
+  /**
+   * Calls the model without streaming, or returns its recorded response from the journal. See {@link #askAloud}.
+   */
   public ModelAnswer ask(List<ModelInput> news, Callable<ModelAnswer> call) {
     return askAloud(news, said -> call.call());
   }
 
   /**
-   * Asks the model, or takes its answer from the journal. What it says meanwhile can be heard by
-   * {@link AnswerStream}.
+   * Calls the model with streaming, or returns its recorded response from the journal. Clients can follow the response with {@link AnswerStream} while it is generated.
    *
-   * @param news what the model has not seen before, for people who look at the run
-   * @param call runs on the node that acts for the workflow
-   * @throws SideEffectFailedException if the last attempt has failed, or a budget is used up
-   * @throws MediaException if the answer is too large to be kept, or the store lacks a medium of
-   *     the request
+   * @param news the messages added since the model's last response, which are recorded for display to operators
+   * @param call performs the call on the node that executes the workflow
+   * @throws SideEffectFailedException if the last attempt failed, or a budget is exhausted
+   * @throws MediaException if the response is too large to record, or the request refers to content that is missing from the media store
    */
   public ModelAnswer askAloud(List<ModelInput> news, StreamedCall call) {
     try {
@@ -211,12 +222,11 @@ public record ModelCalls(
   }
 
   /**
-   * Asks a model within a side effect of the workflow's own, which is recorded as a whole: the
-   * answer is not, but what it costs counts.
+   * Checks the budgets for a model call inside an application's side effect, and returns a callback that counts the call's usage. The response is not recorded individually, because the side effect is recorded as a whole.
    *
-   * @param effect which asks
-   * @return takes the answer, on any thread
-   * @throws BudgetExceededException if the run or its tenant has used up what it may
+   * @param effect the side effect that makes the call
+   * @return a callback that must be given the response, on any thread
+   * @throws BudgetExceededException if the run or its tenant has exhausted its budget
    */
   public Consumer<ModelAnswer> askIn(EffectContext effect) {
     budgets.check(effect);

@@ -8,12 +8,12 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * A message that a model has not seen before, as people who look at the run see it.
+ * A message that is sent to a model for the first time, recorded so that operators can view the conversation.
  *
  * @param role {@code system}, {@code user} or {@code tool}
- * @param text what it says
- * @param tool name of the tool whose result it is, null for other messages
- * @param id by which the model knows the tool's call, null for other messages
+ * @param text the content of the message
+ * @param tool the name of the tool if the message is a tool result, and otherwise null
+ * @param id the ID of the tool call if the message is a tool result, and otherwise null
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record ModelInput(String role, String text, @Nullable String tool, @Nullable String id) {
@@ -25,12 +25,16 @@ public record ModelInput(String role, String text, @Nullable String tool, @Nulla
 
   private static final JsonMapper JSON = JsonMapper.shared();
 
-  /** A message that is no tool's result. */
+  /**
+   * Creates a message that is not a tool result.
+   */
   public static ModelInput of(String role, String text) {
     return new ModelInput(role, text, null, null);
   }
 
-  /** What a tool has returned, or its error. */
+  /**
+   * Creates a message with a tool's result or error.
+   */
   public static ModelInput ofTool(String tool, String id, String result) {
     return new ModelInput("tool", result, tool, id);
   }

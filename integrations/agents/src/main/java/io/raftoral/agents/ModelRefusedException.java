@@ -8,9 +8,9 @@ public final class ModelRefusedException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
   /**
-   * The provider has refused.
+   * Creates an exception for a request that the provider rejected.
    *
-   * @param status HTTP's
+   * @param status the HTTP status of the provider's response
    */
   public ModelRefusedException(int status, Throwable cause) {
     super(

@@ -11,14 +11,15 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What tokens cost.
+ * The token prices of models.
  *
- * @param currency such as {@code USD}
- * @param models by the beginnings of their names: {@code gpt-5-mini} is the price of {@code gpt-5-mini-2027-01-31} too, unless there is a
- *     longer one that fits
+ * @param currency the currency code, such as {@code USD}
+ * @param models the prices by model name prefix, where the longest matching prefix applies; for example, {@code gpt-5-mini} also matches {@code gpt-5-mini-2027-01-31}
  */
 public record Prices(String currency, Map<String, Price> models) {
-  /** Nobody knows what anything costs. */
+  /**
+   * An empty price list, with which no call has a known cost.
+   */
   public static final Prices NONE = new Prices("", Map.of());
 
   private static final BigDecimal MILLION = BigDecimal.valueOf(1_000_000);
@@ -27,15 +28,17 @@ public record Prices(String currency, Map<String, Price> models) {
   static final int DIGITS = 9;
 
   /**
-   * Of a million tokens each.
+   * The prices of one model, per million tokens.
    *
-   * @param input of the request, but for those from and for the provider's cache
-   * @param output of the answer
-   * @param cacheRead null if they cost as much as others
-   * @param cacheWrite null if they cost as much as others
+   * @param input the price of input tokens that are neither read from nor written to the provider's prompt cache
+   * @param output the price of output tokens
+   * @param cacheRead the price of input tokens read from the cache, or null to use the input price
+   * @param cacheWrite the price of input tokens written to the cache, or null to use the input price
    */
   public record Price(BigDecimal input, BigDecimal output, @Nullable BigDecimal cacheRead, @Nullable BigDecimal cacheWrite) {
-    /** Refuses what costs less than nothing. */
+    /**
+     * Creates a model's prices, none of which may be negative.
+     */
     public Price {
       for (BigDecimal each : new @Nullable BigDecimal[] {input, output, cacheRead, cacheWrite}) {
         if (each != null && each.signum() < 0) {
@@ -58,7 +61,9 @@ public record Prices(String currency, Map<String, Price> models) {
     }
   }
 
-  /** Copies the map. */
+  /**
+   * Creates a price list with an immutable copy of the map.
+   */
   public Prices {
     models = Map.copyOf(models);
   }

@@ -7,15 +7,17 @@ import java.math.RoundingMode;
 import java.util.Map;
 
 /**
- * What calls of models have taken.
+ * The accumulated usage and cost of model calls.
  *
- * @param calls that were answered
- * @param tokens of requests and answers
- * @param cost of all whose models have prices
- * @param unpriced the name of a model whose answer could not be priced, empty if there was none
+ * @param calls the number of calls that returned a response
+ * @param tokens the number of input and output tokens combined
+ * @param cost the total cost of the calls that could be priced
+ * @param unpriced the name of a model whose response could not be priced, or empty if there was none
  */
 public record Spent(long calls, long tokens, BigDecimal cost, String unpriced) {
-  /** Nothing yet. */
+  /**
+   * Zero usage and cost.
+   */
   public static final Spent NOTHING = new Spent(0, 0, BigDecimal.ZERO, "");
 
   // What runs count.

@@ -1,9 +1,8 @@
 package io.raftoral.agents;
 
 /**
- * A text in a {@link MediaStore}, from {@link LargeMedia#put(String)}. If a tool of the workflow class returns one, the model gets the text.
- * It is a type of its own because a tool's {@code String} may be anybody's words, and so is never taken for a reference.
+ * A reference to text in a {@link MediaStore}, returned by {@link LargeMedia#put(String)}. If a tool of the workflow class returns one, the model receives the stored text. It is a separate type because a {@code String} that a tool returns is untrusted, and is never treated as a reference.
  *
- * @param reference for {@link LargeMedia#get} and {@link LargeMedia#restored}
+ * @param reference the reference to pass to {@link LargeMedia#get} or {@link LargeMedia#restored}
  */
 public record StoredText(String reference) {}

@@ -16,17 +16,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How much the runs of a tenant may take together in a day or month (UTC). A workflow adds it up,
- * one for each tenant and period: so the sum survives as runs do, and the console shows it. Nodes
- * have to register {@link #SPENDING}.
+ * A budget that all runs of a tenant share for a day or month (UTC). One workflow per tenant and period accumulates the usage, so the total is as durable as any run and is visible in the console. Every node must register {@link #SPENDING}.
  *
- * @param header of the runs, that says whose they are; one without it has no tenant, and only a
- *     budget of its own
- * @param client of the cluster, asked for when the first model is called
+ * @param header the name of the run header that identifies the tenant; a run without that header has no tenant, and only its run budget applies
+ * @param client supplies a client of the cluster; it is not called before the first model call
  */
 public record TenantBudget(
     Budget budget, Period period, String header, Supplier<RaftoralClient> client) {
-  /** Adds up what a tenant has spent until a period is over; its result is the sum. */
+  /**
+   * The workflow that accumulates a tenant's usage until the period ends, and returns the total.
+   */
   public static final WorkflowType<Account, Spent> SPENDING =
       WorkflowType.of(
           "raftoral-spending",
@@ -65,18 +64,24 @@ public record TenantBudget(
   private static final Logger LOG = LoggerFactory.getLogger(TenantBudget.class);
 
   /**
-   * What a tenant has spent.
+   * The input of the {@link TenantBudget#SPENDING} workflow.
    *
-   * @param before so far
-   * @param until when that is over
+   * @param before the tenant's usage so far in this period
+   * @param until when the workflow stops accumulating usage
    */
   public record Account(Spent before, Instant until) {}
 
-  /** After which time a budget is full again. */
+  /**
+   * The period after which a tenant's budget resets.
+   */
   public enum Period {
-    /** A day of UTC. */
+    /**
+     * A calendar day in UTC.
+     */
     DAY,
-    /** A month of UTC. */
+    /**
+     * A calendar month in UTC.
+     */
     MONTH;
 
     private LocalDate begin(LocalDate day) {

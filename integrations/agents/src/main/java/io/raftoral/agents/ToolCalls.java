@@ -9,32 +9,34 @@ import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Calls tools that know nothing of workflows: as side effects, whose results are recorded. Nobody knows what they do, so they run at most
- * once. If a node dies while one runs, the workflow gets an {@link io.raftoral.workflow.OutcomeUnknownException}, and the model does not: it
- * would call the tool again.
+ * Runs tools that are not part of the workflow class as side effects, and records their results. Such tools may not be idempotent, so by default they run at most once. If a node fails during a call, the workflow gets an {@link io.raftoral.workflow.OutcomeUnknownException}. The error is not passed to the model, which would call the tool again.
  *
- * @param repeatable names of tools that may run again after such a death, since they only read, or can tell a repetition
+ * @param repeatable the names of tools that may run again after a node failure, because they are read-only or idempotent
  */
 public record ToolCalls(Set<String> repeatable) {
-  /** No tool may be repeated. */
+  /**
+   * Settings under which every tool runs at most once.
+   */
   public static final ToolCalls AT_MOST_ONCE = new ToolCalls(Set.of());
 
   private static final int MAX_CAUSES = 16;
 
-  /** Copies the set. */
+  /**
+   * Creates the settings with an immutable copy of the set.
+   */
   public ToolCalls {
     repeatable = Set.copyOf(repeatable);
   }
 
   /**
-   * Calls a tool, or takes its result from the journal.
+   * Calls a tool, or returns its recorded result from the journal.
    *
-   * @param arguments as JSON, for people who look at the run
-   * @param media takes what is large in the result
-   * @param call runs on the node that acts for the workflow; returns a text, or lists and maps as JSON has them
+   * @param arguments the tool's arguments as JSON, which are recorded for display to operators
+   * @param media stores large content of the result
+   * @param call runs the tool on the node that executes the workflow; it returns a string, or JSON-compatible lists and maps
    * @throws SideEffectFailedException if the tool threw an exception
-   * @throws io.raftoral.workflow.OutcomeUnknownException if a node died meanwhile, and the tool may not be repeated
-   * @throws MediaException if the result is too large to be kept
+   * @throws io.raftoral.workflow.OutcomeUnknownException if the node failed during the call and the tool is not repeatable
+   * @throws MediaException if the result is too large to record
    */
   public Object call(String tool, String arguments, LargeMedia media, Callable<Object> call) {
     try {
@@ -68,8 +70,7 @@ public record ToolCalls(Set<String> repeatable) {
   }
 
   /**
-   * Throws if a tool has failed for a budget or for media. The model is not told of these: the run fails at the tool, so that a restart calls
-   * it again.
+   * Rethrows a tool failure that was caused by an exhausted budget or by large media. Such failures are not passed to the model: the run fails at the tool call, so that restarting the run calls the tool again.
    */
   public static void throwIfNotForModel(@Nullable Throwable failed) {
     MediaException.throwIfCauseOf(failed);

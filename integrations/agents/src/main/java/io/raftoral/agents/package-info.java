@@ -1,7 +1,5 @@
 /**
- * Calls of language models and tools as steps of workflows. {@code raftoral-spring-ai} and {@code raftoral-langchain4j} bring their
- * libraries' calls here; {@link io.raftoral.agents.ModelCalls} is where to begin, and {@code docs/agents.md} is the guide. Knows the public
- * API of workflows and no library for models.
+ * Runs language model calls and tool calls as durable workflow steps, independently of the AI library. {@code raftoral-spring-ai} and {@code raftoral-langchain4j} route their libraries' calls through this package, which depends only on the public workflow API. Start with {@link io.raftoral.agents.ModelCalls} and the guide in {@code docs/agents.md}.
  */
 @NullMarked
 package io.raftoral.agents;

@@ -22,7 +22,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Makes AI services for workflow classes, in their constructors:
+ * Creates durable LangChain4j AI services, whose model responses and tool results are recorded in the workflow's journal. Use it in the constructor of a workflow class:
  *
  * <pre>{@code
  * public SupportAgent(ChatModel model, Shop shop) {
@@ -30,21 +30,22 @@ import java.util.Map;
  * }
  * }</pre>
  *
- * <p>Each answer of the model is recorded, and so is what tools return that are no methods of the workflow class. Raftoral's durable
- * retries take the place of the model's own.
+ * <p>Tools that are not methods of the workflow class run as side effects. Raftoral's durable retries replace the model's own retries.
  *
- * @param models how models are asked
- * @param tools how tools are called that know nothing of workflows
+ * @param models the settings for model calls
+ * @param tools the settings for tools outside the workflow class
  */
 public record DurableServices(ModelCalls models, ToolCalls tools) {
-  /** With the usual retries, and without tools that may be repeated. */
+  /**
+   * The default settings: the retry policy of {@link ModelCalls#DEFAULT}, and at-most-once execution for all tools outside the workflow class.
+   */
   public static final DurableServices DEFAULT = new DurableServices(ModelCalls.DEFAULT, ToolCalls.AT_MOST_ONCE);
 
   /**
-   * Begins a service that workflow code may call, on the workflow's own thread.
+   * Returns a builder for an AI service that workflow code can call on the workflow's own thread.
    *
-   * @param service the interface
-   * @param objects whose methods with {@code @Tool} the model may call: the workflow's own object, and others
+   * @param service the interface of the AI service
+   * @param objects the objects whose {@code @Tool} methods the model may call, which may include the workflow instance
    */
   @AllowNondeterminism(reason = "what the service asks is recorded", callees = true)
   public <T> AiServices<T> builder(Class<T> service, ChatModel model, Object... objects) {
@@ -70,9 +71,9 @@ public record DurableServices(ModelCalls models, ToolCalls tools) {
   }
 
   /**
-   * Tools that a model may call in workflow code, for agents that are built otherwise.
+   * Returns tools that a model can call from workflow code, for agents that are not created with {@link #builder}.
    *
-   * @param objects whose methods with {@code @Tool} they are: the workflow's own object, and others
+   * @param objects the objects whose {@code @Tool} methods become tools, which may include the workflow instance
    */
   public Map<ToolSpecification, ToolExecutor> tools(Object... objects) {
     Map<ToolSpecification, ToolExecutor> all = new LinkedHashMap<>();
@@ -94,14 +95,15 @@ public record DurableServices(ModelCalls models, ToolCalls tools) {
     return all;
   }
 
-  /** Tools that a provider lists, such as that for MCP servers: their list is recorded, and each is a side effect. */
+  /**
+   * Wraps a tool provider, such as one for MCP servers, for use in workflow code. The list of tools is recorded, and each tool call is a side effect.
+   */
   public ToolProvider provider(ToolProvider plain) {
     return plain instanceof RecordedTools ? plain : new RecordedTools(plain, this);
   }
 
   /**
-   * A model that answers bit by bit, for workflow code: others can {@linkplain io.raftoral.agents.AnswerStream hear} it while it speaks, and the
-   * workflow gets the whole answer.
+   * Wraps a streaming model for use in workflow code. The workflow receives the complete response, while clients can {@linkplain io.raftoral.agents.AnswerStream follow} it as it is generated.
    */
   public ChatModel model(StreamingChatModel plain) {
     StreamingChatModel model = CountedModel.plain(StreamingChatModel.class, plain);
@@ -109,9 +111,9 @@ public record DurableServices(ModelCalls models, ToolCalls tools) {
   }
 
   /**
-   * A model that workflow code may ask, on the workflow's own thread.
+   * Wraps a model so that workflow code can call it, on the workflow's own thread, and its responses are recorded.
    *
-   * @throws io.raftoral.workflow.ConfigurationException if it is of a class of the application, and has a model with retries of its own
+   * @throws io.raftoral.workflow.ConfigurationException if the model is an application class that contains a model with its own retries
    */
   public ChatModel model(ChatModel plain) {
     if (plain instanceof RecordedModel) {
@@ -121,21 +123,24 @@ public record DurableServices(ModelCalls models, ToolCalls tools) {
     return new RecordedModel(model, RecordedModel.RETRIES.off(ChatModel.class, model, models.timeout()), models);
   }
 
-  /** Messages for the input of the next run, in workflow code. A side effect puts what is large into the store, if there is one. */
+  /**
+   * Converts messages to a {@link MessageLog} for use as the input of the next run. Call it in workflow code. If a media store is configured, a side effect moves large content to it.
+   */
   @AllowNondeterminism(reason = "the store is used by a side effect", callees = true)
   public MessageLog log(List<ChatMessage> messages) {
     return MessageLog.of(models.keep(messages, MessageMedia::change));
   }
 
   /**
-   * A model for other objects, such as tools that ask one of their own. What they ask within a side effect counts for the budgets and costs of
-   * its run; everywhere else it is the plain one. Workflows may be given it too.
+   * Wraps a model so that its calls inside a side effect count towards the run's budgets and costs. Use it for objects outside the workflow class, such as tools with their own model. Outside side effects it behaves like the original model. It may also be passed to workflows.
    */
   public ChatModel counted(ChatModel plain) {
     return CountedModel.of(ChatModel.class, plain instanceof RecordedModel recorded ? recorded.plain() : plain, models);
   }
 
-  /** The same for a model that answers bit by bit. */
+  /**
+   * Wraps a streaming model so that its calls inside a side effect count towards the run's budgets and costs. See {@link #counted(ChatModel)}.
+   */
   public StreamingChatModel counted(StreamingChatModel plain) {
     return CountedModel.of(StreamingChatModel.class, plain, models);
   }

@@ -9,8 +9,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Messages as a value: what a run takes as its input that goes on with a conversation. Made by {@link DurableServices#log}. Nothing is lost
- * that a provider wants to see again, such as signatures and images.
+ * A serializable list of LangChain4j chat messages, used to pass a conversation to the next run. Create one with {@link DurableServices#log}. It preserves everything that the provider needs in later requests, such as signatures and images.
  *
  * <pre>{@code
  * public String run(MessageLog before) {
@@ -20,21 +19,25 @@ import org.jspecify.annotations.Nullable;
  * }
  * }</pre>
  *
- * @param entries to be read by {@link #messages()}
+ * @param entries the serialized messages; read them with {@link #messages()}
  */
 public record MessageLog(List<Entry> entries) {
-  /** No messages. */
+  /**
+   * An empty message log.
+   */
   public static final MessageLog EMPTY = new MessageLog(List.of());
 
   /**
-   * A message, in one of two forms.
+   * A serialized message, in which exactly one of the two components is set.
    *
-   * @param answer of a model, whose attributes the library's own JSON would not bring back as they were
-   * @param other as the library writes it
+   * @param answer a model's message, whose attributes LangChain4j's own JSON format would not preserve
+   * @param other any other message, in LangChain4j's JSON format
    */
   public record Entry(ModelAnswer.@Nullable Message answer, @Nullable Object other) {}
 
-  /** Copies the list. */
+  /**
+   * Creates a message log with an immutable copy of the entries.
+   */
   public MessageLog {
     entries = List.copyOf(entries);
   }
@@ -46,7 +49,9 @@ public record MessageLog(List<Entry> entries) {
             .toList());
   }
 
-  /** The messages as they were, with references in place of what is large. */
+  /**
+   * Returns the original messages, with references in place of content that was moved to the media store.
+   */
   @AllowNondeterminism(reason = "the class loader finds the same classes on every node", callees = true)
   public List<ChatMessage> messages() {
     return entries.stream().map(MessageLog::message).toList();

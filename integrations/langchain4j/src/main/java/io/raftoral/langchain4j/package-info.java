@@ -1,7 +1,5 @@
 /**
- * LangChain4j in workflows: what an AI service asks a model there is recorded, and so is what its tools do. {@link
- * io.raftoral.langchain4j.DurableServices} is where to begin; {@code docs/agents.md} is the guide. Depends on {@code agents}, which keeps the
- * records.
+ * LangChain4j integration, which records the model responses and tool results of AI services that run in workflows. Start with {@link io.raftoral.langchain4j.DurableServices} and the guide in {@code docs/agents.md}. The recording is implemented in the {@code agents} package.
  */
 @NullMarked
 package io.raftoral.langchain4j;

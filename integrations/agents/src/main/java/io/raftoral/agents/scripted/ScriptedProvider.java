@@ -21,9 +21,7 @@ import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * A provider for tests and examples: a server on this machine that speaks the protocols of OpenAI
- * and Anthropic, and says what a script wants, faults included. It costs nothing, and its log shows
- * what was asked.
+ * A fake model provider for tests and examples: a local HTTP server that implements the OpenAI and Anthropic protocols and returns scripted replies, including errors. It costs nothing to call, and records the requests that it receives.
  *
  * <pre>{@code
  * try (ScriptedProvider provider = ScriptedProvider.start(
@@ -61,9 +59,7 @@ public final class ScriptedProvider implements AutoCloseable {
   }
 
   /**
-   * A provider whose replies follow the conversation: the first one is for who has not heard the
-   * model before, the second for who has heard it once, and so on. The last is for all later ones.
-   * So whoever repeats a question gets the same answer.
+   * Starts a provider that selects its reply by the turn of the conversation. A request that contains no earlier model response gets the first reply, a request that contains one gets the second, and so on. The last reply is used for all later turns. A repeated request therefore gets the same reply.
    */
   public static ScriptedProvider start(ScriptedReply... replies) {
     List<ScriptedReply> all = List.of(replies);
@@ -71,26 +67,32 @@ public final class ScriptedProvider implements AutoCloseable {
   }
 
   /**
-   * A provider whose replies depend on the question.
+   * Starts a provider that computes each reply from the request.
    *
-   * @param port 0 for any that is free
-   * @param script called by many threads at a time
+   * @param port the port to listen on, or 0 for any free port
+   * @param script returns the reply to a request; it is called concurrently
    */
   public static ScriptedProvider start(int port, Function<ScriptedRequest, ScriptedReply> script) {
     return new ScriptedProvider(port, script);
   }
 
-  /** Where libraries find it, such as {@code http://127.0.0.1:40211/v1}. */
+  /**
+   * Returns the base URL to configure in the model's client, such as {@code http://127.0.0.1:40211/v1}.
+   */
   public String baseUrl() {
     return "http://127.0.0.1:" + server.getAddress().getPort() + "/v1";
   }
 
-  /** What it was asked, in this order; the calls that were refused too. */
+  /**
+   * Returns the requests received so far, in order, including those that got a scripted error.
+   */
   public List<ScriptedRequest> requests() {
     return List.copyOf(requests);
   }
 
-  /** Forgets what it was asked. */
+  /**
+   * Clears the recorded requests, and resets the scripted faults so that they occur again.
+   */
   public void reset() {
     requests.clear();
     asked.clear();

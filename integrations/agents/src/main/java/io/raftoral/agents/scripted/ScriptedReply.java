@@ -6,15 +6,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a {@link ScriptedProvider} answers.
+ * A scripted model response or error that a {@link ScriptedProvider} returns.
  *
- * @param status HTTP's; 200 for an answer of the model
- * @param text what the model says, or the error's message
- * @param tools which tools it wants to be called, all at once
- * @param retryAfter the header of an error, null for none
- * @param delay how long the answer takes; one that is streamed comes word by word meanwhile
- * @param faults what comes before it, one for each time that the same is asked
- * @param thinking what the model thinks before it answers, in Anthropic's protocol alone; empty if it does not
+ * @param status the HTTP status; 200 for a model response
+ * @param text the text of the response, or the error message
+ * @param tools the tool calls that the model requests, all in this one response
+ * @param retryAfter the {@code Retry-After} header of an error, or null for none
+ * @param delay how long the response takes; a streamed response is sent word by word over this time
+ * @param faults the replies to return before this one, one for each repetition of the same request
+ * @param thinking the model's reasoning, which only the Anthropic protocol returns; empty for none
  */
 public record ScriptedReply(
     int status,
@@ -30,56 +30,74 @@ public record ScriptedReply(
   static final int TOKEN_CHARS = 4;
 
   /**
-   * A tool that the model wants to be called.
+   * A tool call that the scripted model requests.
    *
-   * @param arguments as JSON
+   * @param arguments the tool's arguments as JSON
    */
   public record Tool(String name, String arguments) {}
 
-  /** Copies the lists. */
+  /**
+   * Creates a reply with immutable copies of the lists.
+   */
   public ScriptedReply {
     tools = List.copyOf(tools);
     faults = List.copyOf(faults);
   }
 
-  /** The model says something. */
+  /**
+   * Returns a reply in which the model responds with the given text.
+   */
   public static ScriptedReply text(String text) {
     return new ScriptedReply(OK, text, List.of(), null, Duration.ZERO, List.of(), "");
   }
 
-  /** The model wants a tool to be called, with these arguments as JSON. */
+  /**
+   * Returns a reply in which the model requests a tool call, with its arguments given as JSON.
+   */
   public static ScriptedReply tool(String name, String arguments) {
     return new ScriptedReply(OK, "", List.of(new Tool(name, arguments)), null, Duration.ZERO, List.of(), "");
   }
 
-  /** The provider refuses, such as with 429 or 500. */
+  /**
+   * Returns a reply that fails the request with an HTTP status, such as 429 or 500.
+   */
   public static ScriptedReply error(int status) {
     return new ScriptedReply(status, "scripted error " + status, List.of(), null, Duration.ZERO, List.of(), "");
   }
 
-  /** The same, and one more tool. */
+  /**
+   * Returns a copy that requests one more tool call.
+   */
   public ScriptedReply andTool(String name, String arguments) {
     List<Tool> all = new ArrayList<>(tools);
     all.add(new Tool(name, arguments));
     return new ScriptedReply(status, text, all, retryAfter, delay, faults, thinking);
   }
 
-  /** The same error, with the header that says when to ask again. */
+  /**
+   * Returns a copy of this error reply with a {@code Retry-After} header.
+   */
   public ScriptedReply withRetryAfter(Duration time) {
     return new ScriptedReply(status, text, tools, time, delay, faults, thinking);
   }
 
-  /** The same, but not at once. */
+  /**
+   * Returns a copy whose response takes the given time.
+   */
   public ScriptedReply withDelay(Duration time) {
     return new ScriptedReply(status, text, tools, retryAfter, time, faults, thinking);
   }
 
-  /** The same, but who asks gets these first, one each time. */
+  /**
+   * Returns a copy that is sent only after the given replies, one for each repetition of the same request. Use it to script errors that precede a successful retry.
+   */
   public ScriptedReply after(ScriptedReply... faultsBefore) {
     return new ScriptedReply(status, text, tools, retryAfter, delay, List.of(faultsBefore), thinking);
   }
 
-  /** The same answer, with thoughts before it. */
+  /**
+   * Returns a copy in which the given reasoning precedes the response.
+   */
   public ScriptedReply withThinking(String thoughts) {
     return new ScriptedReply(status, text, tools, retryAfter, delay, faults, thoughts);
   }

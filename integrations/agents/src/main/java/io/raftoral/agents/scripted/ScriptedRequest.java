@@ -3,11 +3,11 @@ package io.raftoral.agents.scripted;
 import tools.jackson.databind.JsonNode;
 
 /**
- * A question that a {@link ScriptedProvider} was asked.
+ * A request that a {@link ScriptedProvider} received.
  *
- * @param turn how often the model has spoken in the conversation before, from 0
+ * @param turn the number of earlier model responses in the conversation
  * @param lastMessage the text of the newest message
- * @param body the whole request, as the protocol has it
+ * @param body the complete JSON body of the request
  */
 public record ScriptedRequest(int turn, String lastMessage, JsonNode body) {
   static ScriptedRequest of(JsonNode body) {

@@ -1,4 +1,6 @@
-/** A model without a provider, for tests and examples: a server on this machine that says what a script wants. */
+/**
+ * A fake model provider for tests and examples: a local HTTP server that returns scripted responses.
+ */
 @NullMarked
 package io.raftoral.agents.scripted;
 

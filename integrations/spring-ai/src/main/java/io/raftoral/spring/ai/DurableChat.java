@@ -14,37 +14,38 @@ import org.springframework.ai.tool.ToolCallbackProvider;
 import org.springframework.core.Ordered;
 
 /**
- * Makes Spring AI's objects fit for workflows. Within workflow code each call of the model is recorded, and so is what tools do that are no
- * methods of the workflow class; everywhere else these objects do what they did before.
+ * Wraps Spring AI's chat clients, models and memories for use in workflows. In workflow code, every model response is recorded, as is the result of every tool that is not a method of the workflow class. Outside workflow code, the wrappers behave like the original objects.
  *
- * <p>With Spring Boot this is done to all that workflow classes take in their constructors. Without it:
+ * <p>With Spring Boot, the constructor arguments of workflow classes are wrapped automatically. Without Spring Boot, wrap them yourself:
  *
  * <pre>{@code
  * node.register(SupportAgent.class, DurableChat.DEFAULT.clients(ChatClient.builder(model)), shop)
  * }</pre>
  *
- * @param models how models are asked
- * @param tools how tools are called that know nothing of workflows
- * @param aloud whether all answers of models can be heard while they are given, and not only those to {@code stream()}
+ * @param models the settings for model calls
+ * @param tools the settings for tools outside the workflow class
+ * @param aloud whether all model responses are streamed to clients as they are generated, rather than only those requested with {@code stream()}
  */
 public record DurableChat(ModelCalls models, ToolCalls tools, boolean aloud) {
   /**
-   * The order for advisors that ask others, such as a vector store: what they do is then a part of the recorded call of the model. Advisors
-   * with lower orders are workflow code, which every node runs.
+   * The advisor order at which an advisor runs inside the recorded model call. Use it for advisors that call external systems, such as a vector store. Advisors with a lower order run as workflow code on every node.
    */
   public static final int RECORDED = Ordered.LOWEST_PRECEDENCE - 1_000;
 
-  /** With the usual retries, and without tools that may be repeated. */
+  /**
+   * The default settings: the retry policy of {@link ModelCalls#DEFAULT}, and at-most-once execution for all tools outside the workflow class.
+   */
   public static final DurableChat DEFAULT = new DurableChat(ModelCalls.DEFAULT, ToolCalls.AT_MOST_ONCE);
 
-  /** Only answers to {@code stream()} can be heard while they are given. */
+  /**
+   * Creates an instance that streams to clients only the responses requested with {@code stream()}.
+   */
   public DurableChat(ModelCalls models, ToolCalls tools) {
     this(models, tools, false);
   }
 
   /**
-   * What the constructor of a workflow class gets for a parameter of type {@link ChatClient.Builder}. Each object has a builder of its own,
-   * so that it may add tools and advisors to it.
+   * Returns the dependency to register for a workflow constructor's {@link ChatClient.Builder} parameter. Each workflow instance gets its own builder, so it can add tools and advisors.
    */
   public PerRun<ChatClient.Builder> clients(ChatClient.Builder plain) {
     // Refuses now what the first run would.
@@ -59,37 +60,43 @@ public record DurableChat(ModelCalls models, ToolCalls tools, boolean aloud) {
         .defaultAdvisors(advisors -> advisors.param(WorkflowBoundary.OWNED, true));
   }
 
-  /** A model that may be asked in workflows; other beans may have it too, and what they ask within a side effect counts for the run. */
+  /**
+   * Wraps a model so that workflow code can call it and its responses are recorded. Other beans may use the wrapper too: their calls inside a side effect count towards the run's budgets and costs.
+   */
   public ChatModel model(ChatModel plain) {
     return plain instanceof DurableModel ? plain : new DurableModel(plain, models);
   }
 
   /**
-   * A memory that belongs to the run, for advisors that keep conversations. It keeps as many messages as the application's own.
+   * Returns a chat memory that is scoped to the current run, for advisors that keep conversation history. It keeps as many messages as the given memory.
    *
-   * @param outside what is used where no workflow runs
-   * @throws ConfigurationException if {@code outside} is no {@link MessageWindowChatMemory}: see {@link #memory(Supplier)}
+   * @param outside the memory to use outside workflows
+   * @throws ConfigurationException if {@code outside} is not a {@link MessageWindowChatMemory}; use {@link #memory(Supplier)} for other classes
    */
   public ChatMemory memory(ChatMemory outside) {
     return outside instanceof RunChatMemory ? outside : new RunChatMemory(outside, RunChatMemory.like(outside), models);
   }
 
   /**
-   * A memory that belongs to the run, of a kind of your own.
+   * Returns a custom chat memory that is scoped to the current run.
    *
-   * @param fresh makes an empty one, which keeps its messages in this process alone
+   * @param fresh creates an empty memory, which must keep its messages only in this process
    */
   @AllowNondeterminism(reason = "each run has its own", callees = true)
   public ChatMemory memory(Supplier<? extends ChatMemory> fresh) {
     return new RunChatMemory(fresh.get(), fresh, models);
   }
 
-  /** A memory that belongs to the run and keeps its last 20 messages. */
+  /**
+   * Returns a chat memory that is scoped to the current run and keeps its last 20 messages.
+   */
   public ChatMemory memory() {
     return memory(() -> MessageWindowChatMemory.builder().build());
   }
 
-  /** Tools that may be those of another process, such as an MCP server: nodes go on with the last ones that they know. */
+  /**
+   * Wraps a remote tool provider, such as one for an MCP server, so that it returns the last known tools while the server is unavailable.
+   */
   public static ToolCallbackProvider tools(ToolCallbackProvider plain) {
     return plain instanceof KnownTools ? plain : new KnownTools(plain);
   }

@@ -39,7 +39,9 @@ import org.springframework.core.env.Environment;
 import org.springframework.core.type.AnnotatedTypeMetadata;
 import org.springframework.util.unit.DataSize;
 
-/** Gives workflow classes chat clients, models and memories that are fit for workflows. */
+/**
+ * Auto-configures durable Spring AI chat clients, models and memories for the constructors of workflow classes.
+ */
 @AutoConfiguration(
     afterName = {
       "org.springframework.boot.micrometer.observation.autoconfigure.ObservationAutoConfiguration",

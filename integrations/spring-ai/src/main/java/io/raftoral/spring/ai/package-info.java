@@ -1,7 +1,5 @@
 /**
- * Spring AI in workflows: what a {@code ChatClient} asks a model there is recorded, and so is what its tools do. {@link
- * io.raftoral.spring.ai.DurableChat} says how for those who do without Spring Boot; {@code docs/agents.md} is the guide. Depends on {@code
- * agents}, which keeps the records.
+ * Spring AI integration, which records the model responses and tool results of a {@code ChatClient} that runs in a workflow. See the guide in {@code docs/agents.md}, and {@link io.raftoral.spring.ai.DurableChat} for use without Spring Boot. The recording is implemented in the {@code agents} package.
  */
 @NullMarked
 package io.raftoral.spring.ai;
