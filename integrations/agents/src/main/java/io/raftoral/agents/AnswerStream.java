@@ -25,7 +25,10 @@ import tools.jackson.databind.json.JsonMapper;
 public final class AnswerStream {
   private static final JsonMapper JSON = JsonMapper.shared();
 
-  /** How long to wait before a run is looked at again; a node sends what a model says about as often. */
+  /**
+   * How long to wait before a run is looked at again; a node sends what a model says about as
+   * often.
+   */
   private static final Duration PAUSE = Duration.ofMillis(100);
 
   private final RaftoralClient client;
@@ -50,17 +53,23 @@ public final class AnswerStream {
   }
 
   /**
-   * Returns a stream of a run's model responses, starting with those already recorded. The stream follows the run through continue-as-new, and ends when the last run ends. It covers only the model calls of the main branch.
+   * Returns a stream of a run's model responses, starting with those already recorded. The stream
+   * follows the run through continue-as-new, and ends when the last run ends. It covers only the
+   * model calls of the main branch.
    *
-   * <p>The text parts up to an {@link AnswerPart.Kind#END} form one response. Discard the text of an unfinished response when an {@link AnswerPart.Kind#ANEW} arrives, or when the stream ends because the run failed. A response that the model does not stream arrives once it is complete.
+   * <p>The text parts up to an {@link AnswerPart.Kind#END} form one response. Discard the text of
+   * an unfinished response when an {@link AnswerPart.Kind#ANEW} arrives, or when the stream ends
+   * because the run failed. A response that the model does not stream arrives once it is complete.
    *
    * @return a stream that blocks while it waits for more parts, and must be read by a single thread
-   * @throws RefusedException while the stream is read, with code {@code UNKNOWN_WORKFLOW}, if there is no such run
+   * @throws RefusedException while the stream is read, with code {@code UNKNOWN_WORKFLOW}, if there
+   *     is no such run
    */
   public static Stream<AnswerPart> of(RaftoralClient client, String id) {
     AnswerStream stream = new AnswerStream(client, id);
     return StreamSupport.stream(
-        new AbstractSpliterator<AnswerPart>(Long.MAX_VALUE, Spliterator.ORDERED | Spliterator.NONNULL) {
+        new AbstractSpliterator<AnswerPart>(
+            Long.MAX_VALUE, Spliterator.ORDERED | Spliterator.NONNULL) {
           @Override
           public boolean tryAdvance(Consumer<? super AnswerPart> action) {
             return stream.next(action);
@@ -108,15 +117,23 @@ public final class AnswerStream {
     ended = newest.summary().endedAt() != null;
     for (RunActivity doing : newest.activities()) {
       JsonNode part = doing.reported() == null ? null : read(doing.reported());
-      if (doing.branch().isEmpty() && doing.name().equals(ModelCalls.EFFECT) && part != null && part.has("call")) {
-        hear(part.path("call").asString(""), part.path("from").asInt(0), part.path("text").asString(""));
+      if (doing.branch().isEmpty()
+          && doing.name().equals(ModelCalls.EFFECT)
+          && part != null
+          && part.has("call")) {
+        hear(
+            part.path("call").asString(""),
+            part.path("from").asInt(0),
+            part.path("text").asString(""));
       }
     }
   }
 
   private void recorded(RunDescription of) {
     for (RunDescription.Checkpoint each : of.journal()) {
-      if (each.position() > told && each.kind().equals("effect") && each.name().equals(ModelCalls.EFFECT)) {
+      if (each.position() > told
+          && each.kind().equals("effect")
+          && each.name().equals(ModelCalls.EFFECT)) {
         // A failure is no JSON: another attempt follows, or the run's code hears of it.
         if (each.value().startsWith("{")) {
           JsonNode answer = read(each.value());
@@ -127,7 +144,10 @@ public final class AnswerStream {
     }
   }
 
-  /** More of an answer that is under way. Of one whose beginning was missed, the rest is told when it is recorded. */
+  /**
+   * More of an answer that is under way. Of one whose beginning was missed, the rest is told when
+   * it is recorded.
+   */
   private void hear(String now, int from, String text) {
     begin(now);
     int known = heard.length() - from;
@@ -155,7 +175,12 @@ public final class AnswerStream {
     if (answer == null || !answer.has("messages")) {
       return;
     }
-    String text = answer.get("messages").valueStream().map(each -> each.path("text").asString("")).collect(Collectors.joining());
+    String text =
+        answer
+            .get("messages")
+            .valueStream()
+            .map(each -> each.path("text").asString(""))
+            .collect(Collectors.joining());
     if (!text.startsWith(heard.toString())) {
       begin("");
     }

@@ -7,15 +7,14 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The prices of model calls and the budgets that limit them. Only the node that calls the model evaluates these settings, so they may differ between nodes during a rollout.
+ * The prices of model calls and the budgets that limit them. Only the node that calls the model
+ * evaluates these settings, so they may differ between nodes during a rollout.
  *
  * @param run the budget of each run
  * @param tenant the budget that all runs of a tenant share, or null for none
  */
 public record Budgets(Prices prices, Budget run, @Nullable TenantBudget tenant) {
-  /**
-   * No prices and no limits.
-   */
+  /** No prices and no limits. */
   public static final Budgets NONE = new Budgets(Prices.NONE, Budget.UNLIMITED, null);
 
   /** The run's counter of responses that reported no token usage. */

@@ -25,26 +25,31 @@ import org.slf4j.LoggerFactory;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * Keeps large content out of the journal by storing it in a {@link MediaStore} and passing a reference instead. The side effect that receives the content stores it, and records a reference with its SHA-256 hash, such as {@code raftoral-media:bytes:9f86…}. Workflow code sees only the reference, on every node. The side effect that next calls a model fetches the content, verifies its hash and sends it. Replicas therefore never read the store, and a store outage delays calls but cannot make a run diverge.
+ * Keeps large content out of the journal by storing it in a {@link MediaStore} and passing a
+ * reference instead. The side effect that receives the content stores it, and records a reference
+ * with its SHA-256 hash, such as {@code raftoral-media:bytes:9f86…}. Workflow code sees only the
+ * reference, on every node. The side effect that next calls a model fetches the content, verifies
+ * its hash and sends it. Replicas therefore never read the store, and a store outage delays calls
+ * but cannot make a run diverge.
  *
- * <p>Model and tool output is untrusted: a reference in it could fetch another run's content. Such output is therefore {@linkplain #escaped escaped} when it enters a run, and {@link #restored} recovers the original text for the provider.
+ * <p>Model and tool output is untrusted: a reference in it could fetch another run's content. Such
+ * output is therefore {@linkplain #escaped escaped} when it enters a run, and {@link #restored}
+ * recovers the original text for the provider.
  *
- * <p>Applications call {@link #put} for content that they pass to a run, and {@link #get} for content that a run returns. Neither may be called in workflow code.
+ * <p>Applications call {@link #put} for content that they pass to a run, and {@link #get} for
+ * content that a run returns. Neither may be called in workflow code.
  */
 public final class LargeMedia {
   /**
-   * An instance without a store, which leaves all content in the journal, subject to the payload size limit.
+   * An instance without a store, which leaves all content in the journal, subject to the payload
+   * size limit.
    */
   public static final LargeMedia NONE = new LargeMedia(null, RunLimits.DEFAULT.maxPayloadBytes());
 
-  /**
-   * The name of the side effect that moves large content from workflow code to the store.
-   */
+  /** The name of the side effect that moves large content from workflow code to the store. */
   public static final String EFFECT = "media";
 
-  /**
-   * The maximum size of one media object, 64 MiB. An object is held in memory in full.
-   */
+  /** The maximum size of one media object, 64 MiB. An object is held in memory in full. */
   public static final int MAX_BYTES = 64 << 20;
 
   /** Texts of more characters are large, and bytes whose Base64 has more. */
@@ -80,9 +85,7 @@ public final class LargeMedia {
    */
   private final int fittingBytes;
 
-  /**
-   * Locates the strings in a value that may be large enough to move to the store.
-   */
+  /** Locates the strings in a value that may be large enough to move to the store. */
   @FunctionalInterface
   public interface Places<T> {
     /**
@@ -106,9 +109,7 @@ public final class LargeMedia {
     fittingBytes = maxPayloadBytes - maxPayloadBytes / 20;
   }
 
-  /**
-   * Returns an instance that keeps large content in the given store.
-   */
+  /** Returns an instance that keeps large content in the given store. */
   public static LargeMedia in(MediaStore store) {
     return in(store, RunLimits.DEFAULT.maxPayloadBytes());
   }
@@ -117,16 +118,12 @@ public final class LargeMedia {
     return new LargeMedia(store, maxPayloadBytes);
   }
 
-  /**
-   * Returns whether a string is a reference to content in a media store.
-   */
+  /** Returns whether a string is a reference to content in a media store. */
   public static boolean isReference(String text) {
     return REFERENCE.matcher(text).matches();
   }
 
-  /**
-   * Returns whether a string is a reference to binary content rather than to text.
-   */
+  /** Returns whether a string is a reference to binary content rather than to text. */
   public static boolean isReferenceToBytes(String text) {
     return text.startsWith(BYTES) && isReference(text);
   }
@@ -143,7 +140,8 @@ public final class LargeMedia {
   }
 
   /**
-   * Stores a string and returns a reference that a tool of the workflow class can return in its place. Throws the same exceptions as {@link #put(byte[])}.
+   * Stores a string and returns a reference that a tool of the workflow class can return in its
+   * place. Throws the same exceptions as {@link #put(byte[])}.
    */
   public StoredText put(String text) {
     return new StoredText(put(new Content(TEXT, text.getBytes(StandardCharsets.UTF_8))));
@@ -185,7 +183,8 @@ public final class LargeMedia {
   }
 
   /**
-   * Escapes an untrusted string so that it cannot be mistaken for a media reference. Almost all strings are returned unchanged. {@link #restored} reverses the escaping.
+   * Escapes an untrusted string so that it cannot be mistaken for a media reference. Almost all
+   * strings are returned unchanged. {@link #restored} reverses the escaping.
    */
   public static String escaped(String text) {
     return isReference(text) || text.startsWith(ESCAPE) ? ESCAPE + text : text;
@@ -196,7 +195,8 @@ public final class LargeMedia {
   }
 
   /**
-   * Resolves a reference to its stored content, or unescapes any other string. Binary content is returned as Base64. Throws the same exceptions as {@link #get}.
+   * Resolves a reference to its stored content, or unescapes any other string. Binary content is
+   * returned as Base64. Throws the same exceptions as {@link #get}.
    */
   public String restored(String text) {
     if (!isReference(text)) {
@@ -208,7 +208,8 @@ public final class LargeMedia {
   }
 
   /**
-   * Applies a function to every string in a JSON-like structure of lists and maps, except the map keys. See {@link Places}.
+   * Applies a function to every string in a JSON-like structure of lists and maps, except the map
+   * keys. See {@link Places}.
    */
   public static Object inPlain(Object plain, UnaryOperator<String> change) {
     return switch (plain) {

@@ -28,9 +28,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Disables an AI library's built-in retries for the models that workflows call. Those retries would multiply the attempts of {@link ModelCalls}, keep a side effect running, and be lost if its node failed.
+ * Disables an AI library's built-in retries for the models that workflows call. Those retries would
+ * multiply the attempts of {@link ModelCalls}, keep a side effect running, and be lost if its node
+ * failed.
  *
- * <p>Libraries fix their retry settings when a model is built, and cannot create a modified copy. This class therefore copies the model field by field. The copy shares the connections and listeners of the original, which remains unchanged for the rest of the application. Only the library's own classes are copied, because they hold no state of their own. An application class that contains a model with retries is rejected. Design decision 0035 discusses the alternatives.
+ * <p>Libraries fix their retry settings when a model is built, and cannot create a modified copy.
+ * This class therefore copies the model field by field. The copy shares the connections and
+ * listeners of the original, which remains unchanged for the rest of the application. Only the
+ * library's own classes are copied, because they hold no state of their own. An application class
+ * that contains a model with retries is rejected. Design decision 0035 discusses the alternatives.
  */
 public final class LibraryRetries {
   /** What LangChain4j's providers call their setting. */
@@ -93,7 +99,8 @@ public final class LibraryRetries {
    *
    * @param library the prefix of the library's class names
    * @param models the library's model interfaces
-   * @param setting maps the value of a model's field to an equivalent without retries, or to itself if it has none
+   * @param setting maps the value of a model's field to an equivalent without retries, or to itself
+   *     if it has none
    * @param target returns the model behind a proxy, or its argument if that is not a proxy
    * @param advice text for error messages that tells users how to disable the retries
    */
@@ -111,7 +118,8 @@ public final class LibraryRetries {
   }
 
   /**
-   * Returns a model that sends one request per call: the given model if it has no retries, and otherwise a copy without them.
+   * Returns a model that sends one request per call: the given model if it has no retries, and
+   * otherwise a copy without them.
    *
    * @throws ConfigurationException if the model has retries that cannot be disabled
    */

@@ -24,9 +24,16 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Converts an AI library's untyped metadata to JSON-compatible values and back, preserving the Java types. Libraries keep objects in maps with string keys and expect the same types back: Anthropic's thinking blocks are records, and Gemini's signatures are byte arrays. Jackson alone would deserialize them as maps and strings, which the library would silently omit from the next request.
+ * Converts an AI library's untyped metadata to JSON-compatible values and back, preserving the Java
+ * types. Libraries keep objects in maps with string keys and expect the same types back:
+ * Anthropic's thinking blocks are records, and Gemini's signatures are byte arrays. Jackson alone
+ * would deserialize them as maps and strings, which the library would silently omit from the next
+ * request.
  *
- * <p>Strings, booleans, {@code int}s, lists and maps use their usual JSON form. Any other value becomes a map with a single key that names its type, such as {@code {"$long": "5"}} or {@code {"$record": ["com.acme.Thought", {…}]}}. An object that is neither a supported value nor a record is read back as its string form.
+ * <p>Strings, booleans, {@code int}s, lists and maps use their usual JSON form. Any other value
+ * becomes a map with a single key that names its type, such as {@code {"$long": "5"}} or {@code
+ * {"$record": ["com.acme.Thought", {…}]}}. An object that is neither a supported value nor a record
+ * is read back as its string form.
  */
 public final class LibraryValues {
   private static final String MARK = "$";
@@ -59,18 +66,14 @@ public final class LibraryValues {
   // ----------------------------------------------------------------------------------------------
   // writing
 
-  /**
-   * Converts every value in a map to its JSON-compatible form.
-   */
+  /** Converts every value in a map to its JSON-compatible form. */
   public Map<String, @Nullable Object> writeAll(Map<String, ? extends @Nullable Object> values) {
     Map<String, @Nullable Object> plain = new LinkedHashMap<>();
     values.forEach((key, value) -> plain.put(key, write(value)));
     return plain;
   }
 
-  /**
-   * Converts an object to its JSON-compatible form.
-   */
+  /** Converts an object to its JSON-compatible form. */
   public @Nullable Object write(@Nullable Object value) {
     return describe(value, 0);
   }
@@ -147,7 +150,8 @@ public final class LibraryValues {
   }
 
   /**
-   * Returns the {@linkplain LargeMedia media reference} that a byte array contains as ASCII, or null if it contains other data. References take this form where a library expects bytes.
+   * Returns the {@linkplain LargeMedia media reference} that a byte array contains as ASCII, or
+   * null if it contains other data. References take this form where a library expects bytes.
    */
   public static @Nullable String reference(byte[] bytes) {
     String ascii =
@@ -206,9 +210,7 @@ public final class LibraryValues {
   // ----------------------------------------------------------------------------------------------
   // reading
 
-  /**
-   * Restores a map that {@link #writeAll} converted, omitting null values.
-   */
+  /** Restores a map that {@link #writeAll} converted, omitting null values. */
   public Map<String, Object> readAll(Map<String, ? extends @Nullable Object> plain) {
     Map<String, Object> values = new LinkedHashMap<>();
     plain.forEach(

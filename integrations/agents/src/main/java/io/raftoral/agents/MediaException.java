@@ -5,7 +5,9 @@ import io.raftoral.workflow.SideEffectFailedException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Thrown when large content cannot be stored, or is missing from the {@link MediaStore}. It requires an operator: the model or tool call is not retried, and the error is not passed to the model.
+ * Thrown when large content cannot be stored, or is missing from the {@link MediaStore}. It
+ * requires an operator: the model or tool call is not retried, and the error is not passed to the
+ * model.
  */
 public final class MediaException extends RuntimeException {
   private static final long serialVersionUID = 1L;
@@ -20,7 +22,8 @@ public final class MediaException extends RuntimeException {
   }
 
   /**
-   * Throws a {@code MediaException} if the given failure means that a side effect's outcome was too large or that the media store failed. Otherwise does nothing.
+   * Throws a {@code MediaException} if the given failure means that a side effect's outcome was too
+   * large or that the media store failed. Otherwise does nothing.
    */
   public static void throwIfCauseOf(@Nullable Throwable failed) {
     if (failed instanceof MediaException lost) {

@@ -7,22 +7,32 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A model's response, as recorded in a run's journal. Its maps hold the AI library's objects as converted by {@link LibraryValues}.
+ * A model's response, as recorded in a run's journal. Its maps hold the AI library's objects as
+ * converted by {@link LibraryValues}.
  *
  * @param model the model's name, as reported by the provider
  * @param id the provider's ID for this response, or empty if it has none
  * @param tokens the token usage of the call
  * @param messages the messages of the response; most models return one
  * @param metadata the library's other metadata about the response
- * @param cost the cost at the prices in effect at the time of the call, or null if the model has no price or reported no token usage
+ * @param cost the cost at the prices in effect at the time of the call, or null if the model has no
+ *     price or reported no token usage
  */
 public record ModelAnswer(
-    String model, String id, Tokens tokens, List<Message> messages, Map<String, @Nullable Object> metadata, @Nullable Cost cost) {
+    String model,
+    String id,
+    Tokens tokens,
+    List<Message> messages,
+    Map<String, @Nullable Object> metadata,
+    @Nullable Cost cost) {
 
-  /**
-   * Creates a response whose cost is unknown.
-   */
-  public ModelAnswer(String model, String id, Tokens tokens, List<Message> messages, Map<String, @Nullable Object> metadata) {
+  /** Creates a response whose cost is unknown. */
+  public ModelAnswer(
+      String model,
+      String id,
+      Tokens tokens,
+      List<Message> messages,
+      Map<String, @Nullable Object> metadata) {
     this(model, id, tokens, messages, metadata, null);
   }
 
@@ -36,9 +46,18 @@ public record ModelAnswer(
     return new ModelAnswer(model, id, tokens, messages, metadata, changed);
   }
 
-  /** See {@link LargeMedia.Places}. Its own metadata goes into no request, but may have a medium once more. */
+  /**
+   * See {@link LargeMedia.Places}. Its own metadata goes into no request, but may have a medium
+   * once more.
+   */
   ModelAnswer change(UnaryOperator<String> change) {
-    return new ModelAnswer(model, id, tokens, messages.stream().map(each -> each.change(change)).toList(), LargeMedia.inMap(metadata, change), cost);
+    return new ModelAnswer(
+        model,
+        id,
+        tokens,
+        messages.stream().map(each -> each.change(change)).toList(),
+        LargeMedia.inMap(metadata, change),
+        cost);
   }
 
   /**
@@ -57,12 +76,13 @@ public record ModelAnswer(
    * @param cacheWritten the input tokens that were written to the provider's prompt cache
    */
   public record Tokens(long input, long output, long total, long cacheRead, long cacheWritten) {
-    /**
-     * The usage of a call for which the provider reported none.
-     */
+    /** The usage of a call for which the provider reported none. */
     public static final Tokens NONE = new Tokens(0, 0, 0, 0, 0);
 
-    /** Returns the output tokens, including those that appear only in the total, such as Gemini's thinking tokens. */
+    /**
+     * Returns the output tokens, including those that appear only in the total, such as Gemini's
+     * thinking tokens.
+     */
     long billedOutput() {
       return Math.max(output, total - input);
     }
@@ -73,7 +93,8 @@ public record ModelAnswer(
     }
 
     /**
-     * Returns the input token count as the provider reported it. Some providers exclude cached tokens from that count, which is detected from the total.
+     * Returns the input token count as the provider reported it. Some providers exclude cached
+     * tokens from that count, which is detected from the total.
      */
     public long said() {
       long cached = cacheRead + cacheWritten;
@@ -87,7 +108,8 @@ public record ModelAnswer(
    * @param text the text of the message, or null if it has none
    * @param tools the tool calls that the model requests
    * @param finish the finish reason, or null if it is unknown
-   * @param metadata data that is sent with the message in the next request, such as thinking signatures
+   * @param metadata data that is sent with the message in the next request, such as thinking
+   *     signatures
    * @param details other information about the message
    */
   public record Message(
@@ -97,10 +119,16 @@ public record ModelAnswer(
       Map<String, @Nullable Object> metadata,
       Map<String, @Nullable Object> details) {
     /**
-     * Returns a copy with a function applied to each string that may be large. Tool arguments are left unchanged because workflow code needs them. See {@link LargeMedia.Places}.
+     * Returns a copy with a function applied to each string that may be large. Tool arguments are
+     * left unchanged because workflow code needs them. See {@link LargeMedia.Places}.
      */
     public Message change(UnaryOperator<String> change) {
-      return new Message(text == null ? null : change.apply(text), tools, finish, LargeMedia.inMap(metadata, change), LargeMedia.inMap(details, change));
+      return new Message(
+          text == null ? null : change.apply(text),
+          tools,
+          finish,
+          LargeMedia.inMap(metadata, change),
+          LargeMedia.inMap(details, change));
     }
   }
 

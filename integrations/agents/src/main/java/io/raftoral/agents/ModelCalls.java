@@ -16,12 +16,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs model calls as side effects of a workflow, with durable retries, timeouts and budgets. Each response is recorded, and a recorded response is not requested again after a node failure. A call that is in flight when its node fails is repeated, which is safe because a model call changes nothing. A failed call is retried after a durable backoff, or after the delay that the provider requests.
+ * Runs model calls as side effects of a workflow, with durable retries, timeouts and budgets. Each
+ * response is recorded, and a recorded response is not requested again after a node failure. A call
+ * that is in flight when its node fails is repeated, which is safe because a model call changes
+ * nothing. A failed call is retried after a durable backoff, or after the delay that the provider
+ * requests.
  *
  * @param retry the number of attempts, and the backoff to use if the provider requests no delay
  * @param timeout the timeout of one attempt
  * @param budgets the prices of model calls and the budgets that limit them
- * @param listener receives each response once, with its cost, on the node that made the call; intended for metrics
+ * @param listener receives each response once, with its cost, on the node that made the call;
+ *     intended for metrics
  * @param media stores content that is too large for the journal
  */
 public record ModelCalls(
@@ -30,13 +35,12 @@ public record ModelCalls(
     Budgets budgets,
     Consumer<ModelAnswer> listener,
     LargeMedia media) {
-  /**
-   * The name of the side effect that calls a model.
-   */
+  /** The name of the side effect that calls a model. */
   public static final String EFFECT = "model";
 
   /**
-   * The default settings: 12 attempts with about 20 minutes of backoff in total, and a timeout of 10 minutes per attempt.
+   * The default settings: 12 attempts with about 20 minutes of backoff in total, and a timeout of
+   * 10 minutes per attempt.
    */
   public static final ModelCalls DEFAULT =
       new ModelCalls(
@@ -50,7 +54,8 @@ public record ModelCalls(
   private static final ThreadLocal<Boolean> COUNTED = new ThreadLocal<>();
 
   /**
-   * Creates the settings, adding the failures that a retry cannot fix to the retry policy's non-retryable exceptions.
+   * Creates the settings, adding the failures that a retry cannot fix to the retry policy's
+   * non-retryable exceptions.
    */
   public ModelCalls {
     List<String> hopeless =
@@ -68,64 +73,61 @@ public record ModelCalls(
             retry.jitter());
   }
 
-  /**
-   * Creates settings without budgets, a listener or a media store.
-   */
+  /** Creates settings without budgets, a listener or a media store. */
   public ModelCalls(RetryPolicy retry, Duration timeout) {
     this(retry, timeout, Budgets.NONE, nobody -> {}, LargeMedia.NONE);
   }
 
-  /**
-   * Returns a copy with the given prices and budgets.
-   */
+  /** Returns a copy with the given prices and budgets. */
   public ModelCalls withBudgets(Budgets changed) {
     return new ModelCalls(retry, timeout, changed, listener, media);
   }
 
-  /**
-   * Returns a copy that passes each response to the given listener.
-   */
+  /** Returns a copy that passes each response to the given listener. */
   public ModelCalls withListener(Consumer<ModelAnswer> changed) {
     return new ModelCalls(retry, timeout, budgets, changed, media);
   }
 
-  /**
-   * Returns a copy that moves content that is too large for the journal to the given store.
-   */
+  /** Returns a copy that moves content that is too large for the journal to the given store. */
   public ModelCalls withMedia(MediaStore store) {
     return new ModelCalls(retry, timeout, budgets, listener, LargeMedia.in(store));
   }
 
   /**
-   * Returns a copy with the given media store, for nodes whose {@code NodeBuilder.maxPayloadBytes} is not the default.
+   * Returns a copy with the given media store, for nodes whose {@code NodeBuilder.maxPayloadBytes}
+   * is not the default.
    */
   public ModelCalls withMedia(MediaStore store, int maxPayloadBytes) {
     return new ModelCalls(retry, timeout, budgets, listener, LargeMedia.in(store, maxPayloadBytes));
   }
 
   /**
-   * Returns the given messages with their large content replaced by media references. Call it in workflow code. If there is any large content, a side effect stores it.
+   * Returns the given messages with their large content replaced by media references. Call it in
+   * workflow code. If there is any large content, a side effect stores it.
    */
   public <T> T keep(T messages, LargeMedia.Places<T> places) {
     return media.kept(messages, places, retry, timeout);
   }
 
   /**
-   * Returns whether a model call on the current thread is recorded individually. This is true in workflow code, but not inside a side effect, which is recorded as a whole.
+   * Returns whether a model call on the current thread is recorded individually. This is true in
+   * workflow code, but not inside a side effect, which is recorded as a whole.
    */
   public static boolean areRecorded() {
     return Workflow.isRunning() && !Workflow.isEffect();
   }
 
   /**
-   * Returns whether the current thread is running a side effect other than a recorded model call. Model calls made there do not get individual durable retries.
+   * Returns whether the current thread is running a side effect other than a recorded model call.
+   * Model calls made there do not get individual durable retries.
    */
   public static boolean areRepeatedByCaller() {
     return Workflow.isEffect() && !Workflow.effect().effect().equals(EFFECT);
   }
 
   /**
-   * Runs a model call whose usage the caller counts, so that other observers on this thread do not count it again.
+   * Runs a model call whose usage the caller counts, so that other observers on this thread do not
+   * count it again.
    */
   public static <T extends @Nullable Object> T countedByCaller(Supplier<T> call) {
     if (areCountedByCaller()) {
@@ -139,16 +141,12 @@ public record ModelCalls(
     }
   }
 
-  /**
-   * Returns whether the current thread is inside {@link #countedByCaller}.
-   */
+  /** Returns whether the current thread is inside {@link #countedByCaller}. */
   public static boolean areCountedByCaller() {
     return COUNTED.get() != null;
   }
 
-  /**
-   * A model call that streams its response.
-   */
+  /** A model call that streams its response. */
   @FunctionalInterface
   public interface StreamedCall {
     /**
@@ -161,19 +159,23 @@ public record ModelCalls(
   }
 
   /**
-   * Calls the model without streaming, or returns its recorded response from the journal. See {@link #askAloud}.
+   * Calls the model without streaming, or returns its recorded response from the journal. See
+   * {@link #askAloud}.
    */
   public ModelAnswer ask(List<ModelInput> news, Callable<ModelAnswer> call) {
     return askAloud(news, said -> call.call());
   }
 
   /**
-   * Calls the model with streaming, or returns its recorded response from the journal. Clients can follow the response with {@link AnswerStream} while it is generated.
+   * Calls the model with streaming, or returns its recorded response from the journal. Clients can
+   * follow the response with {@link AnswerStream} while it is generated.
    *
-   * @param news the messages added since the model's last response, which are recorded for display to operators
+   * @param news the messages added since the model's last response, which are recorded for display
+   *     to operators
    * @param call performs the call on the node that executes the workflow
    * @throws SideEffectFailedException if the last attempt failed, or a budget is exhausted
-   * @throws MediaException if the response is too large to record, or the request refers to content that is missing from the media store
+   * @throws MediaException if the response is too large to record, or the request refers to content
+   *     that is missing from the media store
    */
   public ModelAnswer askAloud(List<ModelInput> news, StreamedCall call) {
     try {
@@ -222,7 +224,9 @@ public record ModelCalls(
   }
 
   /**
-   * Checks the budgets for a model call inside an application's side effect, and returns a callback that counts the call's usage. The response is not recorded individually, because the side effect is recorded as a whole.
+   * Checks the budgets for a model call inside an application's side effect, and returns a callback
+   * that counts the call's usage. The response is not recorded individually, because the side
+   * effect is recorded as a whole.
    *
    * @param effect the side effect that makes the call
    * @return a callback that must be given the response, on any thread

@@ -8,7 +8,8 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * A message that is sent to a model for the first time, recorded so that operators can view the conversation.
+ * A message that is sent to a model for the first time, recorded so that operators can view the
+ * conversation.
  *
  * @param role {@code system}, {@code user} or {@code tool}
  * @param text the content of the message
@@ -17,7 +18,9 @@ import tools.jackson.databind.json.JsonMapper;
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record ModelInput(String role, String text, @Nullable String tool, @Nullable String id) {
-  /** A journal keeps 4 KiB of an effect's input, and the beginning of a longer one would be no JSON. */
+  /**
+   * A journal keeps 4 KiB of an effect's input, and the beginning of a longer one would be no JSON.
+   */
   static final int MAX_BYTES = 4_000;
 
   /** The most messages that are kept; of more these are the newest. */
@@ -25,16 +28,12 @@ public record ModelInput(String role, String text, @Nullable String tool, @Nulla
 
   private static final JsonMapper JSON = JsonMapper.shared();
 
-  /**
-   * Creates a message that is not a tool result.
-   */
+  /** Creates a message that is not a tool result. */
   public static ModelInput of(String role, String text) {
     return new ModelInput(role, text, null, null);
   }
 
-  /**
-   * Creates a message with a tool's result or error.
-   */
+  /** Creates a message with a tool's result or error. */
   public static ModelInput ofTool(String tool, String id, String result) {
     return new ModelInput("tool", result, tool, id);
   }
@@ -44,7 +43,9 @@ public record ModelInput(String role, String text, @Nullable String tool, @Nulla
     List<ModelInput> newest = news.subList(Math.max(0, news.size() - MAX_MESSAGES), news.size());
     ToIntFunction<List<ModelInput>> bytes = messages -> JSON.writeValueAsBytes(messages).length;
     List<ModelInput> brief = newest;
-    for (int chars = MAX_BYTES; bytes.applyAsInt(brief) > MAX_BYTES && chars > 0; chars = chars * 3 / 4) {
+    for (int chars = MAX_BYTES;
+        bytes.applyAsInt(brief) > MAX_BYTES && chars > 0;
+        chars = chars * 3 / 4) {
       int most = chars;
       brief = newest.stream().map(each -> each.cut(most)).toList();
     }
@@ -52,6 +53,10 @@ public record ModelInput(String role, String text, @Nullable String tool, @Nulla
   }
 
   private ModelInput cut(int chars) {
-    return new ModelInput(role, Texts.cut(text, chars), tool == null ? null : Texts.cut(tool, chars), id == null ? null : Texts.cut(id, chars));
+    return new ModelInput(
+        role,
+        Texts.cut(text, chars),
+        tool == null ? null : Texts.cut(tool, chars),
+        id == null ? null : Texts.cut(id, chars));
   }
 }

@@ -14,12 +14,11 @@ import org.jspecify.annotations.Nullable;
  * The token prices of models.
  *
  * @param currency the currency code, such as {@code USD}
- * @param models the prices by model name prefix, where the longest matching prefix applies; for example, {@code gpt-5-mini} also matches {@code gpt-5-mini-2027-01-31}
+ * @param models the prices by model name prefix, where the longest matching prefix applies; for
+ *     example, {@code gpt-5-mini} also matches {@code gpt-5-mini-2027-01-31}
  */
 public record Prices(String currency, Map<String, Price> models) {
-  /**
-   * An empty price list, with which no call has a known cost.
-   */
+  /** An empty price list, with which no call has a known cost. */
   public static final Prices NONE = new Prices("", Map.of());
 
   private static final BigDecimal MILLION = BigDecimal.valueOf(1_000_000);
@@ -30,15 +29,19 @@ public record Prices(String currency, Map<String, Price> models) {
   /**
    * The prices of one model, per million tokens.
    *
-   * @param input the price of input tokens that are neither read from nor written to the provider's prompt cache
+   * @param input the price of input tokens that are neither read from nor written to the provider's
+   *     prompt cache
    * @param output the price of output tokens
    * @param cacheRead the price of input tokens read from the cache, or null to use the input price
-   * @param cacheWrite the price of input tokens written to the cache, or null to use the input price
+   * @param cacheWrite the price of input tokens written to the cache, or null to use the input
+   *     price
    */
-  public record Price(BigDecimal input, BigDecimal output, @Nullable BigDecimal cacheRead, @Nullable BigDecimal cacheWrite) {
-    /**
-     * Creates a model's prices, none of which may be negative.
-     */
+  public record Price(
+      BigDecimal input,
+      BigDecimal output,
+      @Nullable BigDecimal cacheRead,
+      @Nullable BigDecimal cacheWrite) {
+    /** Creates a model's prices, none of which may be negative. */
     public Price {
       for (BigDecimal each : new @Nullable BigDecimal[] {input, output, cacheRead, cacheWrite}) {
         if (each != null && each.signum() < 0) {
@@ -48,33 +51,42 @@ public record Prices(String currency, Map<String, Price> models) {
     }
 
     private boolean free() {
-      return Stream.of(input, output, cacheRead, cacheWrite).allMatch(each -> each == null || each.signum() == 0);
+      return Stream.of(input, output, cacheRead, cacheWrite)
+          .allMatch(each -> each == null || each.signum() == 0);
     }
 
     private BigDecimal of(Tokens tokens) {
-      BigDecimal fresh = BigDecimal.valueOf(Math.max(0, tokens.input() - tokens.cacheRead() - tokens.cacheWritten()));
+      BigDecimal fresh =
+          BigDecimal.valueOf(
+              Math.max(0, tokens.input() - tokens.cacheRead() - tokens.cacheWritten()));
       return fresh
           .multiply(input)
           .add(BigDecimal.valueOf(tokens.billedOutput()).multiply(output))
-          .add(BigDecimal.valueOf(tokens.cacheRead()).multiply(cacheRead == null ? input : cacheRead))
-          .add(BigDecimal.valueOf(tokens.cacheWritten()).multiply(cacheWrite == null ? input : cacheWrite));
+          .add(
+              BigDecimal.valueOf(tokens.cacheRead())
+                  .multiply(cacheRead == null ? input : cacheRead))
+          .add(
+              BigDecimal.valueOf(tokens.cacheWritten())
+                  .multiply(cacheWrite == null ? input : cacheWrite));
     }
   }
 
-  /**
-   * Creates a price list with an immutable copy of the map.
-   */
+  /** Creates a price list with an immutable copy of the map. */
   public Prices {
     models = Map.copyOf(models);
   }
 
-  /** Returns the cost of an answer; null if its model has no price, or if the model is not free and reported no token usage. */
+  /**
+   * Returns the cost of an answer; null if its model has no price, or if the model is not free and
+   * reported no token usage.
+   */
   @Nullable Cost of(ModelAnswer answer) {
     Price price = priceOf(answer.model());
     if (price == null || !(answer.tokens().reported() || price.free())) {
       return null;
     }
-    return new Cost(amount(price.of(answer.tokens()).divide(MILLION, DIGITS, RoundingMode.HALF_UP)), currency);
+    return new Cost(
+        amount(price.of(answer.tokens()).divide(MILLION, DIGITS, RoundingMode.HALF_UP)), currency);
   }
 
   @Nullable Price priceOf(String model) {

@@ -12,12 +12,11 @@ import java.util.Map;
  * @param calls the number of calls that returned a response
  * @param tokens the number of input and output tokens combined
  * @param cost the total cost of the calls that could be priced
- * @param unpriced the name of a model whose response could not be priced, or empty if there was none
+ * @param unpriced the name of a model whose response could not be priced, or empty if there was
+ *     none
  */
 public record Spent(long calls, long tokens, BigDecimal cost, String unpriced) {
-  /**
-   * Zero usage and cost.
-   */
+  /** Zero usage and cost. */
   public static final Spent NOTHING = new Spent(0, 0, BigDecimal.ZERO, "");
 
   // What runs count.
@@ -43,7 +42,11 @@ public record Spent(long calls, long tokens, BigDecimal cost, String unpriced) {
         counts.getOrDefault(CALLS, 0L),
         counts.getOrDefault(TOKENS, 0L),
         Prices.amount(BigDecimal.valueOf(counts.getOrDefault(COST, 0L), Prices.DIGITS)),
-        counts.keySet().stream().filter(each -> each.startsWith(UNPRICED)).findFirst().map(each -> each.substring(UNPRICED.length())).orElse(""));
+        counts.keySet().stream()
+            .filter(each -> each.startsWith(UNPRICED))
+            .findFirst()
+            .map(each -> each.substring(UNPRICED.length()))
+            .orElse(""));
   }
 
   /** Adds it to what a run has counted. */
@@ -61,10 +64,18 @@ public record Spent(long calls, long tokens, BigDecimal cost, String unpriced) {
 
   /** Returns the average usage of one call, rounded up. There must have been at least one call. */
   Spent averageCall() {
-    return new Spent(1, Math.ceilDiv(tokens, calls), Prices.amount(cost.divide(BigDecimal.valueOf(calls), Prices.DIGITS, RoundingMode.UP)), "");
+    return new Spent(
+        1,
+        Math.ceilDiv(tokens, calls),
+        Prices.amount(cost.divide(BigDecimal.valueOf(calls), Prices.DIGITS, RoundingMode.UP)),
+        "");
   }
 
   Spent plus(Spent more) {
-    return new Spent(calls + more.calls, tokens + more.tokens, cost.add(more.cost), unpriced.isEmpty() ? more.unpriced : unpriced);
+    return new Spent(
+        calls + more.calls,
+        tokens + more.tokens,
+        cost.add(more.cost),
+        unpriced.isEmpty() ? more.unpriced : unpriced);
   }
 }

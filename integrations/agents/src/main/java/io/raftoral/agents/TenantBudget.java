@@ -16,9 +16,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A budget that all runs of a tenant share for a day or month (UTC). One workflow per tenant and period accumulates the usage, so the total is as durable as any run and is visible in the console. Every node must register {@link #SPENDING}.
+ * A budget that all runs of a tenant share for a day or month (UTC). One workflow per tenant and
+ * period accumulates the usage, so the total is as durable as any run and is visible in the
+ * console. Every node must register {@link #SPENDING}.
  *
- * @param header the name of the run header that identifies the tenant; a run without that header has no tenant, and only its run budget applies
+ * @param header the name of the run header that identifies the tenant; a run without that header
+ *     has no tenant, and only its run budget applies
  * @param client supplies a client of the cluster; it is not called before the first model call
  */
 public record TenantBudget(
@@ -71,17 +74,11 @@ public record TenantBudget(
    */
   public record Account(Spent before, Instant until) {}
 
-  /**
-   * The period after which a tenant's budget resets.
-   */
+  /** The period after which a tenant's budget resets. */
   public enum Period {
-    /**
-     * A calendar day in UTC.
-     */
+    /** A calendar day in UTC. */
     DAY,
-    /**
-     * A calendar month in UTC.
-     */
+    /** A calendar month in UTC. */
     MONTH;
 
     private LocalDate begin(LocalDate day) {

@@ -15,9 +15,12 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends committed workflow starts from the outbox table to a cluster. Create one with {@link Transactions#dispatch}.
+ * Sends committed workflow starts from the outbox table to a cluster. Create one with {@link
+ * Transactions#dispatch}.
  *
- * <p>The dispatcher locks a batch of rows, starts their workflows and deletes the rows. If it crashes in between, the database releases the locks and another dispatcher sends the rows again. The cluster deduplicates starts by workflow ID for as long as it retains the run.
+ * <p>The dispatcher locks a batch of rows, starts their workflows and deletes the rows. If it
+ * crashes in between, the database releases the locks and another dispatcher sends the rows again.
+ * The cluster deduplicates starts by workflow ID for as long as it retains the run.
  */
 public final class StartDispatcher implements AutoCloseable {
   /**
@@ -80,7 +83,8 @@ public final class StartDispatcher implements AutoCloseable {
   }
 
   /**
-   * Returns the numbers of waiting and failed starts for the whole cluster. The counts may be several seconds old.
+   * Returns the numbers of waiting and failed starts for the whole cluster. The counts may be
+   * several seconds old.
    */
   public StartCounts counts() {
     return counts;
@@ -215,7 +219,8 @@ public final class StartDispatcher implements AutoCloseable {
   }
 
   /**
-   * Stops the dispatcher. Starts that are in flight stay in the outbox, and another or a later dispatcher sends them again.
+   * Stops the dispatcher. Starts that are in flight stay in the outbox, and another or a later
+   * dispatcher sends them again.
    */
   @Override
   public void close() {

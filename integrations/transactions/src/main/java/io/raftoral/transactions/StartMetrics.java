@@ -7,13 +7,15 @@ import io.micrometer.core.instrument.binder.MeterBinder;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Micrometer meters for the workflow starts in the transactional outbox. They are listed in {@code docs/transactions.md}. Requires {@code io.micrometer:micrometer-core}.
+ * Micrometer meters for the workflow starts in the transactional outbox. They are listed in {@code
+ * docs/transactions.md}. Requires {@code io.micrometer:micrometer-core}.
  */
 public final class StartMetrics implements MeterBinder {
   private final StartDispatcher starts;
 
   /**
-   * Creates meters that report a dispatcher's {@linkplain StartDispatcher#counts counts}. Every node of a service reports the same values.
+   * Creates meters that report a dispatcher's {@linkplain StartDispatcher#counts counts}. Every
+   * node of a service reports the same values.
    */
   public StartMetrics(StartDispatcher starts) {
     this.starts = starts;

@@ -13,9 +13,11 @@ import org.jspecify.annotations.Nullable;
 @FunctionalInterface
 public interface TransactionBody<T extends @Nullable Object, E extends Exception> {
   /**
-   * Reads and writes the application's data within the transaction. It may be called again, in a new transaction, after the previous one was rolled back.
+   * Reads and writes the application's data within the transaction. It may be called again, in a
+   * new transaction, after the previous one was rolled back.
    *
-   * @param connection the transaction's connection; the transaction commits when this method returns, and rolls back when it throws
+   * @param connection the transaction's connection; the transaction commits when this method
+   *     returns, and rolls back when it throws
    */
   T run(Connection connection) throws SQLException, E;
 }

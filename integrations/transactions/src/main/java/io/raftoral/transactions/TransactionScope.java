@@ -6,11 +6,14 @@ import java.sql.SQLException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Begins, commits and rolls back transactions, and tracks the current thread's transaction. An implementation uses either plain JDBC or a framework's transaction manager, so that code which uses that framework participates. Implementations must be thread-safe.
+ * Begins, commits and rolls back transactions, and tracks the current thread's transaction. An
+ * implementation uses either plain JDBC or a framework's transaction manager, so that code which
+ * uses that framework participates. Implementations must be thread-safe.
  */
 public interface TransactionScope {
   /**
-   * Runs a body in a new transaction, which commits if the body returns and rolls back if it throws.
+   * Runs a body in a new transaction, which commits if the body returns and rolls back if it
+   * throws.
    *
    * @throws IllegalStateException if the current thread is already in a transaction
    */
@@ -51,13 +54,13 @@ public interface TransactionScope {
         "the framework that begins these transactions also sets their isolation level: configure it there");
   }
 
-  /**
-   * Registers an action to run after the current thread's transaction has committed.
-   */
+  /** Registers an action to run after the current thread's transaction has committed. */
   void afterCommit(Runnable action);
 
   /**
-   * Returns whether a failure is transient, so that retrying the transaction may succeed. This supplements the built-in classification of {@link SQLException}s. The default implementation returns false.
+   * Returns whether a failure is transient, so that retrying the transaction may succeed. This
+   * supplements the built-in classification of {@link SQLException}s. The default implementation
+   * returns false.
    */
   default boolean mayPass(Throwable failure) {
     return false;

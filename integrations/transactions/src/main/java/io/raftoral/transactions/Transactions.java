@@ -24,7 +24,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Connects workflows to transactions in the application's database. {@link #once} commits a side effect's database changes exactly once. {@code start(…)} is a transactional outbox: it starts a workflow if and only if the current transaction commits. Instances are thread-safe, so one per database is enough.
+ * Connects workflows to transactions in the application's database. {@link #once} commits a side
+ * effect's database changes exactly once. {@code start(…)} is a transactional outbox: it starts a
+ * workflow if and only if the current transaction commits. Instances are thread-safe, so one per
+ * database is enough.
  *
  * <pre>{@code
  * @SideEffect private Receipt book(Order order) {
@@ -32,16 +35,21 @@ import org.slf4j.LoggerFactory;
  * }
  * }</pre>
  *
- * <p>Requires the tables {@code raftoral_steps} and {@code raftoral_starts}. This package contains two migrations per database that create them: {@code postgresql.sql} and {@code postgresql-2.sql}, and likewise for {@code mariadb} and {@code h2}. The database must make commits durable before it acknowledges them.
+ * <p>Requires the tables {@code raftoral_steps} and {@code raftoral_starts}. This package contains
+ * two migrations per database that create them: {@code postgresql.sql} and {@code
+ * postgresql-2.sql}, and likewise for {@code mariadb} and {@code h2}. The database must make
+ * commits durable before it acknowledges them.
  */
 public final class Transactions extends WorkflowStarts {
   /**
-   * The default time for which a transaction is retried after deadlocks or lost connections: 30 seconds.
+   * The default time for which a transaction is retried after deadlocks or lost connections: 30
+   * seconds.
    */
   public static final Duration DEFAULT_PATIENCE = Duration.ofSeconds(30);
 
   /**
-   * The default size limit for a step result or workflow input, in bytes of JSON: 1 MiB, the same as a node's default limit.
+   * The default size limit for a step result or workflow input, in bytes of JSON: 1 MiB, the same
+   * as a node's default limit.
    */
   public static final int DEFAULT_MAX_PAYLOAD_BYTES = 1 << 20;
 
@@ -78,14 +86,16 @@ public final class Transactions extends WorkflowStarts {
   }
 
   /**
-   * Creates an instance that runs plain JDBC transactions, each on its own connection from the data source.
+   * Creates an instance that runs plain JDBC transactions, each on its own connection from the data
+   * source.
    */
   public static Transactions of(DataSource database) {
     return of(database, new DataSourceScope(database, DataSourceScope.AS_CONFIGURED));
   }
 
   /**
-   * Creates an instance whose transactions on the given database are managed by a {@link TransactionScope}, such as that of a framework.
+   * Creates an instance whose transactions on the given database are managed by a {@link
+   * TransactionScope}, such as that of a framework.
    */
   public static Transactions of(DataSource database, TransactionScope scope) {
     return new Transactions(
@@ -134,7 +144,8 @@ public final class Transactions extends WorkflowStarts {
   }
 
   /**
-   * Returns a copy that retries a transaction for up to the given time after a deadlock, a serialization failure or a lost connection. The default is {@link #DEFAULT_PATIENCE}.
+   * Returns a copy that retries a transaction for up to the given time after a deadlock, a
+   * serialization failure or a lost connection. The default is {@link #DEFAULT_PATIENCE}.
    */
   public Transactions withPatience(Duration changed) {
     if (changed.isNegative()) {
@@ -144,14 +155,16 @@ public final class Transactions extends WorkflowStarts {
   }
 
   /**
-   * Returns a copy with the given size limit for step results and workflow inputs. Use the same value as for {@code NodeBuilder.maxPayloadBytes}.
+   * Returns a copy with the given size limit for step results and workflow inputs. Use the same
+   * value as for {@code NodeBuilder.maxPayloadBytes}.
    */
   public Transactions withMaxPayloadBytes(int changed) {
     return new Transactions(database, scope, patience, changed, outbox, envelopes);
   }
 
   /**
-   * Returns a copy that encrypts the step results and workflow inputs in its tables, as {@code NodeBuilder.valueCodec} does for the values in the cluster.
+   * Returns a copy that encrypts the step results and workflow inputs in its tables, as {@code
+   * NodeBuilder.valueCodec} does for the values in the cluster.
    */
   public Transactions withValueCodec(ValueCodec codec) {
     return new Transactions(
@@ -159,18 +172,32 @@ public final class Transactions extends WorkflowStarts {
   }
 
   /**
-   * Runs a transactional step: a database transaction that commits exactly once for the current side effect. The body's changes commit together with its result, which is stored under the side effect's operation key. If an earlier attempt on any node has committed that key, this method returns the stored result and does not run the body. If another attempt's transaction is in progress, this method waits for it to end.
+   * Runs a transactional step: a database transaction that commits exactly once for the current
+   * side effect. The body's changes commit together with its result, which is stored under the side
+   * effect's operation key. If an earlier attempt on any node has committed that key, this method
+   * returns the stored result and does not run the body. If another attempt's transaction is in
+   * progress, this method waits for it to end.
    *
-   * <p>After a deadlock, a serialization failure or a lost connection, the body is retried for up to the time set by {@link #withPatience}. It should therefore only read and write this database. Any other exception rolls the transaction back and propagates to the caller. The exception is not stored, so the side effect's next attempt runs the body again.
+   * <p>After a deadlock, a serialization failure or a lost connection, the body is retried for up
+   * to the time set by {@link #withPatience}. It should therefore only read and write this
+   * database. Any other exception rolls the transaction back and propagates to the caller. The
+   * exception is not stored, so the side effect's next attempt runs the body again.
    *
-   * <p>If the {@linkplain #withValueCodec value codec} is unavailable, the transaction is rolled back. This method then waits for the codec, for as long as the side effect may run, and runs the body again.
+   * <p>If the {@linkplain #withValueCodec value codec} is unavailable, the transaction is rolled
+   * back. This method then waits for the codec, for as long as the side effect may run, and runs
+   * the body again.
    *
-   * <p>A cancellation or timeout rolls the transaction back unless its commit has begun; then the workflow waits for the commit. If the commit or an after-commit hook throws, this method checks by the key whether the transaction committed, and returns the result if so.
+   * <p>A cancellation or timeout rolls the transaction back unless its commit has begun; then the
+   * workflow waits for the commit. If the commit or an after-commit hook throws, this method checks
+   * by the key whether the transaction committed, and returns the result if so.
    *
    * @param type the class of the result, or {@code Void.class} if there is none
-   * @throws IllegalStateException if called outside a side effect, on a thread that is already in a transaction, or a second time in one side effect, which would reuse the key
-   * @throws LimitExceededException if the result exceeds the size limit; the transaction is rolled back
-   * @throws io.raftoral.workflow.PayloadException if the result cannot be serialized as JSON; the transaction is rolled back
+   * @throws IllegalStateException if called outside a side effect, on a thread that is already in a
+   *     transaction, or a second time in one side effect, which would reuse the key
+   * @throws LimitExceededException if the result exceeds the size limit; the transaction is rolled
+   *     back
+   * @throws io.raftoral.workflow.PayloadException if the result cannot be serialized as JSON; the
+   *     transaction is rolled back
    * @throws TransactionFailedException if the database rejects the transaction
    */
   public <T extends @Nullable Object, E extends Exception> T once(
@@ -179,7 +206,8 @@ public final class Transactions extends WorkflowStarts {
   }
 
   /**
-   * Runs a transactional step whose result has a generic type, such as a list of items. See {@link #once(Class, TransactionBody)}.
+   * Runs a transactional step whose result has a generic type, such as a list of items. See {@link
+   * #once(Class, TransactionBody)}.
    */
   public <T extends @Nullable Object, E extends Exception> T once(
       TypeRef<T> type, TransactionBody<T, E> body) throws E {
@@ -440,9 +468,13 @@ public final class Transactions extends WorkflowStarts {
   }
 
   /**
-   * Runs a body in an ordinary transaction, without retries or deduplication. Use it outside side effects, for example in a request handler that stores an order and calls {@code start(…)} for its workflow.
+   * Runs a body in an ordinary transaction, without retries or deduplication. Use it outside side
+   * effects, for example in a request handler that stores an order and calls {@code start(…)} for
+   * its workflow.
    *
-   * @throws TransactionFailedException if the database rejects the transaction, or rolled it back after an error that the body caught; after a lost connection, the transaction may nevertheless have committed
+   * @throws TransactionFailedException if the database rejects the transaction, or rolled it back
+   *     after an error that the body caught; after a lost connection, the transaction may
+   *     nevertheless have committed
    */
   public <T extends @Nullable Object, E extends Exception> T inTransaction(
       TransactionBody<T, E> body) throws E {
@@ -474,7 +506,9 @@ public final class Transactions extends WorkflowStarts {
   }
 
   /**
-   * Returns an object that starts workflows as part of a transaction that the application manages itself on the given connection. The workflows start if and only if that transaction commits, and are sent to the cluster within a second of the commit.
+   * Returns an object that starts workflows as part of a transaction that the application manages
+   * itself on the given connection. The workflows start if and only if that transaction commits,
+   * and are sent to the cluster within a second of the commit.
    */
   public WorkflowStarts joining(Connection connection) {
     return new WorkflowStarts() {
@@ -515,9 +549,13 @@ public final class Transactions extends WorkflowStarts {
   }
 
   /**
-   * Starts a dispatcher that sends committed workflow starts from the outbox to a cluster until it is closed. Run one on every node of the service: each start is sent by one dispatcher, and by another if that one fails.
+   * Starts a dispatcher that sends committed workflow starts from the outbox to a cluster until it
+   * is closed. Run one on every node of the service: each start is sent by one dispatcher, and by
+   * another if that one fails.
    *
-   * <p>The dispatcher takes the starts of the client's cluster and those that name no cluster. Unless {@link #withCluster} was used, this call waits up to five seconds for the cluster's name.
+   * <p>The dispatcher takes the starts of the client's cluster and those that name no cluster.
+   * Unless {@link #withCluster} was used, this call waits up to five seconds for the cluster's
+   * name.
    *
    * @param client the client to send starts with; closing the dispatcher does not close it
    */
@@ -525,9 +563,7 @@ public final class Transactions extends WorkflowStarts {
     return new StartDispatcher(database, client, outbox);
   }
 
-  /**
-   * Returns up to 1,000 workflow starts that the cluster rejected permanently, newest first.
-   */
+  /** Returns up to 1,000 workflow starts that the cluster rejected permanently, newest first. */
   public List<FailedStart> failedStarts() {
     return query(
         "failed starts",
@@ -535,7 +571,8 @@ public final class Transactions extends WorkflowStarts {
   }
 
   /**
-   * Queues the failed starts of a workflow ID to be sent again, and returns their number. Call it after fixing the cause of the rejection.
+   * Queues the failed starts of a workflow ID to be sent again, and returns their number. Call it
+   * after fixing the cause of the rejection.
    */
   public int retryFailedStarts(String workflowId) {
     int found =
@@ -549,11 +586,15 @@ public final class Transactions extends WorkflowStarts {
   }
 
   /**
-   * Deletes the stored results of transactional steps that can no longer be repeated. Call it periodically.
+   * Deletes the stored results of transactional steps that can no longer be repeated. Call it
+   * periodically.
    *
-   * <p>A step is deleted if its run ended at least an hour ago and before the oldest cluster backup that may still be restored, because a restored cluster repeats steps with the same keys. Steps of other clusters are kept, even if those clusters have the same name.
+   * <p>A step is deleted if its run ended at least an hour ago and before the oldest cluster backup
+   * that may still be restored, because a restored cluster repeats steps with the same keys. Steps
+   * of other clusters are kept, even if those clusters have the same name.
    *
-   * @param oldestBackup when the oldest such backup was taken, or the current time if there are no backups
+   * @param oldestBackup when the oldest such backup was taken, or the current time if there are no
+   *     backups
    * @return the number of steps deleted
    */
   public long purgeSteps(RaftoralClient client, Instant oldestBackup) {

@@ -13,9 +13,14 @@ import java.util.ServiceLoader;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Starts workflows through a transactional outbox, so that they start if and only if the transaction commits. Each start inserts a row in the transaction, and a {@link StartDispatcher} on any node sends it to the cluster soon after the commit. These methods therefore return no handle: use {@code client.find(Checkout.class, id)} to wait for the result.
+ * Starts workflows through a transactional outbox, so that they start if and only if the
+ * transaction commits. Each start inserts a row in the transaction, and a {@link StartDispatcher}
+ * on any node sends it to the cluster soon after the commit. These methods therefore return no
+ * handle: use {@code client.find(Checkout.class, id)} to wait for the result.
  *
- * <p>A workflow ID identifies one run, as with {@code RaftoralClient.start}. If the ID belongs to a run with another type or input, the start is kept as {@linkplain Transactions#failedStarts failed}.
+ * <p>A workflow ID identifies one run, as with {@code RaftoralClient.start}. If the ID belongs to a
+ * run with another type or input, the start is kept as {@linkplain Transactions#failedStarts
+ * failed}.
  */
 public abstract class WorkflowStarts {
   private static final int MAX_ID_BYTES = 256;
@@ -26,9 +31,7 @@ public abstract class WorkflowStarts {
   /** Makes a start part of the transaction. */
   abstract void record(String type, String id, String input, StartOptions options);
 
-  /**
-   * Returns a view that starts runs with the given options.
-   */
+  /** Returns a view that starts runs with the given options. */
   public WorkflowStarts with(StartOptions options) {
     WorkflowStarts all = this;
     return new WorkflowStarts() {
@@ -58,33 +61,28 @@ public abstract class WorkflowStarts {
     record(type, id, inputJson, StartOptions.DEFAULT);
   }
 
-  /**
-   * Starts a run of the newest version of a workflow type.
-   */
+  /** Starts a run of the newest version of a workflow type. */
   public final <I> void start(WorkflowType<I, ?> type, String id, I input) {
     start(type.name(), id, json(id, type.inputType(), input));
   }
 
   /**
-   * Starts a run of a workflow class, identified by a reference to its entry method, such as {@code Checkout::run}. The compiler checks the argument types.
+   * Starts a run of a workflow class, identified by a reference to its entry method, such as {@code
+   * Checkout::run}. The compiler checks the argument types.
    */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   public final <W, R extends @Nullable Object> void start(Entry.None<W, R> entry, String id) {
     startBy(entry, id);
   }
 
-  /**
-   * Starts a run of a workflow class whose entry method has one parameter.
-   */
+  /** Starts a run of a workflow class whose entry method has one parameter. */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   public final <W, A extends @Nullable Object, R extends @Nullable Object> void start(
       Entry.One<W, A, R> entry, String id, A input) {
     startBy(entry, id, input);
   }
 
-  /**
-   * Starts a run of a workflow class whose entry method has two parameters.
-   */
+  /** Starts a run of a workflow class whose entry method has two parameters. */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   public final <
           W, A extends @Nullable Object, B extends @Nullable Object, R extends @Nullable Object>
@@ -92,9 +90,7 @@ public abstract class WorkflowStarts {
     startBy(entry, id, first, second);
   }
 
-  /**
-   * Starts a run of a workflow class whose entry method has three parameters.
-   */
+  /** Starts a run of a workflow class whose entry method has three parameters. */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   public final <
           W,
@@ -106,35 +102,27 @@ public abstract class WorkflowStarts {
     startBy(entry, id, first, second, third);
   }
 
-  /**
-   * Starts a run of a workflow class whose entry method is void and has no parameters.
-   */
+  /** Starts a run of a workflow class whose entry method is void and has no parameters. */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   public final <W> void start(Entry.NoneVoid<W> entry, String id) {
     startBy(entry, id);
   }
 
-  /**
-   * Starts a run of a workflow class whose entry method is void and has one parameter.
-   */
+  /** Starts a run of a workflow class whose entry method is void and has one parameter. */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   public final <W, A extends @Nullable Object> void start(
       Entry.OneVoid<W, A> entry, String id, A input) {
     startBy(entry, id, input);
   }
 
-  /**
-   * Starts a run of a workflow class whose entry method is void and has two parameters.
-   */
+  /** Starts a run of a workflow class whose entry method is void and has two parameters. */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   public final <W, A extends @Nullable Object, B extends @Nullable Object> void start(
       Entry.TwoVoid<W, A, B> entry, String id, A first, B second) {
     startBy(entry, id, first, second);
   }
 
-  /**
-   * Starts a run of a workflow class whose entry method is void and has three parameters.
-   */
+  /** Starts a run of a workflow class whose entry method is void and has three parameters. */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   public final <
           W, A extends @Nullable Object, B extends @Nullable Object, C extends @Nullable Object>

@@ -2,22 +2,22 @@ package io.raftoral.simulation.junit;
 
 import java.util.List;
 
-/**
- * A fault that {@link EveryStep} injects at each step of a workflow.
- */
+/** A fault that {@link EveryStep} injects at each step of a workflow. */
 public enum Disaster {
   /**
-   * The node that executes the workflow loses power, and restarts once another node has taken over. That node is the leader or the workflow's {@linkplain VirtualCluster#owner owner}. Requires at least three nodes.
+   * The node that executes the workflow loses power, and restarts once another node has taken over.
+   * That node is the leader or the workflow's {@linkplain VirtualCluster#owner owner}. Requires at
+   * least three nodes.
    */
   LEADER_CRASH(3, "the leader dies"),
 
-  /**
-   * All nodes lose power at the same time and then restart.
-   */
+  /** All nodes lose power at the same time and then restart. */
   COLD_RESTART(1, "all nodes die at once"),
 
   /**
-   * A follower that has been offline since before the run started catches up from a snapshot, becomes leader and continues the run. The other nodes lose power in turn to force this. Requires at least three nodes.
+   * A follower that has been offline since before the run started catches up from a snapshot,
+   * becomes leader and continues the run. The other nodes lose power in turn to force this.
+   * Requires at least three nodes.
    */
   SNAPSHOT_CATCH_UP(3, "a follower restored from a snapshot takes over");
 

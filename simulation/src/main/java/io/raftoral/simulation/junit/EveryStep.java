@@ -16,7 +16,10 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tests that a workflow survives a fault at each of its steps. It runs the workflow on a fresh cluster without faults, and then again for each step, injecting a {@link Disaster} at that step. A step is a journal position of the run, of one of its branches, of a run that it continues as, or of another workflow that runs concurrently, such as a child.
+ * Tests that a workflow survives a fault at each of its steps. It runs the workflow on a fresh
+ * cluster without faults, and then again for each step, injecting a {@link Disaster} at that step.
+ * A step is a journal position of the run, of one of its branches, of a run that it continues as,
+ * or of another workflow that runs concurrently, such as a child.
  *
  * <pre>{@code
  * cluster.everyStepOf(PAYMENT, "p1", amount)
@@ -56,22 +59,25 @@ public final class EveryStep<I, O extends @Nullable Object> {
     this.check = check;
   }
 
-  /**
-   * Returns a copy that starts each run with the given options.
-   */
+  /** Returns a copy that starts each run with the given options. */
   public EveryStep<I, O> withOptions(StartOptions changed) {
     return new EveryStep<>(cluster, type, id, input, changed, requests, later, check);
   }
 
   /**
-   * Returns a copy that sends client requests immediately after each run starts, and again after the fault, like a client that received no response. Requests with the same request ID are deduplicated. The workflow should wait, for example in a sleep, before it needs the requests; otherwise it has already passed those steps when the fault is injected.
+   * Returns a copy that sends client requests immediately after each run starts, and again after
+   * the fault, like a client that received no response. Requests with the same request ID are
+   * deduplicated. The workflow should wait, for example in a sleep, before it needs the requests;
+   * otherwise it has already passed those steps when the fault is injected.
    */
   public EveryStep<I, O> withRequests(Consumer<RaftoralClient> changed) {
     return new EveryStep<>(cluster, type, id, input, options, changed, later, check);
   }
 
   /**
-   * Returns a copy that sends client requests once, at the given time after each run starts, whether or not the fault has occurred yet. Call it repeatedly to send requests at several times:
+   * Returns a copy that sends client requests once, at the given time after each run starts,
+   * whether or not the fault has occurred yet. Call it repeatedly to send requests at several
+   * times:
    *
    * <pre>{@code
    * cluster.everyStepOf(Subscription::run, "s1", plan)
@@ -90,16 +96,20 @@ public final class EveryStep<I, O extends @Nullable Object> {
   }
 
   /**
-   * Returns a copy that calls the given check after each run has ended. The check should throw if the run or its side effects are wrong.
+   * Returns a copy that calls the given check after each run has ended. The check should throw if
+   * the run or its side effects are wrong.
    */
   public EveryStep<I, O> withCheck(Consumer<RunDescription> changed) {
     return new EveryStep<>(cluster, type, id, input, options, requests, later, changed);
   }
 
   /**
-   * Asserts that the workflow survives the given fault at each of its steps. Every run must end like the fault-free run, with the same journal on all nodes. This method closes the current cluster, and leaves the last cluster that it creates open.
+   * Asserts that the workflow survives the given fault at each of its steps. Every run must end
+   * like the fault-free run, with the same journal on all nodes. This method closes the current
+   * cluster, and leaves the last cluster that it creates open.
    *
-   * @throws AssertionError if a run ends differently; the message gives the step, what was recorded there, and the difference
+   * @throws AssertionError if a run ends differently; the message gives the step, what was recorded
+   *     there, and the difference
    */
   public void survives(Disaster disaster) {
     if (cluster.nodes().size() < disaster.nodes()) {

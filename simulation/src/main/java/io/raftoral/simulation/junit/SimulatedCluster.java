@@ -40,9 +40,7 @@ public final class SimulatedCluster extends VirtualCluster
     super(settings);
   }
 
-  /**
-   * Returns a builder for a cluster with the given number of nodes, from 1 to 9.
-   */
+  /** Returns a builder for a cluster with the given number of nodes, from 1 to 9. */
   public static Builder of(int nodes) {
     return VirtualCluster.of(nodes);
   }
@@ -64,7 +62,8 @@ public final class SimulatedCluster extends VirtualCluster
   }
 
   /**
-   * A builder for a simulated cluster, obtained from {@link SimulatedCluster#of} or {@link VirtualCluster#of}.
+   * A builder for a simulated cluster, obtained from {@link SimulatedCluster#of} or {@link
+   * VirtualCluster#of}.
    */
   public static final class Builder {
     final int nodes;
@@ -99,7 +98,8 @@ public final class SimulatedCluster extends VirtualCluster
     }
 
     /**
-     * Registers a workflow class on every node. As in production, its bytecode is woven, and it is rejected if it is not deterministic.
+     * Registers a workflow class on every node. As in production, its bytecode is woven, and it is
+     * rejected if it is not deterministic.
      *
      * @param dependencies the arguments of its constructor
      */
@@ -120,9 +120,7 @@ public final class SimulatedCluster extends VirtualCluster
       return this;
     }
 
-    /**
-     * Sets the random seed, which determines the order of simulated events. The default is 1.
-     */
+    /** Sets the random seed, which determines the order of simulated events. The default is 1. */
     public Builder seed(long newSeed) {
       seed = newSeed;
       return this;
@@ -135,7 +133,9 @@ public final class SimulatedCluster extends VirtualCluster
     }
 
     /**
-     * Sets which nodes execute workflows, as {@code NodeBuilder.owners} does. With {@link Owners#EVERY_NODE}, opening the cluster waits until each node owns its share, and {@link SimulatedCluster#owner} returns the node that executes a given workflow.
+     * Sets which nodes execute workflows, as {@code NodeBuilder.owners} does. With {@link
+     * Owners#EVERY_NODE}, opening the cluster waits until each node owns its share, and {@link
+     * SimulatedCluster#owner} returns the node that executes a given workflow.
      */
     public Builder owners(Owners policy) {
       owners = policy;
@@ -143,7 +143,8 @@ public final class SimulatedCluster extends VirtualCluster
     }
 
     /**
-     * Adds an interceptor for workflow code and side effects on all nodes. The first one added is outermost.
+     * Adds an interceptor for workflow code and side effects on all nodes. The first one added is
+     * outermost.
      */
     public Builder interceptor(WorkflowInterceptor interceptor) {
       interceptors.add(interceptor);
@@ -151,7 +152,8 @@ public final class SimulatedCluster extends VirtualCluster
     }
 
     /**
-     * Adds an interceptor for the calls of {@link SimulatedCluster#client()}. The first one added is outermost.
+     * Adds an interceptor for the calls of {@link SimulatedCluster#client()}. The first one added
+     * is outermost.
      */
     public Builder clientInterceptor(ClientInterceptor interceptor) {
       clientInterceptors.add(interceptor);
@@ -159,7 +161,8 @@ public final class SimulatedCluster extends VirtualCluster
     }
 
     /**
-     * Sets the codec that encrypts values on all nodes, as {@code NodeBuilder.valueCodec} does. The cluster's clients use it too.
+     * Sets the codec that encrypts values on all nodes, as {@code NodeBuilder.valueCodec} does. The
+     * cluster's clients use it too.
      */
     public Builder valueCodec(ValueCodec codec) {
       valueCodec = codec;
@@ -167,7 +170,8 @@ public final class SimulatedCluster extends VirtualCluster
     }
 
     /**
-     * Sets an action that runs before each cluster is opened, for example to reset a fake service. It also runs for each cluster that {@link EveryStep} opens.
+     * Sets an action that runs before each cluster is opened, for example to reset a fake service.
+     * It also runs for each cluster that {@link EveryStep} opens.
      */
     public Builder reset(Runnable action) {
       reset = action;
@@ -175,7 +179,8 @@ public final class SimulatedCluster extends VirtualCluster
     }
 
     /**
-     * Allows side effects to block on other threads. The simulation is then slower and no longer repeatable.
+     * Allows side effects to block on other threads. The simulation is then slower and no longer
+     * repeatable.
      */
     public Builder effectsMayBlock() {
       threads = EngineThreads.Kind.HANDED_OVER;
@@ -183,14 +188,16 @@ public final class SimulatedCluster extends VirtualCluster
     }
 
     /**
-     * Creates the cluster as a JUnit extension. It is opened before each test, or by calling {@link SimulatedCluster#open()}.
+     * Creates the cluster as a JUnit extension. It is opened before each test, or by calling {@link
+     * SimulatedCluster#open()}.
      */
     public SimulatedCluster build() {
       return new SimulatedCluster(this);
     }
 
     /**
-     * Creates and opens a cluster for use without JUnit, and returns it once it has a leader. The caller must close it.
+     * Creates and opens a cluster for use without JUnit, and returns it once it has a leader. The
+     * caller must close it.
      */
     public VirtualCluster open() {
       return new VirtualCluster(this).open();

@@ -5,19 +5,16 @@ import io.raftoral.workflow.WorkflowFailedException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A handle to a workflow run on a simulated cluster. For other operations, use {@link SimulatedCluster#client()} with the workflow ID. Not thread-safe.
+ * A handle to a workflow run on a simulated cluster. For other operations, use {@link
+ * SimulatedCluster#client()} with the workflow ID. Not thread-safe.
  *
  * @param <O> the workflow's result type
  */
 public interface SimulatedRun<O extends @Nullable Object> {
-  /**
-   * Returns the workflow ID with which the run was started.
-   */
+  /** Returns the workflow ID with which the run was started. */
   String id();
 
-  /**
-   * Returns whether the run has ended, without advancing virtual time.
-   */
+  /** Returns whether the run has ended, without advancing virtual time. */
   boolean isDone();
 
   /**
@@ -29,34 +26,36 @@ public interface SimulatedRun<O extends @Nullable Object> {
   O result();
 
   /**
-   * Returns a description of the run. If no node currently executes the run, virtual time advances until one does.
+   * Returns a description of the run. If no node currently executes the run, virtual time advances
+   * until one does.
    */
   RunDescription describe();
 
   /**
-   * Sends a signal to the run, and returns once the signal is in the run's inbox. Pass null for a signal without a value.
+   * Sends a signal to the run, and returns once the signal is in the run's inbox. Pass null for a
+   * signal without a value.
    */
   default void signal(String signal, @Nullable Object value) {
     throw new UnsupportedOperationException("this run does not accept signal " + signal);
   }
 
-  /**
-   * Sends an update to the run, and returns the update's result.
-   */
+  /** Sends an update to the run, and returns the update's result. */
   default <R extends @Nullable Object> R update(
       String update, Class<R> resultClass, @Nullable Object value) {
     throw new UnsupportedOperationException("this run does not accept update " + update);
   }
 
   /**
-   * Returns the result of one of the run's queries, or the value of one of its replicated variables.
+   * Returns the result of one of the run's queries, or the value of one of its replicated
+   * variables.
    */
   default <R extends @Nullable Object> R query(String query, Class<R> resultClass) {
     throw new UnsupportedOperationException("this run does not support query " + query);
   }
 
   /**
-   * Cancels the run. The workflow code receives an exception at the point where it waits, and may then run compensations.
+   * Cancels the run. The workflow code receives an exception at the point where it waits, and may
+   * then run compensations.
    */
   default void cancel(String reason) {
     throw new UnsupportedOperationException("this run cannot be cancelled: " + reason);

@@ -5,12 +5,14 @@ import io.raftoral.workflow.TypedRun;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A typed handle to a run of a workflow class on a simulated cluster. It supports all client operations, as in {@code run.signal(Checkout::useCard, "visa")}.
+ * A typed handle to a run of a workflow class on a simulated cluster. It supports all client
+ * operations, as in {@code run.signal(Checkout::useCard, "visa")}.
  *
  * @param <W> the workflow class
  * @param <O> the return type of its entry method
  */
-public interface SimulatedTypedRun<W, O extends @Nullable Object> extends SimulatedRun<O>, TypedRun<W, O> {
+public interface SimulatedTypedRun<W, O extends @Nullable Object>
+    extends SimulatedRun<O>, TypedRun<W, O> {
   // Both interfaces have these.
 
   @Override
@@ -26,7 +28,8 @@ public interface SimulatedTypedRun<W, O extends @Nullable Object> extends Simula
   void signal(String signal, @Nullable Object value);
 
   @Override
-  <R extends @Nullable Object> R update(String update, Class<R> resultClass, @Nullable Object value);
+  <R extends @Nullable Object> R update(
+      String update, Class<R> resultClass, @Nullable Object value);
 
   @Override
   <R extends @Nullable Object> R query(String query, Class<R> resultClass);

@@ -40,7 +40,10 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A simulated Raftoral cluster for workflow tests, which runs on one thread in virtual time. It runs the production code on a simulated network, disk and clock. With JUnit, use the {@link SimulatedCluster} extension. This class does not depend on JUnit, and is opened and closed explicitly:
+ * A simulated Raftoral cluster for workflow tests, which runs on one thread in virtual time. It
+ * runs the production code on a simulated network, disk and clock. With JUnit, use the {@link
+ * SimulatedCluster} extension. This class does not depend on JUnit, and is opened and closed
+ * explicitly:
  *
  * <pre>{@code
  * try (VirtualCluster cluster = VirtualCluster.of(3).register(ReminderWorkflow.TYPE).open()) {
@@ -51,11 +54,18 @@ import org.jspecify.annotations.Nullable;
  * }
  * }</pre>
  *
- * <p>Nodes are named {@code n1}, {@code n2} and so on. Virtual time advances only in {@link #advance}, and while a method of this class or of {@link SimulatedRun} waits. Idle time is skipped, so a 30-day sleep takes milliseconds. Side effects take no virtual time. Tests are deterministic.
+ * <p>Nodes are named {@code n1}, {@code n2} and so on. Virtual time advances only in {@link
+ * #advance}, and while a method of this class or of {@link SimulatedRun} waits. Idle time is
+ * skipped, so a 30-day sleep takes milliseconds. Side effects take no virtual time. Tests are
+ * deterministic.
  *
- * <p>Workflow code and side effects run on the test's thread, or on threads that it schedules. They must not block on anything outside the simulation, such as {@code Thread.sleep} or a socket, unless {@link SimulatedCluster.Builder#effectsMayBlock} is set.
+ * <p>Workflow code and side effects run on the test's thread, or on threads that it schedules. They
+ * must not block on anything outside the simulation, such as {@code Thread.sleep} or a socket,
+ * unless {@link SimulatedCluster.Builder#effectsMayBlock} is set.
  *
- * <p>A test fails if the cluster violates one of Raftoral's guarantees, or if a workflow behaves differently on two nodes. This is detected at the latest when the cluster is closed, because the shadows then catch up with the executing node.
+ * <p>A test fails if the cluster violates one of Raftoral's guarantees, or if a workflow behaves
+ * differently on two nodes. This is detected at the latest when the cluster is closed, because the
+ * shadows then catch up with the executing node.
  */
 public class VirtualCluster implements AutoCloseable {
   private static final Duration RETRY = Duration.ofMillis(50);
@@ -81,9 +91,7 @@ public class VirtualCluster implements AutoCloseable {
     return Envelopes.of(settings.valueCodec);
   }
 
-  /**
-   * Returns a builder for a cluster with the given number of nodes, from 1 to 9.
-   */
+  /** Returns a builder for a cluster with the given number of nodes, from 1 to 9. */
   public static SimulatedCluster.Builder of(int nodes) {
     if (!JavaRelease.RUNS_NODES) {
       throw new ConfigurationException(JavaRelease.tooOldFor("a simulated cluster"));
@@ -96,9 +104,7 @@ public class VirtualCluster implements AutoCloseable {
 
   // ------------------------------------------------------------------------------------------------- life
 
-  /**
-   * Starts a fresh cluster, replacing any previous one, and returns once it has a leader.
-   */
+  /** Starts a fresh cluster, replacing any previous one, and returns once it has a leader. */
   public VirtualCluster open() {
     open(Session.SNAPSHOT_ENTRIES);
     return this;
@@ -125,7 +131,8 @@ public class VirtualCluster implements AutoCloseable {
   /**
    * Shuts the cluster down after the shadows of all runs have caught up.
    *
-   * @throws AssertionError if a workflow diverged on a shadow, if one of Raftoral's guarantees was violated, or if a crash was scheduled for a side effect that no workflow reached
+   * @throws AssertionError if a workflow diverged on a shadow, if one of Raftoral's guarantees was
+   *     violated, or if a crash was scheduled for a side effect that no workflow reached
    */
   @Override
   public void close() {
@@ -149,15 +156,14 @@ public class VirtualCluster implements AutoCloseable {
 
   // ------------------------------------------------------------------------------------------------- time
 
-  /**
-   * Returns the current virtual time.
-   */
+  /** Returns the current virtual time. */
   public Instant now() {
     return Instant.ofEpochMilli(session().nowMs());
   }
 
   /**
-   * Advances virtual time by the given duration, running the timers, elections and workflows that become due.
+   * Advances virtual time by the given duration, running the timers, elections and workflows that
+   * become due.
    */
   public void advance(Duration duration) {
     session().advance(duration);
@@ -167,7 +173,9 @@ public class VirtualCluster implements AutoCloseable {
   // workflows
 
   /**
-   * Returns a client for the simulated cluster, with the same API as in production. Each call advances virtual time until its response arrives, and timeouts are in virtual time. Use it only on the test's thread or in side effects.
+   * Returns a client for the simulated cluster, with the same API as in production. Each call
+   * advances virtual time until its response arrives, and timeouts are in virtual time. Use it only
+   * on the test's thread or in side effects.
    */
   public RaftoralClient client() {
     return new ProtocolClient(
@@ -178,9 +186,11 @@ public class VirtualCluster implements AutoCloseable {
   }
 
   /**
-   * Starts a run, or finds the existing run with this workflow ID, and returns once the start is committed.
+   * Starts a run, or finds the existing run with this workflow ID, and returns once the start is
+   * committed.
    *
-   * @throws RefusedException if the cluster rejects the start permanently, as it would in production
+   * @throws RefusedException if the cluster rejects the start permanently, as it would in
+   *     production
    */
   public <I, O extends @Nullable Object> SimulatedRun<O> start(
       WorkflowType<I, O> type, String id, I input) {
@@ -205,7 +215,8 @@ public class VirtualCluster implements AutoCloseable {
   }
 
   /**
-   * Starts a run of a workflow class, identified by a reference to its entry method, as in {@code start(Checkout::run, "order-42", order)}. See {@link #start(WorkflowType, String, Object)}.
+   * Starts a run of a workflow class, identified by a reference to its entry method, as in {@code
+   * start(Checkout::run, "order-42", order)}. See {@link #start(WorkflowType, String, Object)}.
    */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   public <W, R extends @Nullable Object> SimulatedTypedRun<W, R> start(
@@ -214,7 +225,8 @@ public class VirtualCluster implements AutoCloseable {
   }
 
   /**
-   * Starts a run of a workflow class whose entry method has one parameter. See {@link #start(Entry.None, String)}.
+   * Starts a run of a workflow class whose entry method has one parameter. See {@link
+   * #start(Entry.None, String)}.
    */
   public <W, A extends @Nullable Object, R extends @Nullable Object> SimulatedTypedRun<W, R> start(
       Entry.One<W, A, R> entry, String id, A input) {
@@ -222,7 +234,8 @@ public class VirtualCluster implements AutoCloseable {
   }
 
   /**
-   * Starts a run of a workflow class whose entry method has two parameters. See {@link #start(Entry.None, String)}.
+   * Starts a run of a workflow class whose entry method has two parameters. See {@link
+   * #start(Entry.None, String)}.
    */
   public <W, A extends @Nullable Object, B extends @Nullable Object, R extends @Nullable Object>
       SimulatedTypedRun<W, R> start(Entry.Two<W, A, B, R> entry, String id, A first, B second) {
@@ -230,7 +243,8 @@ public class VirtualCluster implements AutoCloseable {
   }
 
   /**
-   * Starts a run of a workflow class whose entry method has three parameters. See {@link #start(Entry.None, String)}.
+   * Starts a run of a workflow class whose entry method has three parameters. See {@link
+   * #start(Entry.None, String)}.
    */
   public <
           W,
@@ -244,7 +258,8 @@ public class VirtualCluster implements AutoCloseable {
   }
 
   /**
-   * Starts a run of a workflow class whose entry method is void and has no parameters. See {@link #start(Entry.None, String)}.
+   * Starts a run of a workflow class whose entry method is void and has no parameters. See {@link
+   * #start(Entry.None, String)}.
    */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   public <W> SimulatedTypedRun<W, @Nullable Void> start(Entry.NoneVoid<W> entry, String id) {
@@ -252,7 +267,8 @@ public class VirtualCluster implements AutoCloseable {
   }
 
   /**
-   * Starts a run of a workflow class whose entry method is void and has one parameter. See {@link #start(Entry.None, String)}.
+   * Starts a run of a workflow class whose entry method is void and has one parameter. See {@link
+   * #start(Entry.None, String)}.
    */
   public <W, A extends @Nullable Object> SimulatedTypedRun<W, @Nullable Void> start(
       Entry.OneVoid<W, A> entry, String id, A input) {
@@ -260,7 +276,8 @@ public class VirtualCluster implements AutoCloseable {
   }
 
   /**
-   * Starts a run of a workflow class whose entry method is void and has two parameters. See {@link #start(Entry.None, String)}.
+   * Starts a run of a workflow class whose entry method is void and has two parameters. See {@link
+   * #start(Entry.None, String)}.
    */
   public <W, A extends @Nullable Object, B extends @Nullable Object>
       SimulatedTypedRun<W, @Nullable Void> start(
@@ -269,7 +286,8 @@ public class VirtualCluster implements AutoCloseable {
   }
 
   /**
-   * Starts a run of a workflow class whose entry method is void and has three parameters. See {@link #start(Entry.None, String)}.
+   * Starts a run of a workflow class whose entry method is void and has three parameters. See
+   * {@link #start(Entry.None, String)}.
    */
   public <W, A extends @Nullable Object, B extends @Nullable Object, C extends @Nullable Object>
       SimulatedTypedRun<W, @Nullable Void> start(
@@ -308,9 +326,7 @@ public class VirtualCluster implements AutoCloseable {
     return Objects.requireNonNull(session().control().engine(node), "node n" + node + " is down");
   }
 
-  /**
-   * Returns a description of a run, as seen by the node that executes it.
-   */
+  /** Returns a description of a run, as seen by the node that executes it. */
   public RunDescription describe(String id) {
     return describe(actsFor(id), id);
   }
@@ -442,7 +458,9 @@ public class VirtualCluster implements AutoCloseable {
   }
 
   /**
-   * Deploys new workflow code to all nodes with a rolling restart. The given types replace those with the same name and version. Open runs continue with the new code, and the test fails if that code diverges from their journals.
+   * Deploys new workflow code to all nodes with a rolling restart. The given types replace those
+   * with the same name and version. Open runs continue with the new code, and the test fails if
+   * that code diverges from their journals.
    *
    * @see Workflow#changed
    */
@@ -451,7 +469,9 @@ public class VirtualCluster implements AutoCloseable {
   }
 
   /**
-   * Deploys a changed workflow class to all nodes with a rolling restart. If it replaces a different class, both need the same name in {@code @DistributedWorkflow(name = …)}. See {@link #deploy(WorkflowType...)}.
+   * Deploys a changed workflow class to all nodes with a rolling restart. If it replaces a
+   * different class, both need the same name in {@code @DistributedWorkflow(name = …)}. See {@link
+   * #deploy(WorkflowType...)}.
    *
    * @param dependencies the arguments of its constructor
    */
@@ -503,9 +523,7 @@ public class VirtualCluster implements AutoCloseable {
   // -----------------------------------------------------------------------------------------------
   // faults
 
-  /**
-   * Returns the names of all nodes.
-   */
+  /** Returns the names of all nodes. */
   public List<String> nodes() {
     List<String> names = new ArrayList<>();
     for (int node = 1; node <= settings.nodes; node++) {
@@ -515,7 +533,8 @@ public class VirtualCluster implements AutoCloseable {
   }
 
   /**
-   * Returns the name of the leader, advancing virtual time until there is one. The leader executes all workflows unless they are distributed among {@link #owner owners}.
+   * Returns the name of the leader, advancing virtual time until there is one. The leader executes
+   * all workflows unless they are distributed among {@link #owner owners}.
    */
   public String leader() {
     Session session = session();
@@ -524,14 +543,17 @@ public class VirtualCluster implements AutoCloseable {
   }
 
   /**
-   * Returns the name of the node that owns a workflow ID, whether or not such a workflow has started. This is the leader unless {@link SimulatedCluster.Builder#owners} distributes workflows. Virtual time advances until there is an owner.
+   * Returns the name of the node that owns a workflow ID, whether or not such a workflow has
+   * started. This is the leader unless {@link SimulatedCluster.Builder#owners} distributes
+   * workflows. Virtual time advances until there is an owner.
    */
   public String owner(String id) {
     return "n" + actsFor(id);
   }
 
   /**
-   * Kills the node that owns a workflow, and returns its name. The crash is the same as in {@link #killLeader()}.
+   * Kills the node that owns a workflow, and returns its name. The crash is the same as in {@link
+   * #killLeader()}.
    */
   public String killOwner(String id) {
     String owner = owner(id);
@@ -540,7 +562,8 @@ public class VirtualCluster implements AutoCloseable {
   }
 
   /**
-   * Kills the leader as if its machine had lost power, and returns its name. Virtual time advances only if there is no leader yet.
+   * Kills the leader as if its machine had lost power, and returns its name. Virtual time advances
+   * only if there is no leader yet.
    */
   public String killLeader() {
     String leader = leader();
@@ -549,7 +572,10 @@ public class VirtualCluster implements AutoCloseable {
   }
 
   /**
-   * Schedules a crash of the node that next executes the named side effect, in any workflow. That node is the leader or, with {@link SimulatedCluster.Builder#owners}, the workflow's owner. It restarts two seconds later, so a test can schedule several crashes in sequence. This call does not advance virtual time. The test fails if the side effect is never reached.
+   * Schedules a crash of the node that next executes the named side effect, in any workflow. That
+   * node is the leader or, with {@link SimulatedCluster.Builder#owners}, the workflow's owner. It
+   * restarts two seconds later, so a test can schedule several crashes in sequence. This call does
+   * not advance virtual time. The test fails if the side effect is never reached.
    *
    * <pre>{@code
    * cluster.killLeader(EffectMoment.DURING, "charge");
@@ -557,43 +583,41 @@ public class VirtualCluster implements AutoCloseable {
    * assertThat(bank.charges()).hasSize(1);       // the body ran twice, with the same operation key
    * }</pre>
    *
-   * @param effect the side effect's name; for a method of a workflow class, this is the method name unless its annotation sets another
+   * @param effect the side effect's name; for a method of a workflow class, this is the method name
+   *     unless its annotation sets another
    */
   public void killLeader(EffectMoment moment, String effect) {
     session().deaths().add(moment, effect);
   }
 
-  /**
-   * Kills a node, which loses its unsynced writes and stays down until it is restarted.
-   */
+  /** Kills a node, which loses its unsynced writes and stays down until it is restarted. */
   public void kill(String node) {
     session().control().kill(number(node));
   }
 
   /**
-   * Kills all workers, so that their running tasks time out when their leases expire. The workers of {@link SimulatedCluster.Builder#worker} are replaced immediately. This call does not advance virtual time.
+   * Kills all workers, so that their running tasks time out when their leases expire. The workers
+   * of {@link SimulatedCluster.Builder#worker} are replaced immediately. This call does not advance
+   * virtual time.
    */
   public void killWorkers() {
     session().workers().killAll();
   }
 
-  /**
-   * Restarts a node that was killed. Does nothing if the node is running.
-   */
+  /** Restarts a node that was killed. Does nothing if the node is running. */
   public void restart(String node) {
     session().control().restart(number(node));
   }
 
-  /**
-   * Kills all nodes at the same time, as in a power failure, and restarts them.
-   */
+  /** Kills all nodes at the same time, as in a power failure, and restarts them. */
   public void restartAll() {
     nodes().forEach(this::kill);
     nodes().forEach(this::restart);
   }
 
   /**
-   * Partitions the network between the given nodes and all others. The given nodes can still reach each other, and earlier partitions remain in effect.
+   * Partitions the network between the given nodes and all others. The given nodes can still reach
+   * each other, and earlier partitions remain in effect.
    */
   public void partition(String... side) {
     TreeSet<Integer> inside = new TreeSet<>();
@@ -609,9 +633,7 @@ public class VirtualCluster implements AutoCloseable {
     }
   }
 
-  /**
-   * Removes all network partitions, and restarts every node that is down.
-   */
+  /** Removes all network partitions, and restarts every node that is down. */
   public void heal() {
     session().control().mend();
     nodes().forEach(this::restart);
@@ -629,7 +651,8 @@ public class VirtualCluster implements AutoCloseable {
   // every step
 
   /**
-   * Prepares a test that runs a workflow repeatedly, injecting a fault at a different step each time. Call {@link EveryStep#survives} to run it.
+   * Prepares a test that runs a workflow repeatedly, injecting a fault at a different step each
+   * time. Call {@link EveryStep#survives} to run it.
    *
    * @param id the workflow ID
    */
@@ -640,7 +663,8 @@ public class VirtualCluster implements AutoCloseable {
   }
 
   /**
-   * Prepares a fault-injection test of a workflow class whose entry method has no parameters. See {@link #everyStepOf(WorkflowType, String, Object)}.
+   * Prepares a fault-injection test of a workflow class whose entry method has no parameters. See
+   * {@link #everyStepOf(WorkflowType, String, Object)}.
    */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   public <W, O extends @Nullable Object> EveryStep<?, ?> everyStepOf(
@@ -648,17 +672,13 @@ public class VirtualCluster implements AutoCloseable {
     return everyStepOfClass(entry, id);
   }
 
-  /**
-   * Prepares a fault-injection test of a workflow class whose entry method has one parameter.
-   */
+  /** Prepares a fault-injection test of a workflow class whose entry method has one parameter. */
   public <W, I, O extends @Nullable Object> EveryStep<?, ?> everyStepOf(
       Entry.One<W, I, O> entry, String id, I input) {
     return everyStepOfClass(entry, id, input);
   }
 
-  /**
-   * Prepares a fault-injection test of a workflow class whose entry method has two parameters.
-   */
+  /** Prepares a fault-injection test of a workflow class whose entry method has two parameters. */
   public <W, A extends @Nullable Object, B extends @Nullable Object, O extends @Nullable Object>
       EveryStep<?, ?> everyStepOf(Entry.Two<W, A, B, O> entry, String id, A first, B second) {
     return everyStepOfClass(entry, id, first, second);
@@ -679,7 +699,8 @@ public class VirtualCluster implements AutoCloseable {
   }
 
   /**
-   * Prepares a fault-injection test of a workflow class whose entry method is void and has no parameters.
+   * Prepares a fault-injection test of a workflow class whose entry method is void and has no
+   * parameters.
    */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   public <W> EveryStep<?, ?> everyStepOf(Entry.NoneVoid<W> entry, String id) {
@@ -687,7 +708,8 @@ public class VirtualCluster implements AutoCloseable {
   }
 
   /**
-   * Prepares a fault-injection test of a workflow class whose entry method is void and has one parameter.
+   * Prepares a fault-injection test of a workflow class whose entry method is void and has one
+   * parameter.
    */
   public <W, I extends @Nullable Object> EveryStep<?, ?> everyStepOf(
       Entry.OneVoid<W, I> entry, String id, I input) {
@@ -695,7 +717,8 @@ public class VirtualCluster implements AutoCloseable {
   }
 
   /**
-   * Prepares a fault-injection test of a workflow class whose entry method is void and has two parameters.
+   * Prepares a fault-injection test of a workflow class whose entry method is void and has two
+   * parameters.
    */
   public <W, A extends @Nullable Object, B extends @Nullable Object> EveryStep<?, ?> everyStepOf(
       Entry.TwoVoid<W, A, B> entry, String id, A first, B second) {
@@ -703,7 +726,8 @@ public class VirtualCluster implements AutoCloseable {
   }
 
   /**
-   * Prepares a fault-injection test of a workflow class whose entry method is void and has three parameters.
+   * Prepares a fault-injection test of a workflow class whose entry method is void and has three
+   * parameters.
    */
   public <W, A extends @Nullable Object, B extends @Nullable Object, C extends @Nullable Object>
       EveryStep<?, ?> everyStepOf(
@@ -718,17 +742,23 @@ public class VirtualCluster implements AutoCloseable {
   }
 
   /**
-   * Asserts that a workflow survives a leader crash at each of its steps. It runs the workflow on a fresh cluster without faults, and then again for each step and each of these crash points:
+   * Asserts that a workflow survives a leader crash at each of its steps. It runs the workflow on a
+   * fresh cluster without faults, and then again for each step and each of these crash points:
    *
    * <ul>
-   * <li>immediately after the step is committed;
-   * <li>after the leader has executed the next operation, such as a side effect, but before its outcome is replicated;
-   * <li>if the next operation is an at-most-once side effect, after its intent is committed and its body has run, but before its outcome is replicated.
+   *   <li>immediately after the step is committed;
+   *   <li>after the leader has executed the next operation, such as a side effect, but before its
+   *       outcome is replicated;
+   *   <li>if the next operation is an at-most-once side effect, after its intent is committed and
+   *       its body has run, but before its outcome is replicated.
    * </ul>
    *
-   * <p>Every run must end like the fault-free run. This method closes the current cluster. It is shorthand for {@code everyStepOf(…).survives(Disaster.LEADER_CRASH)}; see {@link EveryStep} for other faults.
+   * <p>Every run must end like the fault-free run. This method closes the current cluster. It is
+   * shorthand for {@code everyStepOf(…).survives(Disaster.LEADER_CRASH)}; see {@link EveryStep} for
+   * other faults.
    *
-   * @throws AssertionError if a run ends differently; the message gives the journal position, what was recorded there, and the difference
+   * @throws AssertionError if a run ends differently; the message gives the journal position, what
+   *     was recorded there, and the difference
    */
   public <I, O extends @Nullable Object> void assertSurvivesCrashAtEveryStep(
       WorkflowType<I, O> type, I input) {
@@ -736,7 +766,8 @@ public class VirtualCluster implements AutoCloseable {
   }
 
   /**
-   * Asserts that a workflow class survives a leader crash at each of its steps. See {@link #assertSurvivesCrashAtEveryStep(WorkflowType, Object)}.
+   * Asserts that a workflow class survives a leader crash at each of its steps. See {@link
+   * #assertSurvivesCrashAtEveryStep(WorkflowType, Object)}.
    */
   public <W, I, O extends @Nullable Object> void assertSurvivesCrashAtEveryStep(
       Entry.One<W, I, O> entry, I input) {
@@ -744,9 +775,11 @@ public class VirtualCluster implements AutoCloseable {
   }
 
   /**
-   * Asserts that a workflow survives a leader crash at each of its steps, and applies a check to each run. See {@link #assertSurvivesCrashAtEveryStep(WorkflowType, Object)}.
+   * Asserts that a workflow survives a leader crash at each of its steps, and applies a check to
+   * each run. See {@link #assertSurvivesCrashAtEveryStep(WorkflowType, Object)}.
    *
-   * @param check called with each run after it has ended; it should throw if the run or its side effects are wrong
+   * @param check called with each run after it has ended; it should throw if the run or its side
+   *     effects are wrong
    */
   public <I, O extends @Nullable Object> void assertSurvivesCrashAtEveryStep(
       WorkflowType<I, O> type, I input, Consumer<RunDescription> check) {

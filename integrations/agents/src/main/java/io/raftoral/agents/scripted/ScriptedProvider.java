@@ -21,7 +21,9 @@ import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * A fake model provider for tests and examples: a local HTTP server that implements the OpenAI and Anthropic protocols and returns scripted replies, including errors. It costs nothing to call, and records the requests that it receives.
+ * A fake model provider for tests and examples: a local HTTP server that implements the OpenAI and
+ * Anthropic protocols and returns scripted replies, including errors. It costs nothing to call, and
+ * records the requests that it receives.
  *
  * <pre>{@code
  * try (ScriptedProvider provider = ScriptedProvider.start(
@@ -59,7 +61,10 @@ public final class ScriptedProvider implements AutoCloseable {
   }
 
   /**
-   * Starts a provider that selects its reply by the turn of the conversation. A request that contains no earlier model response gets the first reply, a request that contains one gets the second, and so on. The last reply is used for all later turns. A repeated request therefore gets the same reply.
+   * Starts a provider that selects its reply by the turn of the conversation. A request that
+   * contains no earlier model response gets the first reply, a request that contains one gets the
+   * second, and so on. The last reply is used for all later turns. A repeated request therefore
+   * gets the same reply.
    */
   public static ScriptedProvider start(ScriptedReply... replies) {
     List<ScriptedReply> all = List.of(replies);
@@ -77,22 +82,19 @@ public final class ScriptedProvider implements AutoCloseable {
   }
 
   /**
-   * Returns the base URL to configure in the model's client, such as {@code http://127.0.0.1:40211/v1}.
+   * Returns the base URL to configure in the model's client, such as {@code
+   * http://127.0.0.1:40211/v1}.
    */
   public String baseUrl() {
     return "http://127.0.0.1:" + server.getAddress().getPort() + "/v1";
   }
 
-  /**
-   * Returns the requests received so far, in order, including those that got a scripted error.
-   */
+  /** Returns the requests received so far, in order, including those that got a scripted error. */
   public List<ScriptedRequest> requests() {
     return List.copyOf(requests);
   }
 
-  /**
-   * Clears the recorded requests, and resets the scripted faults so that they occur again.
-   */
+  /** Clears the recorded requests, and resets the scripted faults so that they occur again. */
   public void reset() {
     requests.clear();
     asked.clear();

@@ -36,68 +36,56 @@ public record ScriptedReply(
    */
   public record Tool(String name, String arguments) {}
 
-  /**
-   * Creates a reply with immutable copies of the lists.
-   */
+  /** Creates a reply with immutable copies of the lists. */
   public ScriptedReply {
     tools = List.copyOf(tools);
     faults = List.copyOf(faults);
   }
 
-  /**
-   * Returns a reply in which the model responds with the given text.
-   */
+  /** Returns a reply in which the model responds with the given text. */
   public static ScriptedReply text(String text) {
     return new ScriptedReply(OK, text, List.of(), null, Duration.ZERO, List.of(), "");
   }
 
-  /**
-   * Returns a reply in which the model requests a tool call, with its arguments given as JSON.
-   */
+  /** Returns a reply in which the model requests a tool call, with its arguments given as JSON. */
   public static ScriptedReply tool(String name, String arguments) {
-    return new ScriptedReply(OK, "", List.of(new Tool(name, arguments)), null, Duration.ZERO, List.of(), "");
+    return new ScriptedReply(
+        OK, "", List.of(new Tool(name, arguments)), null, Duration.ZERO, List.of(), "");
   }
 
-  /**
-   * Returns a reply that fails the request with an HTTP status, such as 429 or 500.
-   */
+  /** Returns a reply that fails the request with an HTTP status, such as 429 or 500. */
   public static ScriptedReply error(int status) {
-    return new ScriptedReply(status, "scripted error " + status, List.of(), null, Duration.ZERO, List.of(), "");
+    return new ScriptedReply(
+        status, "scripted error " + status, List.of(), null, Duration.ZERO, List.of(), "");
   }
 
-  /**
-   * Returns a copy that requests one more tool call.
-   */
+  /** Returns a copy that requests one more tool call. */
   public ScriptedReply andTool(String name, String arguments) {
     List<Tool> all = new ArrayList<>(tools);
     all.add(new Tool(name, arguments));
     return new ScriptedReply(status, text, all, retryAfter, delay, faults, thinking);
   }
 
-  /**
-   * Returns a copy of this error reply with a {@code Retry-After} header.
-   */
+  /** Returns a copy of this error reply with a {@code Retry-After} header. */
   public ScriptedReply withRetryAfter(Duration time) {
     return new ScriptedReply(status, text, tools, time, delay, faults, thinking);
   }
 
-  /**
-   * Returns a copy whose response takes the given time.
-   */
+  /** Returns a copy whose response takes the given time. */
   public ScriptedReply withDelay(Duration time) {
     return new ScriptedReply(status, text, tools, retryAfter, time, faults, thinking);
   }
 
   /**
-   * Returns a copy that is sent only after the given replies, one for each repetition of the same request. Use it to script errors that precede a successful retry.
+   * Returns a copy that is sent only after the given replies, one for each repetition of the same
+   * request. Use it to script errors that precede a successful retry.
    */
   public ScriptedReply after(ScriptedReply... faultsBefore) {
-    return new ScriptedReply(status, text, tools, retryAfter, delay, List.of(faultsBefore), thinking);
+    return new ScriptedReply(
+        status, text, tools, retryAfter, delay, List.of(faultsBefore), thinking);
   }
 
-  /**
-   * Returns a copy in which the given reasoning precedes the response.
-   */
+  /** Returns a copy in which the given reasoning precedes the response. */
   public ScriptedReply withThinking(String thoughts) {
     return new ScriptedReply(status, text, tools, retryAfter, delay, faults, thoughts);
   }

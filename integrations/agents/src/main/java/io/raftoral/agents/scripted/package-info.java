@@ -1,5 +1,6 @@
 /**
- * A fake model provider for tests and examples: a local HTTP server that returns scripted responses.
+ * A fake model provider for tests and examples: a local HTTP server that returns scripted
+ * responses.
  */
 @NullMarked
 package io.raftoral.agents.scripted;

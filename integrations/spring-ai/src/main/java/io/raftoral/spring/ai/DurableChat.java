@@ -14,9 +14,12 @@ import org.springframework.ai.tool.ToolCallbackProvider;
 import org.springframework.core.Ordered;
 
 /**
- * Wraps Spring AI's chat clients, models and memories for use in workflows. In workflow code, every model response is recorded, as is the result of every tool that is not a method of the workflow class. Outside workflow code, the wrappers behave like the original objects.
+ * Wraps Spring AI's chat clients, models and memories for use in workflows. In workflow code, every
+ * model response is recorded, as is the result of every tool that is not a method of the workflow
+ * class. Outside workflow code, the wrappers behave like the original objects.
  *
- * <p>With Spring Boot, the constructor arguments of workflow classes are wrapped automatically. Without Spring Boot, wrap them yourself:
+ * <p>With Spring Boot, the constructor arguments of workflow classes are wrapped automatically.
+ * Without Spring Boot, wrap them yourself:
  *
  * <pre>{@code
  * node.register(SupportAgent.class, DurableChat.DEFAULT.clients(ChatClient.builder(model)), shop)
@@ -24,18 +27,23 @@ import org.springframework.core.Ordered;
  *
  * @param models the settings for model calls
  * @param tools the settings for tools outside the workflow class
- * @param aloud whether all model responses are streamed to clients as they are generated, rather than only those requested with {@code stream()}
+ * @param aloud whether all model responses are streamed to clients as they are generated, rather
+ *     than only those requested with {@code stream()}
  */
 public record DurableChat(ModelCalls models, ToolCalls tools, boolean aloud) {
   /**
-   * The advisor order at which an advisor runs inside the recorded model call. Use it for advisors that call external systems, such as a vector store. Advisors with a lower order run as workflow code on every node.
+   * The advisor order at which an advisor runs inside the recorded model call. Use it for advisors
+   * that call external systems, such as a vector store. Advisors with a lower order run as workflow
+   * code on every node.
    */
   public static final int RECORDED = Ordered.LOWEST_PRECEDENCE - 1_000;
 
   /**
-   * The default settings: the retry policy of {@link ModelCalls#DEFAULT}, and at-most-once execution for all tools outside the workflow class.
+   * The default settings: the retry policy of {@link ModelCalls#DEFAULT}, and at-most-once
+   * execution for all tools outside the workflow class.
    */
-  public static final DurableChat DEFAULT = new DurableChat(ModelCalls.DEFAULT, ToolCalls.AT_MOST_ONCE);
+  public static final DurableChat DEFAULT =
+      new DurableChat(ModelCalls.DEFAULT, ToolCalls.AT_MOST_ONCE);
 
   /**
    * Creates an instance that streams to clients only the responses requested with {@code stream()}.
@@ -45,7 +53,8 @@ public record DurableChat(ModelCalls models, ToolCalls tools, boolean aloud) {
   }
 
   /**
-   * Returns the dependency to register for a workflow constructor's {@link ChatClient.Builder} parameter. Each workflow instance gets its own builder, so it can add tools and advisors.
+   * Returns the dependency to register for a workflow constructor's {@link ChatClient.Builder}
+   * parameter. Each workflow instance gets its own builder, so it can add tools and advisors.
    */
   public PerRun<ChatClient.Builder> clients(ChatClient.Builder plain) {
     // Refuses now what the first run would.
@@ -53,7 +62,10 @@ public record DurableChat(ModelCalls models, ToolCalls tools, boolean aloud) {
     return new PerRun<>(ChatClient.Builder.class, () -> builder(plain));
   }
 
-  /** A copy of a builder, whose clients belong into workflows: they refuse to ask from threads that left one. */
+  /**
+   * A copy of a builder, whose clients belong into workflows: they refuse to ask from threads that
+   * left one.
+   */
   ChatClient.Builder builder(ChatClient.Builder plain) {
     return ProviderModel.in(plain, models.timeout())
         .defaultAdvisors(new WorkflowBoundary(this), new ModelStep(models))
@@ -61,20 +73,26 @@ public record DurableChat(ModelCalls models, ToolCalls tools, boolean aloud) {
   }
 
   /**
-   * Wraps a model so that workflow code can call it and its responses are recorded. Other beans may use the wrapper too: their calls inside a side effect count towards the run's budgets and costs.
+   * Wraps a model so that workflow code can call it and its responses are recorded. Other beans may
+   * use the wrapper too: their calls inside a side effect count towards the run's budgets and
+   * costs.
    */
   public ChatModel model(ChatModel plain) {
     return plain instanceof DurableModel ? plain : new DurableModel(plain, models);
   }
 
   /**
-   * Returns a chat memory that is scoped to the current run, for advisors that keep conversation history. It keeps as many messages as the given memory.
+   * Returns a chat memory that is scoped to the current run, for advisors that keep conversation
+   * history. It keeps as many messages as the given memory.
    *
    * @param outside the memory to use outside workflows
-   * @throws ConfigurationException if {@code outside} is not a {@link MessageWindowChatMemory}; use {@link #memory(Supplier)} for other classes
+   * @throws ConfigurationException if {@code outside} is not a {@link MessageWindowChatMemory}; use
+   *     {@link #memory(Supplier)} for other classes
    */
   public ChatMemory memory(ChatMemory outside) {
-    return outside instanceof RunChatMemory ? outside : new RunChatMemory(outside, RunChatMemory.like(outside), models);
+    return outside instanceof RunChatMemory
+        ? outside
+        : new RunChatMemory(outside, RunChatMemory.like(outside), models);
   }
 
   /**
@@ -87,15 +105,14 @@ public record DurableChat(ModelCalls models, ToolCalls tools, boolean aloud) {
     return new RunChatMemory(fresh.get(), fresh, models);
   }
 
-  /**
-   * Returns a chat memory that is scoped to the current run and keeps its last 20 messages.
-   */
+  /** Returns a chat memory that is scoped to the current run and keeps its last 20 messages. */
   public ChatMemory memory() {
     return memory(() -> MessageWindowChatMemory.builder().build());
   }
 
   /**
-   * Wraps a remote tool provider, such as one for an MCP server, so that it returns the last known tools while the server is unavailable.
+   * Wraps a remote tool provider, such as one for an MCP server, so that it returns the last known
+   * tools while the server is unavailable.
    */
   public static ToolCallbackProvider tools(ToolCallbackProvider plain) {
     return plain instanceof KnownTools ? plain : new KnownTools(plain);

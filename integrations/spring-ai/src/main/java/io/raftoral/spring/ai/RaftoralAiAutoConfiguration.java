@@ -40,7 +40,8 @@ import org.springframework.core.type.AnnotatedTypeMetadata;
 import org.springframework.util.unit.DataSize;
 
 /**
- * Auto-configures durable Spring AI chat clients, models and memories for the constructors of workflow classes.
+ * Auto-configures durable Spring AI chat clients, models and memories for the constructors of
+ * workflow classes.
  */
 @AutoConfiguration(
     afterName = {
@@ -63,13 +64,20 @@ public final class RaftoralAiAutoConfiguration {
       ObjectProvider<MediaStore> stores,
       Environment environment) {
     RetryPolicy retry =
-        new RetryPolicy(properties.attempts(), properties.backoff(), properties.maxBackoff(), List.of(), List.of(), JITTER);
+        new RetryPolicy(
+            properties.attempts(),
+            properties.backoff(),
+            properties.maxBackoff(),
+            List.of(),
+            List.of(),
+            JITTER);
     RaftoralAiProperties.TenantSettings tenant = properties.budget().tenant();
     TenantBudget ofTenant =
         tenant.limit().equals(Budget.UNLIMITED)
             ? null
             : new TenantBudget(tenant.limit(), tenant.period(), tenant.header(), client::getObject);
-    Budgets budgets = new Budgets(properties.knownPrices(), properties.budget().run().limit(), ofTenant);
+    Budgets budgets =
+        new Budgets(properties.knownPrices(), properties.budget().run().limit(), ofTenant);
     ModelCalls calls =
         new ModelCalls(retry, properties.timeout())
             .withBudgets(budgets)
@@ -85,7 +93,9 @@ public final class RaftoralAiAutoConfiguration {
             .map(size -> Math.toIntExact(size.toBytes()))
             .orElseGet(RunLimits.DEFAULT::maxPayloadBytes);
     return new DurableChat(
-        store == null ? calls : calls.withMedia(store, maxPayloadBytes), new ToolCalls(properties.repeatableTools()), properties.stream());
+        store == null ? calls : calls.withMedia(store, maxPayloadBytes),
+        new ToolCalls(properties.repeatableTools()),
+        properties.stream());
   }
 
   /** For what the application gives to runs, and gets from them. */
@@ -106,7 +116,9 @@ public final class RaftoralAiAutoConfiguration {
   static final class TenantsHaveBudgets implements Condition {
     @Override
     public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
-      return Binder.get(context.getEnvironment()).bind("raftoral.ai.budget.tenant", Bindable.mapOf(String.class, String.class)).isBound();
+      return Binder.get(context.getEnvironment())
+          .bind("raftoral.ai.budget.tenant", Bindable.mapOf(String.class, String.class))
+          .isBound();
     }
   }
 

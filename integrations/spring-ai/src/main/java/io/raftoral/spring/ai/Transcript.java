@@ -5,7 +5,9 @@ import java.util.List;
 import org.springframework.ai.chat.messages.Message;
 
 /**
- * A serializable list of Spring AI messages, used to pass a conversation to the next run or to return it as a result. It preserves everything that the provider needs in later requests, such as thinking blocks and signatures.
+ * A serializable list of Spring AI messages, used to pass a conversation to the next run or to
+ * return it as a result. It preserves everything that the provider needs in later requests, such as
+ * thinking blocks and signatures.
  *
  * <pre>{@code
  * public String run(Transcript before) {
@@ -18,9 +20,7 @@ import org.springframework.ai.chat.messages.Message;
  * @param entries the serialized messages; read them with {@link #messages()}
  */
 public record Transcript(List<Entry> entries) {
-  /**
-   * An empty transcript.
-   */
+  /** An empty transcript. */
   public static final Transcript EMPTY = new Transcript(List.of());
 
   /**
@@ -41,23 +41,17 @@ public record Transcript(List<Entry> entries) {
    */
   public record Result(String id, String tool, String said) {}
 
-  /**
-   * Creates a transcript with an immutable copy of the entries.
-   */
+  /** Creates a transcript with an immutable copy of the entries. */
   public Transcript {
     entries = List.copyOf(entries);
   }
 
-  /**
-   * Creates a transcript from the messages of a conversation, such as {@code memory.get(id)}.
-   */
+  /** Creates a transcript from the messages of a conversation, such as {@code memory.get(id)}. */
   public static Transcript of(List<Message> messages) {
     return new Transcript(messages.stream().map(RecordedResponses::entry).toList());
   }
 
-  /**
-   * Returns the transcript as Spring AI messages.
-   */
+  /** Returns the transcript as Spring AI messages. */
   public List<Message> messages() {
     return entries.stream().map(RecordedResponses::message).toList();
   }

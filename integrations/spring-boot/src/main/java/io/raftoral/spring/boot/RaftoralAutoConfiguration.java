@@ -29,7 +29,8 @@ import org.springframework.context.annotation.Configuration;
 import org.springframework.core.env.Environment;
 
 /**
- * Auto-configures a Raftoral node or client from {@link RaftoralProperties}. Each public bean backs off if the application defines its own.
+ * Auto-configures a Raftoral node or client from {@link RaftoralProperties}. Each public bean backs
+ * off if the application defines its own.
  */
 @AutoConfiguration(after = SslAutoConfiguration.class)
 @ConditionalOnBooleanProperty(name = "raftoral.enabled", matchIfMissing = true)

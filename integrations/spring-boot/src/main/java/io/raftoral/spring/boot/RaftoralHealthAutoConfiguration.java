@@ -12,7 +12,8 @@ import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.context.annotation.Bean;
 
 /**
- * Auto-configures the node's health indicator, and includes the node in the application's readiness and liveness probes.
+ * Auto-configures the node's health indicator, and includes the node in the application's readiness
+ * and liveness probes.
  */
 @AutoConfiguration(
     after = {RaftoralAutoConfiguration.class, ApplicationAvailabilityAutoConfiguration.class},
@@ -42,7 +43,8 @@ public final class RaftoralHealthAutoConfiguration {
   @Bean
   @ConditionalOnBean(ApplicationAvailability.class)
   @ConditionalOnMissingBean(name = "livenessStateHealthIndicator")
-  NodeLiveness livenessStateHealthIndicator(ApplicationAvailability availability, RaftoralNode node) {
+  NodeLiveness livenessStateHealthIndicator(
+      ApplicationAvailability availability, RaftoralNode node) {
     return new NodeLiveness(availability, node);
   }
 }

@@ -9,11 +9,13 @@ import org.springframework.context.SmartLifecycle;
 import org.springframework.context.annotation.Bean;
 
 /**
- * Auto-configures the node's metrics, which are bound to the application's meter registry once the node has started.
+ * Auto-configures the node's metrics, which are bound to the application's meter registry once the
+ * node has started.
  */
 @AutoConfiguration(
     after = RaftoralAutoConfiguration.class,
-    afterName = "org.springframework.boot.micrometer.metrics.autoconfigure.CompositeMeterRegistryAutoConfiguration")
+    afterName =
+        "org.springframework.boot.micrometer.metrics.autoconfigure.CompositeMeterRegistryAutoConfiguration")
 @ConditionalOnClass({MeterRegistry.class, RaftoralMetrics.class})
 @ConditionalOnBean({MeterRegistry.class, NodeLifecycle.class})
 public final class RaftoralMetricsAutoConfiguration {

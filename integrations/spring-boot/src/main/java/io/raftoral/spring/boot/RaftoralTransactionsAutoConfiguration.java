@@ -25,7 +25,8 @@ import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.transaction.PlatformTransactionManager;
 
 /**
- * Auto-configures transactional steps and the transactional outbox for an application with a single database.
+ * Auto-configures transactional steps and the transactional outbox for an application with a single
+ * database.
  */
 @AutoConfiguration(
     after = RaftoralAutoConfiguration.class,
@@ -50,11 +51,14 @@ public final class RaftoralTransactionsAutoConfiguration {
       ObjectProvider<ValueCodec> codec,
       Environment environment) {
     Transactions plain =
-        Transactions.of(SpringTransactionScope.target(database), new SpringTransactionScope(manager, database))
+        Transactions.of(
+                SpringTransactionScope.target(database),
+                new SpringTransactionScope(manager, database))
             .withIsolation(properties.isolation().value());
     // The application may record starts before the dispatcher has reached the cluster.
     String configured = environment.getProperty("raftoral.cluster", "");
-    String cluster = configured.isBlank() ? environment.getProperty("spring.application.name", "") : configured;
+    String cluster =
+        configured.isBlank() ? environment.getProperty("spring.application.name", "") : configured;
     if (!cluster.isBlank()) {
       plain = plain.withCluster(cluster);
     }
@@ -75,7 +79,8 @@ public final class RaftoralTransactionsAutoConfiguration {
   /** Brings workflows to the cluster that transactions have started. */
   @Bean
   @ConditionalOnBean(Transactions.class)
-  Starts raftoralStarts(Transactions transactions, RaftoralClient client, ObjectProvider<StartsListener> listeners) {
+  Starts raftoralStarts(
+      Transactions transactions, RaftoralClient client, ObjectProvider<StartsListener> listeners) {
     return new Starts(transactions, client, listeners);
   }
 
@@ -102,7 +107,10 @@ public final class RaftoralTransactionsAutoConfiguration {
     private final ObjectProvider<StartsListener> listeners;
     private @Nullable StartDispatcher dispatcher;
 
-    Starts(Transactions transactions, RaftoralClient client, ObjectProvider<StartsListener> listeners) {
+    Starts(
+        Transactions transactions,
+        RaftoralClient client,
+        ObjectProvider<StartsListener> listeners) {
       this.transactions = transactions;
       this.client = client;
       this.listeners = listeners;

@@ -26,9 +26,12 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 import org.springframework.transaction.support.TransactionTemplate;
 
 /**
- * A {@link TransactionScope} backed by a Spring transaction manager, so that {@code JdbcClient}, repositories and {@code @Transactional} services participate in its transactions.
+ * A {@link TransactionScope} backed by a Spring transaction manager, so that {@code JdbcClient},
+ * repositories and {@code @Transactional} services participate in its transactions.
  *
- * <p>An application with a single database gets an auto-configured {@code Transactions} bean that uses this scope. With several databases, create one for each: {@code Transactions.of(database, new SpringTransactionScope(manager, database))}.
+ * <p>An application with a single database gets an auto-configured {@code Transactions} bean that
+ * uses this scope. With several databases, create one for each: {@code Transactions.of(database,
+ * new SpringTransactionScope(manager, database))}.
  */
 public final class SpringTransactionScope implements TransactionScope {
   private final PlatformTransactionManager manager;
@@ -39,7 +42,8 @@ public final class SpringTransactionScope implements TransactionScope {
   private volatile @Nullable Boolean postgres;
 
   /**
-   * Creates a scope that begins transactions with {@code manager}, which must manage the given data source.
+   * Creates a scope that begins transactions with {@code manager}, which must manage the given data
+   * source.
    */
   public SpringTransactionScope(PlatformTransactionManager manager, DataSource database) {
     this(manager, database, TransactionDefinition.ISOLATION_DEFAULT);

@@ -19,7 +19,9 @@ import org.springframework.core.type.filter.AnnotationTypeFilter;
 import org.springframework.util.ClassUtils;
 
 /**
- * Discovers the application's workflows: the {@link DistributedWorkflow} classes in its packages, and its {@link WorkflowType} beans. A bean overrides a class with the same workflow name and version.
+ * Discovers the application's workflows: the {@link DistributedWorkflow} classes in its packages,
+ * and its {@link WorkflowType} beans. A bean overrides a class with the same workflow name and
+ * version.
  */
 public final class Workflows {
   private final ConfigurableListableBeanFactory beans;
@@ -28,7 +30,11 @@ public final class Workflows {
   private final LintPolicy lint;
 
   /** Looks into {@code packages}, or into those of the application if there are none. */
-  Workflows(ConfigurableListableBeanFactory beans, Environment environment, List<String> packages, LintPolicy lint) {
+  Workflows(
+      ConfigurableListableBeanFactory beans,
+      Environment environment,
+      List<String> packages,
+      LintPolicy lint) {
     this.beans = beans;
     this.environment = environment;
     this.packages = packages;
@@ -36,7 +42,8 @@ public final class Workflows {
   }
 
   /**
-   * Returns the workflow types to register on a node, with beans resolved for the constructors of workflow classes. Call it only after all singletons are created.
+   * Returns the workflow types to register on a node, with beans resolved for the constructors of
+   * workflow classes. Call it only after all singletons are created.
    *
    * @throws io.raftoral.workflow.ConfigurationException if a class is not a valid workflow
    */
@@ -78,6 +85,8 @@ public final class Workflows {
 
   private static String nameOf(Class<?> workflow) {
     DistributedWorkflow annotation = workflow.getAnnotation(DistributedWorkflow.class);
-    return (annotation.name().isEmpty() ? workflow.getSimpleName() : annotation.name()) + " " + annotation.version();
+    return (annotation.name().isEmpty() ? workflow.getSimpleName() : annotation.name())
+        + " "
+        + annotation.version();
   }
 }

@@ -9,9 +9,13 @@ import java.lang.annotation.Target;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * Configures a single-node cluster for a {@code @SpringBootTest}. The node uses a free port and its own data directory, and ignores the application's properties for peers, addresses and certificates.
+ * Configures a single-node cluster for a {@code @SpringBootTest}. The node uses a free port and its
+ * own data directory, and ignores the application's properties for peers, addresses and
+ * certificates.
  *
- * <p>A test method may also declare a parameter of type {@link io.raftoral.simulation.junit.SimulatedCluster}. It receives a three-node cluster that runs in virtual time with the application's workflows and beans.
+ * <p>A test method may also declare a parameter of type {@link
+ * io.raftoral.simulation.junit.SimulatedCluster}. It receives a three-node cluster that runs in
+ * virtual time with the application's workflows and beans.
  */
 @Documented
 @Inherited

@@ -15,9 +15,11 @@ import org.springframework.test.context.BootstrapWith;
 import org.springframework.test.context.junit.jupiter.SpringExtension;
 
 /**
- * Annotates a test slice that loads only the application's workflows, a single node and its client. The node is configured as by {@link AutoConfigureRaftoral}.
+ * Annotates a test slice that loads only the application's workflows, a single node and its client.
+ * The node is configured as by {@link AutoConfigureRaftoral}.
  *
- * <p>The application's other beans are not loaded. Supply the constructor dependencies of workflows with {@code @MockitoBean}, {@code @Import} or {@link #includeFilters}.
+ * <p>The application's other beans are not loaded. Supply the constructor dependencies of workflows
+ * with {@code @MockitoBean}, {@code @Import} or {@link #includeFilters}.
  */
 @Documented
 @Inherited
@@ -30,23 +32,15 @@ import org.springframework.test.context.junit.jupiter.SpringExtension;
 @AutoConfigureRaftoral
 @ImportAutoConfiguration
 public @interface WorkflowTest {
-  /**
-   * Properties to add to the Spring environment, in the form {@code name=value}.
-   */
+  /** Properties to add to the Spring environment, in the form {@code name=value}. */
   String[] properties() default {};
 
-  /**
-   * Whether to exclude the application's components unless an include filter matches them.
-   */
+  /** Whether to exclude the application's components unless an include filter matches them. */
   boolean useDefaultFilters() default true;
 
-  /**
-   * Filters that select components to load although the slice would exclude them.
-   */
+  /** Filters that select components to load although the slice would exclude them. */
   Filter[] includeFilters() default {};
 
-  /**
-   * Filters that select components to exclude from the application context.
-   */
+  /** Filters that select components to exclude from the application context. */
   Filter[] excludeFilters() default {};
 }
