@@ -1,41 +1,49 @@
 package io.raftoral.raft;
 
-/** What became of a proposal at the moment it was made. Accepted does not mean committed. */
+/** The immediate result of a proposal. An accepted proposal is not necessarily committed. */
 public sealed interface ProposalResult {
 
   /**
-   * The leader appended it to its own log.
+   * The leader appended the proposal to its own log.
    *
-   * @param term the leader's term; if another entry of another term is applied at these indexes, the proposal is lost
+   * @param term the leader's term; if an entry of another term is applied at these indexes, the
+   *     proposal was lost
    */
   record Appended(long term, long firstIndex, long lastIndex) implements ProposalResult {}
 
-  /** It was passed on to the leader; nothing will be heard of it unless it is applied. */
+  /**
+   * The proposal was forwarded to the leader. There is no further notification unless it is
+   * applied.
+   */
   record Forwarded(long leader) implements ProposalResult {}
 
-  /** Nothing was done; the caller may try again, here or at {@code leader}. */
+  /** The proposal was rejected. The caller may retry on this node or on {@code leader}. */
   record Refused(Reason reason, long leader) implements ProposalResult {}
 
-  /** Why a proposal was refused. */
+  /** The reason why a proposal was rejected. */
   enum Reason {
     /** No leader is known. */
     NO_LEADER,
-    /** This node is not the leader and forwarding is switched off. */
+    /** This node is not the leader, and proposal forwarding is disabled. */
     NOT_LEADER,
-    /** The leader is handing over leadership. */
+    /** The leader is transferring its leadership. */
     TRANSFERRING,
-    /** Too many uncommitted bytes. */
+    /** The limit on uncommitted bytes has been reached. */
     OVERLOADED,
-    /** This node is not a member. */
+    /** This node is not a member of the group. */
     NOT_A_MEMBER,
     /**
-     * A membership change that may not be made now: another one is not applied yet, or a joint configuration has to be
-     * left first. So that indexes stay predictable, a blank entry was appended in its place, as in etcd/raft.
+     * The membership change cannot be made yet: an earlier change is not applied, or a joint
+     * configuration must be left first. As in etcd/raft, a blank entry was appended in its place to
+     * keep indexes predictable.
      */
     CHANGE_PENDING,
-    /** A membership change that leads to no valid configuration, such as one that removes every voter. */
+    /**
+     * The membership change would produce an invalid configuration, for example by removing every
+     * voter.
+     */
     INVALID_CHANGE,
-    /** This node is being stopped, or has failed. */
+    /** This node is stopping or has failed. */
     STOPPED
   }
 }

@@ -1,25 +1,36 @@
 package io.raftoral.raft;
 
 /**
- * A rule of Raft was found broken on this node: by a bug, or by a storage that lost what it had acknowledged. The node
- * must stop; going on could spread the damage.
+ * Thrown when a Raft invariant is violated on this node, because of a bug or because storage lost
+ * acknowledged writes. The node must stop, since continuing could spread the corruption.
  *
- * <p>Never thrown because a message is malformed or comes from a second leader of a term: such messages are rejected
- * and counted. There are two exceptions. As in etcd/raft, a leader that tells a node of a commit beyond its log has
- * heard the node acknowledge that much: that is no bad message but the evidence that this node's disk lost it. And a leader
- * may be of a group that was founded anew by nodes that had lost their data, while this node still has some.
+ * <p>A message that is malformed or comes from a second leader in the same term does not cause this
+ * exception; it is dropped and counted. Only two kinds of message do:
+ *
+ * <ul>
+ *   <li>The leader reports a commit index beyond this node's log. As in etcd/raft, this proves that
+ *       the node's disk lost entries that the node had acknowledged.
+ *   <li>The sender leads a group that was bootstrapped again by nodes that had lost their data,
+ *       while this node still has data from the earlier group.
+ * </ul>
  */
 public final class RaftInvariantViolation extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
-  /** Puts the place before the rule. Parts of the core that do not know where they are get this from the core. */
+  /**
+   * Creates violations whose message includes the node and term. The core passes one to its
+   * components that do not know them.
+   */
   @FunctionalInterface
   public interface Place {
-    /** A violation of {@code rule} at the log's {@code index}. */
+    /** Returns an exception for a violation of {@code rule} at the given log index. */
     RaftInvariantViolation violated(long index, String rule);
   }
 
-  /** The message names the node, the term, the index and the rule. */
+  /**
+   * Creates an exception whose message names the node, the term, the log index and the violated
+   * rule.
+   */
   public RaftInvariantViolation(long node, long term, long index, String rule) {
     super("node " + node + ", term " + term + ", index " + index + ": " + rule);
   }

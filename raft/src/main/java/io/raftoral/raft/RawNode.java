@@ -13,24 +13,24 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 
 /**
- * One node of one Raft group: a state machine without clock, thread, disk or network. Inputs are
- * method calls, outputs are {@link Ready}s; the same inputs give the same outputs. The package's
- * description shows how to drive it.
+ * One node of one Raft group, implemented as a deterministic state machine with no clock, threads,
+ * disk or network. Inputs are method calls and outputs are {@link Ready}s; the same inputs produce
+ * the same outputs. The package documentation shows how to drive it.
  *
- * <p>Not thread-safe: its owner calls it from one thread at a time. No method blocks.
+ * <p>This class is not thread-safe: call it from one thread at a time. No method blocks.
  *
- * <p>Any method throws {@link RaftInvariantViolation} if a rule of Raft turns out to be broken,
- * after which the node must not be used any more.
+ * <p>Any method throws {@link RaftInvariantViolation} if it detects a violated Raft invariant. The
+ * node must not be used after that.
  */
 public final class RawNode {
 
   /**
-   * By how much the clocks of two nodes may differ in speed without a lease becoming unsafe, in
-   * percent of {@code electionTicks}.
+   * The maximum difference between two nodes' clock rates at which leases remain safe, as a
+   * percentage of {@code electionTicks}.
    */
   public static final int MAX_CLOCK_DRIFT_PERCENT = 10;
 
-  /** What {@link #leaseStartTick()} answers when there is no lease. */
+  /** The value of {@link #leaseStartTick()} when this node has no lease. */
   public static final long NO_LEASE = -1;
 
   private final RaftCore core;
@@ -41,18 +41,21 @@ public final class RawNode {
   private long acknowledged;
 
   /**
-   * A node that continues from what {@code storage} holds, as a follower.
+   * Creates a node that starts as a follower from the state in {@code storage}.
    *
-   * @param random gives election timeouts; every node needs a stream of its own, or they campaign
-   *     in step for ever
-   * @throws RaftInvariantViolation if {@code storage} contradicts itself or {@link
+   * @param random the source of election timeouts; each node needs an independent sequence, or the
+   *     nodes would campaign in lockstep forever
+   * @throws RaftInvariantViolation if {@code storage} is inconsistent with itself or with {@link
    *     RaftConfig#appliedIndex()}
    */
   public RawNode(RaftConfig config, LogStorage storage, RandomGenerator random) {
     this(config, storage, random, Tracer.NONE);
   }
 
-  /** Like the other constructor, and tells {@code tracer} of every transition. */
+  /**
+   * Creates a node that starts as a follower from the state in {@code storage}, and reports every
+   * state transition to {@code tracer}.
+   */
   public RawNode(RaftConfig config, LogStorage storage, RandomGenerator random, Tracer tracer) {
     this.core = new RaftCore(config, storage, random, tracer);
     this.asyncStorage = config.asyncStorage();
@@ -63,43 +66,43 @@ public final class RawNode {
   }
 
   /**
-   * Time passes by one tick.
+   * Advances the node's logical clock by one tick.
    *
-   * <p>Leases rest on this: a node may tick late, but in any span of time there must be no more
-   * than {@code span / tick length + 2} ticks (give or take {@link #MAX_CLOCK_DRIFT_PERCENT}).
-   * After a pause, the driver must not make up for the ticks that were missed: the node would vote
-   * for another candidate right after it has taken a heartbeat.
+   * <p>Leases depend on the tick rate. Ticks may be late, but any time span must contain at most
+   * {@code span / tick length + 2} of them, within {@link #MAX_CLOCK_DRIFT_PERCENT}. After a pause,
+   * the caller must not deliver the missed ticks: the node could then vote for another candidate
+   * immediately after it has acknowledged a heartbeat.
    */
   public void tick() {
     core.tick();
   }
 
-  /** How often {@link #tick()} was called. */
+  /** Returns the number of times that {@link #tick()} has been called. */
   public long ticks() {
     return core.ticks();
   }
 
   /**
-   * A message arrived, from an authenticated member of the cluster. One that no correct node could
-   * have sent is thrown away and counted in {@link Status#rejectedMessages()}.
+   * Processes a message from an authenticated member of the cluster. A message that no correct node
+   * could have sent is dropped and counted in {@link Status#rejectedMessages()}.
    */
   public void step(Message message) {
     core.gate().receive(message);
   }
 
   /**
-   * Starts an election now, if this node is a voter and not the leader, and has applied all
-   * membership changes that it knows to be committed. With {@link RaftConfig#leaderLease()} not
-   * while a leader may have a lease.
+   * Starts an election immediately. The call is ignored unless this node is a voter, is not the
+   * leader, and has applied all membership changes that it knows to be committed. With {@link
+   * RaftConfig#leaderLease()}, it is also ignored while a leader may hold a lease.
    */
   public void campaign() {
     core.campaign();
   }
 
   /**
-   * Proposes entries, one for each element, in one append.
+   * Proposes one log entry for each element of {@code data}, in a single append.
    *
-   * @param data not empty; the arrays belong to the core from now on
+   * @param data the entries' payloads, at least one; the core takes ownership of the arrays
    */
   public ProposalResult propose(List<byte[]> data) {
     if (data.isEmpty()) {
@@ -108,80 +111,82 @@ public final class RawNode {
     return core.role().propose(data);
   }
 
-  /** Proposes a change of the configuration. Only one can be under way. */
+  /** Proposes a membership change. Only one change can be in progress at a time. */
   public ProposalResult proposeConfChange(ConfChange change) {
     return core.role().proposeConfChange(change);
   }
 
   /**
-   * A committed change is being applied; returns the configuration that is from now on in force. To
-   * be called for every {@link Entry.Membership} among {@link Ready#committedEntries()}, in order,
-   * before {@link #applied(long)} says that the entry is applied; best at once, before the next
-   * message is stepped. A change that a snapshot has overtaken in the meantime changes nothing: the
-   * snapshot's configuration contains it (etcd-io/etcd#11510).
+   * Applies a committed membership entry, and returns the new configuration. Call this in order for
+   * every {@link Entry.Membership} in {@link Ready#committedEntries()}, before reporting that entry
+   * with {@link #applied(long)}, and preferably before stepping the next message. A change that a
+   * snapshot has superseded in the meantime has no effect, because the snapshot's configuration
+   * includes it (etcd-io/etcd#11510).
    */
   public ConfState applyConfChange(Entry.Membership entry) {
     return core.applyConfChange(entry);
   }
 
   /**
-   * Applies a committed change. For callers that have no entry but the change, and know that no
-   * snapshot has overtaken it.
+   * Applies a committed membership change without its log entry, and returns the new configuration.
+   * The caller must know that no snapshot has superseded the change.
    */
   public ConfState applyConfChange(ConfChange change) {
     return core.applyConfChange(change);
   }
 
   /**
-   * Asks for a linearizable read; answered by a {@link ReadState} with this context, or never:
-   * messages get lost, and leaders change.
+   * Requests a linearizable read. A later {@link ReadState} with the same context confirms it. The
+   * confirmation may never arrive if messages are lost or the leader changes.
    *
-   * @param context has a meaning for the caller alone; need not be unique for the answers to be
-   *     right
-   * @return false if it cannot be asked for now: there is no leader, or too many reads wait
+   * @param context an opaque value for the caller; correctness does not depend on it being unique
+   * @return false if the read cannot be requested now, because there is no leader or too many reads
+   *     are pending
    */
   public boolean readIndex(long context) {
     return core.role().readIndex(context);
   }
 
   /**
-   * For how many ticks at least no other node had led when this one was elected: those who gave it
-   * their vote had neither followed a leader for so long nor been one. 0 if they did not know. Of a
-   * node that leads.
+   * Returns a lower bound on how many ticks the group had been without a leader when this node was
+   * elected. For that long, none of the nodes that voted for it had followed a leader or been one.
+   * Returns 0 if they did not know. Meaningful only on the leader.
    */
   public long quietTicks() {
     return core.quietTicks();
   }
 
-  /** The present term, as {@link #status()} has it. */
+  /** Returns the current term, as also reported by {@link #status()}. */
   public long term() {
     return core.term();
   }
 
   /**
-   * Asks whether this node still leads: answered as {@link #readIndex} is, but only by a quorum
-   * that has answered a round of heartbeats which begins now, in any {@link RaftConfig.ReadMode}.
-   * So when it was asked, nobody had been elected after this leader.
+   * Requests confirmation from a quorum that this node is still the leader. The confirmation
+   * arrives as for {@link #readIndex}, but always requires a new heartbeat round, whatever the
+   * {@link RaftConfig.ReadMode}. It proves that no later leader had been elected at the time of
+   * this call.
    *
-   * @return false if it does not lead, or if too many reads wait
+   * @return false if this node is not the leader, or too many reads are pending
    */
   public boolean confirmLeadership(long context) {
     return core.role() instanceof Leader leader && leader.reads().confirm(context);
   }
 
   /**
-   * Hands leadership to {@code node}, a voter. The leader refuses proposals until the transfer
-   * succeeds or an election timeout has passed. A follower passes the wish on. A leader that is the
-   * only voter begins a new term if it is to hand over to itself: that gives it a lease again after
-   * a transfer that has failed.
+   * Transfers leadership to {@code node}, which must be a voter. The leader rejects proposals until
+   * the transfer succeeds or an election timeout has passed. A follower forwards the request to its
+   * leader. If the only voter transfers to itself, it starts a new term, which restores its lease
+   * after a failed transfer.
    */
   public void transferLeader(long node) {
     core.role().transferLeader(node);
   }
 
   /**
-   * A follower forgets who leads, so that it will vote for another candidate at once: for use when
-   * the leader is known to be dead. Ignored where a lease may be relied upon.
+   * Makes a follower forget its leader, so that it can vote for another candidate immediately. Use
+   * this when the leader is known to be dead. The call is ignored if the leader may rely on a
+   * lease.
    */
   public void forgetLeader() {
     if (core.role() instanceof Follower follower) {
@@ -190,11 +195,11 @@ public final class RawNode {
   }
 
   /**
-   * The process of {@code node} has ended, as far as that can be known from outside: its
-   * connections have, and new ones are refused. If it was the leader, this node campaigns, and
-   * votes for others, within a few ticks instead of an election timeout; a majority has to know it
-   * for that. Where a leader may rely on a lease, see {@link #waiveLease()}, that has to run out
-   * first: it may live on, cut off.
+   * Reports that the process of {@code node} appears to have exited: its connections have closed
+   * and new ones are refused. If it was the leader, this node campaigns and grants votes within a
+   * few ticks instead of an election timeout. A fast election needs this report on a majority. If
+   * the leader may rely on a lease (see {@link #waiveLease()}), the lease must expire first,
+   * because the leader may only be partitioned.
    */
   public void reportGone(long node) {
     if (core.role() instanceof Follower follower) {
@@ -203,9 +208,9 @@ public final class RawNode {
   }
 
   /**
-   * From now on this node relies on no lease when it leads, whatever {@link RaftConfig} says, and
-   * has none; it tells its followers so. Then its successor may be elected while it still takes
-   * itself for the leader.
+   * Permanently gives up the leader lease on this node, regardless of {@link RaftConfig}. As
+   * leader, the node tells its followers so. A successor can then be elected while this node still
+   * considers itself the leader.
    */
   public void waiveLease() {
     core.elections().waiveLease();
@@ -226,7 +231,10 @@ public final class RawNode {
     core.elections().requestGrace(ticks);
   }
 
-  /** Messages to {@code node} get lost: the leader stops streaming to it until it answers. */
+  /**
+   * Reports that messages to {@code node} are being lost. The leader stops streaming entries to
+   * that node until it responds.
+   */
   public void reportUnreachable(long node) {
     if (core.role() instanceof Leader leader) {
       leader.replication().unreachable(node);
@@ -234,9 +242,9 @@ public final class RawNode {
   }
 
   /**
-   * The connection to {@code node} takes no more appends for now, or takes them again. Meanwhile
-   * the node gets heartbeats, votes and answers; a leader goes on with the appends where it
-   * stopped. Stays in force when another node becomes leader.
+   * Reports whether the connection to {@code node} is congested. While it is, the node receives
+   * heartbeats, vote messages and responses, but no appends. The leader then resumes the appends
+   * where it stopped. The setting persists across leader changes.
    */
   public void reportCongestion(long node, boolean congested) {
     if (core.setCongested(node, congested) && !congested && core.role() instanceof Leader leader) {
@@ -245,8 +253,8 @@ public final class RawNode {
   }
 
   /**
-   * The sending of a snapshot to {@code node} has ended. To be called for every {@link
-   * Message.InstallSnapshot}.
+   * Reports whether a snapshot was delivered to {@code node}. Call this for every {@link
+   * Message.InstallSnapshot} that is sent.
    */
   public void reportSnapshot(long node, boolean delivered) {
     if (core.role() instanceof Leader leader) {
@@ -254,7 +262,7 @@ public final class RawNode {
     }
   }
 
-  /** Whether {@link #ready()} has anything to say. */
+  /** Returns whether {@link #ready()} has any work to hand out. */
   public boolean hasReady() {
     return !core.outbox().isEmpty()
         || core.log().hasNewEntries()
@@ -265,10 +273,11 @@ public final class RawNode {
   }
 
   /**
-   * Takes what is to be done. May be called again before the last one is acknowledged, if {@link
-   * RaftConfig#asyncStorage()} is on; nothing is handed out twice.
+   * Returns the next batch of work: messages to send, state to persist and entries to apply. Each
+   * item is handed out only once. With {@link RaftConfig#asyncStorage()}, this may be called again
+   * before the previous Ready is acknowledged.
    *
-   * @throws IllegalStateException if the last Ready has to be worked off first
+   * @throws IllegalStateException if the previous Ready must be processed first
    */
   public Ready ready() {
     if (!asyncStorage && acknowledged < number) {
@@ -309,8 +318,8 @@ public final class RawNode {
   }
 
   /**
-   * Everything in {@code ready} was written and applied: for those who do one thing after the
-   * other.
+   * Acknowledges that everything in {@code ready} has been written and applied. This is for
+   * applications that process Readys sequentially.
    */
   public void advance(Ready ready) {
     persisted(ready.number());
@@ -320,10 +329,10 @@ public final class RawNode {
   }
 
   /**
-   * All Readys up to this number are durable, a snapshot among them included, which then also
-   * counts as applied. Every Ready has to be acknowledged, one that has nothing to write as soon as
-   * all before it are durable; a larger number acknowledges the smaller ones. Numbers that were
-   * acknowledged before are ignored.
+   * Acknowledges that all Readys up to the given number are durable. A snapshot in one of them then
+   * also counts as applied. Every Ready must be acknowledged; one without writes can be
+   * acknowledged as soon as all earlier ones are durable. A number implicitly acknowledges all
+   * smaller ones, and a number that was already acknowledged is ignored.
    */
   public void persisted(long readyNumber) {
     if (readyNumber > number) {
@@ -336,12 +345,12 @@ public final class RawNode {
     }
   }
 
-  /** The state machine has applied everything up to {@code index}. */
+  /** Acknowledges that the state machine has applied all entries up to {@code index}. */
   public void applied(long index) {
     core.applied(index);
   }
 
-  /** What this node knows and is, at this moment. */
+  /** Returns a snapshot of this node's role, term, log positions and replication progress. */
   public Status status() {
     RaftLog log = core.log();
     Leader leader = core.role() instanceof Leader l ? l : null;
@@ -364,42 +373,43 @@ public final class RawNode {
   }
 
   /**
-   * For how many more ticks, counted from when the last {@link #tick()} was due, no other node can
-   * become leader; 0 if this node has no lease. Requires {@link RaftConfig#leaderLease()} on all
-   * nodes.
+   * Returns the remaining duration of this node's leader lease, in ticks, or 0 if it has none. No
+   * other node can become leader during that time, which is counted from when the last {@link
+   * #tick()} was due. Requires {@link RaftConfig#leaderLease()} on all nodes.
    *
-   * <p>The lease runs from when the last round of heartbeats that a quorum has answered was
-   * <em>sent</em>, and is shorter than {@code electionTicks} by a margin for the grain of ticks and
-   * for {@link #MAX_CLOCK_DRIFT_PERCENT}. There is none while leadership is being transferred, nor
-   * later in a term in which the transferee was told to campaign.
+   * <p>The lease starts when the latest heartbeat round that a quorum acknowledged was
+   * <em>sent</em>. It is shorter than {@code electionTicks} by a margin for tick granularity and
+   * {@link #MAX_CLOCK_DRIFT_PERCENT}. There is no lease during a leadership transfer, or for the
+   * rest of a term in which the transferee was told to campaign.
    *
-   * <p>This is right as long as this node's ticks come on time. A process that may be paused should
-   * compute the end of the lease from {@link #leaseStartTick()} and a real clock instead.
+   * <p>The result is valid only if this node's ticks arrive on time. A process that may be paused
+   * should instead compute the end of the lease from {@link #leaseStartTick()} and a real clock.
    */
   public long leaseTicks() {
     return core.role() instanceof Leader leader ? leader.reads().leaseTicks() : 0;
   }
 
   /**
-   * The value of {@link #ticks()} when the round of heartbeats was sent on which the lease rests,
-   * or {@link #NO_LEASE}. The lease ends {@link #leaseDurationTicks()} tick lengths after the
-   * moment at which that tick was delivered; a driver that remembers these moments by a real clock
-   * is safe even if later ticks come late or not at all.
+   * Returns the tick at which the current lease started, or {@link #NO_LEASE}. This is the value of
+   * {@link #ticks()} when the heartbeat round that established the lease was sent. The lease ends
+   * {@link #leaseDurationTicks()} tick lengths after that tick was delivered. A driver that records
+   * delivery times on a real clock is safe even if later ticks are late or missing.
    */
   public long leaseStartTick() {
     return core.role() instanceof Leader leader ? leader.reads().leaseStartTick() : NO_LEASE;
   }
 
   /**
-   * How long a lease is from its start, in ticks; 0 if {@code electionTicks} is too small for any.
+   * Returns the full duration of a lease in ticks, or 0 if {@code electionTicks} is too small to
+   * allow one.
    */
   public int leaseDurationTicks() {
     return Reads.leaseDurationTicks(core.config().electionTicks());
   }
 
   /**
-   * From now on this node's election timeout is not random: a hook for tests that need to know who
-   * campaigns.
+   * Replaces this node's randomized election timeout with a fixed one. This is for tests that must
+   * control which node campaigns.
    */
   public void fixElectionTimeout(int ticks) {
     core.elections().fixPatience(ticks);

@@ -1,8 +1,9 @@
 package io.raftoral.raft;
 
 /**
- * A read that was confirmed: it may be served from any state that has applied {@code index}.
+ * The confirmation of a linearizable read, which may be served once the state machine has applied
+ * {@code index}.
  *
- * @param context what the caller gave to {@link RawNode#readIndex(long)}
+ * @param context the value that the caller passed to {@link RawNode#readIndex(long)}
  */
 public record ReadState(long context, long index) {}

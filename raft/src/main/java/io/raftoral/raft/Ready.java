@@ -8,33 +8,39 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the core wants done, in this order:
+ * A batch of work that the Raft core hands to the application: messages to send, state to persist
+ * and entries to apply. Process it in this order:
  *
  * <ol>
- *   <li>send {@code messages} at once: they promise nothing that is not durable already;
- *   <li>make {@code snapshot}, {@code entries} and {@code hardState} durable, in one atomic write that is synced if
- *       {@code mustSync};
- *   <li>then send {@code messagesAfterPersist}, which promise what was just written, and tell the core by
- *       {@link RawNode#persisted(long)};
- *   <li>apply {@code committedEntries} in order and tell the core by {@link RawNode#applied(long)}.
+ *   <li>Send {@code messages} immediately. They depend only on state that is already durable.
+ *   <li>Persist {@code snapshot}, {@code entries} and {@code hardState} in one atomic write, and
+ *       sync it if {@code mustSync} is true.
+ *   <li>Send {@code messagesAfterPersist}, which depend on that write, and call {@link
+ *       RawNode#persisted(long)}.
+ *   <li>Apply {@code committedEntries} in order, and call {@link RawNode#applied(long)}.
  * </ol>
  *
- * <p>Steps 2 and 4 may run elsewhere while the core goes on and hands out further Readys, unless {@link
- * RaftConfig#asyncStorage()} is off. Writes must become durable in the order of {@code number}; acknowledging a
- * number acknowledges all smaller ones. A Ready that has nothing to write is acknowledged too, and its {@code
- * messagesAfterPersist} leave, but not before all earlier Readys are durable: they may promise what those contain (an
- * append that repeats known entries is answered so). An embedder that does it all at once may call {@link
- * RawNode#advance(Ready)} instead of both acknowledgements.
+ * <p>With {@link RaftConfig#asyncStorage()}, steps 2 and 4 may run on other threads while the core
+ * hands out further Readys. Writes must become durable in the order of {@code number}, and
+ * acknowledging a number acknowledges all smaller ones.
  *
- * @param number counts up from 1 with every Ready of one core
- * @param softState role and leader, if one of them changed
- * @param hardState to be persisted, if it changed
- * @param entries to be persisted; they replace whatever the log holds at their first index and after it
- * @param snapshot to be installed in place of log and state, before the entries are appended
- * @param mustSync whether step 2 must reach the disk; false if only the commit index changed or nothing is to be
- *     written
- * @param committedEntries committed, and durable on this node before step 4 is reached; to be applied in order
- * @param readStates reads that may be served once their index is applied
+ * <p>A Ready without writes must be acknowledged too. Do so, and send its {@code
+ * messagesAfterPersist}, only when all earlier Readys are durable, because the messages may depend
+ * on those. The response to an append that repeats known entries is an example. An application that
+ * performs all steps sequentially may call {@link RawNode#advance(Ready)} instead of the two
+ * acknowledgements.
+ *
+ * @param number the sequence number of this Ready within its core, starting at 1
+ * @param softState the role and leader if either has changed, and otherwise null
+ * @param hardState the hard state to persist if it has changed, and otherwise null
+ * @param entries the entries to persist; they replace any stored entries from their first index
+ *     onward
+ * @param snapshot a snapshot that replaces the log and state before the entries are appended, or
+ *     null
+ * @param mustSync whether step 2 must be synced to disk; false if only the commit index changed or
+ *     there is nothing to write
+ * @param committedEntries the entries to apply, in order; they are durable on this node by step 4
+ * @param readStates the reads that may be served once their index is applied
  */
 public record Ready(
     long number,
@@ -48,7 +54,7 @@ public record Ready(
     List<Message> messagesAfterPersist,
     List<ReadState> readStates) {
 
-  /** Whether step 2 has anything to write. */
+  /** Returns whether this Ready contains a snapshot, entries or a hard state to persist. */
   public boolean hasWrites() {
     return hardState != null || snapshot != null || !entries.isEmpty();
   }

@@ -1,6 +1,6 @@
 package io.raftoral.raft;
 
-/** What a node is in its present term. */
+/** A node's Raft role in its current term. */
 public enum RoleName {
   FOLLOWER,
   PRE_CANDIDATE,

@@ -5,14 +5,15 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * What an operator asks of a node; a copy that does not change.
+ * An immutable snapshot of a node's Raft state, for monitoring and diagnostics.
  *
- * @param vote as in {@link io.raftoral.raft.message.HardState}
- * @param transferee the target of a leadership transfer under way, {@link io.raftoral.raft.message.Message#NOBODY} if there
- *     is none
- * @param uncommittedBytes what the leader's proposals that are not applied yet add up to
- * @param rejectedMessages how many malformed messages were thrown away since the node started
- * @param peers one line a member, sorted by id; empty unless this node leads
+ * @param vote the vote, encoded as in {@link io.raftoral.raft.message.HardState}
+ * @param transferee the target of a leadership transfer in progress, or {@link
+ *     io.raftoral.raft.message.Message#NOBODY} if there is none
+ * @param uncommittedBytes the total size of the leader's proposals that are not applied yet
+ * @param rejectedMessages the number of malformed messages dropped since the node started
+ * @param peers the replication progress of each member, sorted by ID; empty unless this node is the
+ *     leader
  */
 public record Status(
     long node,
@@ -31,41 +32,50 @@ public record Status(
     long rejectedMessages,
     List<Peer> peers) {
 
-  /** Whether the node may have lost its data, and does not vote before a leader has brought it up to date. */
+  /**
+   * Returns whether this node may have lost its data, and therefore does not vote until a leader
+   * has brought it up to date.
+   */
   public boolean amnesic() {
     return vote < 0;
   }
 
   /**
-   * The other voters that were heard of within an election timeout, the best successor of this leader first. One whose
-   * connection was lost is probed: it may be heard of for a while after it has gone, and comes last.
+   * Returns the candidates for a leadership transfer, best first: the other voters that responded
+   * within the last election timeout. Voters that are not in the {@link Replication#REPLICATE}
+   * state come last, because one whose connection was lost still counts as recently active for a
+   * while.
    */
   public List<Peer> successors() {
     return peers.stream()
-        .filter(peer -> peer.node() != node && peer.recentlyActive() && confState.voters().contains(peer.node()))
+        .filter(
+            peer ->
+                peer.node() != node
+                    && peer.recentlyActive()
+                    && confState.voters().contains(peer.node()))
         .sorted(
             Comparator.comparing((Peer peer) -> peer.replication() != Replication.REPLICATE)
                 .thenComparing(Comparator.comparingLong(Peer::match).reversed()))
         .toList();
   }
 
-  /** How the leader replicates to a member. */
+  /** The leader's replication state for one member. */
   public enum Replication {
-    /** One message at a time, looking for the point where the logs agree. */
+    /** The leader sends one append at a time, to find the last index at which the logs match. */
     PROBE,
-    /** One message after the other, without waiting for answers. */
+    /** The leader pipelines appends without waiting for responses. */
     REPLICATE,
-    /** Waiting for a snapshot to be installed. */
+    /** The leader waits for the member to install a snapshot. */
     SNAPSHOT
   }
 
   /**
-   * What the leader knows of one member.
+   * The leader's view of one member's replication progress.
    *
-   * @param match the highest index that the member is known to hold
-   * @param next the index of the next entry to be sent
-   * @param pendingSnapshot the index of the snapshot under way, 0 if none
-   * @param paused whether flow control holds messages back
+   * @param match the highest index that the member is known to have stored
+   * @param next the index of the next entry to send
+   * @param pendingSnapshot the index of the snapshot in flight, or 0 if there is none
+   * @param paused whether flow control has paused appends
    */
   public record Peer(
       long node,

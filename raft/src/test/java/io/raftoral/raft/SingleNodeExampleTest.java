@@ -24,7 +24,7 @@ class SingleNodeExampleTest {
   @Timeout(30)
   void theExampleRuns() {
     // example begins
-    // The log. It starts out empty, with node 1 as the only voter.
+    // Start with an empty log, and node 1 as the only voter.
     MemoryLogStorage log = new MemoryLogStorage(ConfState.ofVoters(List.of(1L)));
     RawNode node = new RawNode(RaftConfig.defaults(1), log, new Random());
     List<String> state = new ArrayList<>(); // the state machine
@@ -32,29 +32,29 @@ class SingleNodeExampleTest {
     node.campaign(); // do not wait for the election timeout
     boolean proposed = false;
     while (state.isEmpty()) {
-      node.tick(); // in a service: every 100 ms, say; and node.step(message) for everything that arrives
+      node.tick(); // a service ticks periodically, and passes received messages to step()
       if (!proposed && node.status().role() == RoleName.LEADER) {
         node.propose(List.of("hello".getBytes(StandardCharsets.UTF_8)));
         proposed = true;
       }
       while (node.hasReady()) {
         Ready ready = node.ready();
-        // 1. Messages that promise nothing may leave at once: here there is nobody to send them to.
+        // 1. Send the messages that need not wait for the disk. A single node has none.
         send(ready.messages());
-        // 2. Write. A real log must have synced this, if ready.mustSync(), before it goes on.
+        // 2. Persist. If ready.mustSync(), a real log must sync before continuing.
         log.write(ready.hardState(), ready.snapshot(), ready.entries());
-        // 3. Votes and acknowledgements leave only now, since they promise what was just written.
+        // 3. Send votes and acknowledgements, which depend on that write.
         send(ready.messagesAfterPersist());
-        // 4. Apply what is committed.
+        // 4. Apply the committed entries.
         for (Entry entry : ready.committedEntries()) {
           switch (entry) {
             case Entry.Normal normal when normal.data().length > 0 ->
                 state.add(new String(normal.data(), StandardCharsets.UTF_8));
-            case Entry.Normal blank -> {} // the entry with which a leader begins its term
+            case Entry.Normal blank -> {} // the no-op entry that starts a leader's term
             case Entry.Membership membership -> log.confState(node.applyConfChange(membership));
           }
         }
-        // 5. Say that all this is done.
+        // 5. Acknowledge the Ready.
         node.advance(ready);
       }
     }
@@ -68,10 +68,17 @@ class SingleNodeExampleTest {
 
   @Test
   void theJavadocShowsWhatIsRunHere() throws IOException {
-    String test = Files.readString(Path.of("src/test/java/io/raftoral/raft/SingleNodeExampleTest.java"));
-    String code = test.substring(test.indexOf("// example begins\n") + 18, test.indexOf("    // example ends\n"));
+    String test =
+        Files.readString(Path.of("src/test/java/io/raftoral/raft/SingleNodeExampleTest.java"));
+    String code =
+        test.substring(
+            test.indexOf("// example begins\n") + 18, test.indexOf("    // example ends\n"));
     String javadoc = Files.readString(Path.of("src/main/java/io/raftoral/raft/package-info.java"));
-    String shown = code.indent(-4).lines().map(line -> (" * " + line).stripTrailing()).collect(Collectors.joining("\n"));
+    String shown =
+        code.indent(-4)
+            .lines()
+            .map(line -> (" * " + line).stripTrailing())
+            .collect(Collectors.joining("\n"));
     assertThat(javadoc).contains(shown);
   }
 }

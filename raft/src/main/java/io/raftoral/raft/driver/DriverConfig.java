@@ -3,15 +3,15 @@ package io.raftoral.raft.driver;
 import java.time.Duration;
 
 /**
- * How the driver of one node behaves, over all its groups.
+ * The configuration of a node's {@link RaftDriver}, which applies to all of its groups.
  *
- * @param node this node's id, positive
- * @param tickNanos what one {@link RaftDriver#tick()} stands for; the same on every node of the
- *     cluster
- * @param readTimeoutTicks a read that is not confirmed after this many ticks has failed
- * @param readRetryTicks a read that is not confirmed is asked for again every so many ticks
- * @param transfer how snapshots travel
- * @param limits every bound
+ * @param node this node's ID; must be positive
+ * @param tickNanos the duration of one {@link RaftDriver#tick()}; must be the same on every node of
+ *     the cluster
+ * @param readTimeoutTicks the number of ticks after which an unconfirmed read fails
+ * @param readRetryTicks the interval at which an unconfirmed read is retried
+ * @param transfer the settings for snapshot transfers
+ * @param limits the driver's resource limits
  */
 public record DriverConfig(
     long node,
@@ -22,8 +22,8 @@ public record DriverConfig(
     DriverLimits limits) {
 
   /**
-   * A tick of 10 ms; reads time out after 3 s and are repeated every 200 ms; snapshots may stand
-   * still for 10 s.
+   * Returns the default configuration, with a tick of 10 ms. Reads are retried every 200 ms and
+   * time out after 3 s. A snapshot transfer times out after 10 s without progress.
    */
   public static DriverConfig defaults(long node) {
     return new DriverConfig(
@@ -35,7 +35,7 @@ public record DriverConfig(
         DriverLimits.DEFAULTS);
   }
 
-  /** Refuses what makes no sense. */
+  /** Validates the settings. */
   public DriverConfig {
     if (node <= 0) {
       throw new IllegalArgumentException("a node ID must be positive, but is " + node);
@@ -45,52 +45,53 @@ public record DriverConfig(
     }
   }
 
-  /** The same with another length of a tick. */
+  /** Returns a copy with the given tick duration. */
   public DriverConfig withTick(Duration tick) {
     return new DriverConfig(
         node, tick.toNanos(), readTimeoutTicks, readRetryTicks, transfer, limits);
   }
 
-  /** The same with other times for reads. */
+  /** Returns a copy with the given read timeout and retry interval. */
   public DriverConfig withReads(int readTimeoutTicks, int readRetryTicks) {
     return new DriverConfig(node, tickNanos, readTimeoutTicks, readRetryTicks, transfer, limits);
   }
 
-  /** The same with another way for snapshots to travel. */
+  /** Returns a copy with the given snapshot transfer settings. */
   public DriverConfig withTransfer(SnapshotTransfer transfer) {
     return new DriverConfig(node, tickNanos, readTimeoutTicks, readRetryTicks, transfer, limits);
   }
 
-  /** The same with other {@code limits}. */
+  /** Returns a copy with the given resource limits. */
   public DriverConfig withLimits(DriverLimits limits) {
     return new DriverConfig(node, tickNanos, readTimeoutTicks, readRetryTicks, transfer, limits);
   }
 
   /**
-   * Every bound of the driver. Whatever would exceed one is refused (proposals, reads), dropped and
-   * counted (messages of peers, which Raft sends again), or waits for its turn; nothing grows
-   * without end. Acknowledgements of the disk and of the state machine are never refused: each
-   * answers a request that was bounded already.
+   * The resource limits of a driver, which bound all of its queues. Over a limit, proposals and
+   * reads are rejected, peer messages are dropped and counted (Raft resends them), and other work
+   * waits. Completions from the disk and the state machine are never rejected, because each belongs
+   * to a request that was already bounded.
    *
-   * @param maxInputsPerPump inputs that one {@link RaftDriver#pump()} takes from the inbox; the
-   *     rest follows in the next
-   * @param maxPeerMessages messages of peers in the inbox, over all groups
-   * @param maxPeerBytes entries and snapshots inside those messages, in bytes; a message larger
-   *     than that is let in when no other bytes wait
-   * @param maxProposals proposals of one group in the inbox
-   * @param maxProposalBytes the same in bytes
-   * @param maxReads reads of one group which wait for their confirmation
-   * @param maxCommandBytes the size of one command; proposing a larger one is an error of the
-   *     caller
-   * @param maxEntryBytes commands are packed into one entry up to this size, in bytes; a single
-   *     larger command has an entry of its own
-   * @param maxWritesInFlight calls of {@link LogStore#write} whose answer is outstanding
-   * @param maxWriteBytes entries of one group in one such call, in bytes; a single larger entry
-   *     goes alone
-   * @param maxApplyBatchBytes committed entries of one {@link StateMachine#apply} call, in bytes
-   * @param maxApplyLagBytes committed entries of one group which wait to be applied, in bytes.
-   *     Beyond it new proposals are refused; beyond twice as much the core keeps what else is
-   *     committed to itself, in the log
+   * @param maxInputsPerPump the maximum number of inputs that one {@link RaftDriver#pump()} takes
+   *     from the inbox; the rest wait for the next
+   * @param maxPeerMessages the maximum number of peer messages in the inbox, across all groups
+   * @param maxPeerBytes the maximum size of the entries and snapshots in those messages; a larger
+   *     message is admitted if no other bytes are waiting
+   * @param maxProposals the maximum number of proposals in the inbox, per group
+   * @param maxProposalBytes the maximum size of the proposals in the inbox, per group
+   * @param maxReads the maximum number of unconfirmed reads, per group
+   * @param maxCommandBytes the maximum size of one command; proposing a larger one is a caller
+   *     error
+   * @param maxEntryBytes the size up to which commands are batched into one entry; a larger command
+   *     gets its own entry
+   * @param maxWritesInFlight the maximum number of outstanding {@link LogStore#write} calls
+   * @param maxWriteBytes the maximum size of one group's entries in one such call; a larger entry
+   *     is written by itself
+   * @param maxApplyBatchBytes the maximum size of the committed entries in one {@link
+   *     StateMachine#apply} call
+   * @param maxApplyLagBytes the size of a group's committed but unapplied entries above which new
+   *     proposals are rejected. Above twice this size, further committed entries stay in the log
+   *     instead of being handed out
    */
   public record DriverLimits(
       int maxInputsPerPump,
@@ -109,13 +110,13 @@ public record DriverConfig(
     private static final int KIB = 1024;
     private static final int MIB = 1024 * KIB;
 
-    /** Bounds that suit a service which gives a few hundred megabytes to its node. */
+    /** The default limits, which suit a node with a few hundred megabytes of memory. */
     public static final DriverLimits DEFAULTS =
         new DriverLimits(
             4096, 8192, 64L * MIB, 65_536, 32L * MIB, 65_536, 4 * MIB, 64 * KIB, 2, 4L * MIB, MIB,
             16L * MIB);
 
-    /** Refuses bounds that let nothing through. */
+    /** Validates that every limit allows some progress. */
     public DriverLimits {
       positive("maxInputsPerPump", maxInputsPerPump);
       positive("maxPeerMessages", maxPeerMessages);
@@ -138,7 +139,7 @@ public record DriverConfig(
       }
     }
 
-    /** The same with other bounds on the proposals of one group in the inbox. */
+    /** Returns a copy with the given limits on each group's proposals in the inbox. */
     public DriverLimits withProposals(int maxProposals, long maxProposalBytes) {
       return new DriverLimits(
           maxInputsPerPump,
@@ -155,7 +156,7 @@ public record DriverConfig(
           maxApplyLagBytes);
     }
 
-    /** The same with other bounds on the messages of peers in the inbox. */
+    /** Returns a copy with the given limits on peer messages in the inbox. */
     public DriverLimits withPeers(int maxPeerMessages, long maxPeerBytes) {
       return new DriverLimits(
           maxInputsPerPump,
@@ -172,7 +173,7 @@ public record DriverConfig(
           maxApplyLagBytes);
     }
 
-    /** The same with another bound on reads. */
+    /** Returns a copy with the given limit on unconfirmed reads. */
     public DriverLimits withReads(int maxReads) {
       return new DriverLimits(
           maxInputsPerPump,
@@ -189,7 +190,7 @@ public record DriverConfig(
           maxApplyLagBytes);
     }
 
-    /** The same with another packing of commands into entries. */
+    /** Returns a copy with the given size up to which commands are batched into one entry. */
     public DriverLimits withEntryBytes(int maxEntryBytes) {
       return new DriverLimits(
           maxInputsPerPump,
@@ -206,7 +207,7 @@ public record DriverConfig(
           maxApplyLagBytes);
     }
 
-    /** The same with another pipeline of log writes. */
+    /** Returns a copy with the given limits on the number and size of outstanding log writes. */
     public DriverLimits withWrites(int maxWritesInFlight, long maxWriteBytes) {
       return new DriverLimits(
           maxInputsPerPump,
@@ -223,7 +224,7 @@ public record DriverConfig(
           maxApplyLagBytes);
     }
 
-    /** The same with other bounds on applying. */
+    /** Returns a copy with the given limits on apply batch size and apply lag. */
     public DriverLimits withApply(long maxApplyBatchBytes, long maxApplyLagBytes) {
       return new DriverLimits(
           maxInputsPerPump,
@@ -248,20 +249,19 @@ public record DriverConfig(
   }
 
   /**
-   * How snapshots travel.
+   * The chunk size, rate limit and timeouts of snapshot transfers.
    *
-   * <p>The receiver asks for one part after the other, with at most {@link #WINDOW_PARTS} under way
-   * or not yet stored, so both sides hold no more than that of it in memory, and the slower one
-   * sets the pace. A part that does not come is asked for again, so a transfer goes on where it
-   * stood when a connection is there again.
+   * <p>The receiver requests the chunks in sequence, with at most {@link #WINDOW_PARTS} in flight
+   * or not yet stored. Neither side holds more than that in memory, and the slower side determines
+   * the rate. A chunk that does not arrive is requested again, so a transfer resumes where it
+   * stopped after a reconnection.
    *
-   * @param partBytes about how large one part is
-   * @param bytesPerTick what a node sends of one group's snapshot in a tick, to all receivers
-   *     together; what they ask for beyond it waits. One part always goes when nothing went before
-   *     it in that tick
-   * @param retryTicks a part that was asked for and did not come for so long is asked for again
-   * @param timeoutTicks a snapshot that a follower does not acknowledge within so many ticks is
-   *     sent again; one that makes no progress for so long is given up by its receiver
+   * @param partBytes the approximate size of one chunk
+   * @param bytesPerTick the rate limit for sending one group's snapshot, shared by all receivers;
+   *     further requests wait. The first chunk in a tick is always sent
+   * @param retryTicks the number of ticks after which a missing chunk is requested again
+   * @param timeoutTicks the number of ticks after which the leader resends an unacknowledged
+   *     snapshot, and a receiver abandons a transfer that makes no progress
    */
   public record SnapshotTransfer(
       int partBytes, long bytesPerTick, int retryTicks, int timeoutTicks) {
@@ -269,13 +269,13 @@ public record DriverConfig(
     static final int WINDOW_PARTS = 2;
 
     /**
-     * Parts of 256 KiB, 64 MiB a second if a tick is 10 ms, asked for again after half a second;
-     * given up after 10.
+     * The default settings: chunks of 256 KiB and, with a 10 ms tick, a rate of about 64 MiB per
+     * second, a retry after 500 ms and a timeout of 10 s.
      */
     public static final SnapshotTransfer DEFAULTS =
         new SnapshotTransfer(256 << 10, 640 << 10, 50, 1000);
 
-    /** Refuses what lets nothing through. */
+    /** Validates that the settings allow a transfer to make progress. */
     public SnapshotTransfer {
       if (partBytes <= 0 || bytesPerTick <= 0 || retryTicks <= 0 || timeoutTicks <= 0) {
         throw new IllegalArgumentException("snapshot transfer limits must be positive");

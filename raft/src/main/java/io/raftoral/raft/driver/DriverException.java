@@ -1,18 +1,19 @@
 package io.raftoral.raft.driver;
 
 /**
- * The driver cannot go on, or cannot start: a write failed, a state machine threw, log and state do not fit together.
- * The message says what happened, to which group, and what to do.
+ * Indicates that the driver cannot start or continue, for example because a write failed, a state
+ * machine threw, or the log and state are inconsistent. The message states what happened, to which
+ * group, and what to do.
  */
 public final class DriverException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
-  /** Something the driver found itself. */
+  /** Creates an exception without a cause. */
   public DriverException(String message) {
     super(message);
   }
 
-  /** Something that {@code cause} stopped. */
+  /** Creates an exception with a cause. */
   public DriverException(String message, Throwable cause) {
     super(message, cause);
   }

@@ -1,50 +1,57 @@
 package io.raftoral.raft.driver;
 
-/** Gives the driver its threads and its clock: {@link DriverThread} in production, an event queue in simulation. */
+/**
+ * Provides a driver's threads and clocks. Production code uses {@link DriverThread}, and the
+ * simulator uses an event queue.
+ */
 public interface DriverHost {
 
   /**
-   * Inputs are waiting: call {@link RaftDriver#pump()} soon. Called on any thread, at most once between two pumps; must
-   * not pump inside the call.
+   * Asks the host to call {@link RaftDriver#pump()} soon, because inputs are waiting. It is called
+   * on any thread, at most once between two pumps, and must not pump within the call.
    */
   void wake();
 
   /**
-   * Call {@link RaftDriver#pump()} after so long at the latest, even if nothing comes. Called inside a pump, and again in the
-   * next one if it is still wanted. A host that does nothing here delays what waits until its next tick.
+   * Asks the host to call {@link RaftDriver#pump()} within the given time, even if no input
+   * arrives. It is called during a pump, and again in the next pump if still needed. If the host
+   * ignores it, the pending work is delayed until the next tick.
    */
   default void wakeWithin(long nanos) {}
 
   /**
-   * Runs {@code task} later, off the loop. Tasks of one group run one after the other, in the order in which they were
-   * given, each seeing what the one before did. Never inside this call. The driver has at most a few outstanding.
+   * Schedules an apply task to run outside the driver loop, and never within this call. The tasks
+   * of one group run sequentially in submission order, and each sees the effects of the previous
+   * one. The driver has only a few tasks outstanding.
    */
   void runApply(long group, Runnable task);
 
   /**
-   * Runs {@code task} later, off the loop and if possible beside what {@link #runApply} runs: reading and storing
-   * snapshots, making state durable. Tasks of one group run one after the other, in the order in which they were given.
+   * Schedules a background task, such as reading or storing a snapshot or flushing the state. It
+   * runs outside the driver loop and, if possible, concurrently with the tasks of {@link
+   * #runApply}. The tasks of one group run sequentially in submission order.
    */
   default void runBackground(long group, Runnable task) {
     runApply(group, task);
   }
 
-  /** A monotonic clock, in nanoseconds, as {@link System#nanoTime()}. */
+  /** Returns the time of a monotonic clock in nanoseconds, like {@link System#nanoTime()}. */
   long nanoTime();
 
   /**
-   * The wall clock, in milliseconds since 1970. It may be wrong and be set at any moment, but goes on while the machine is
-   * suspended, when the monotonic one mostly stands still. A host that is never suspended may leave this as it is.
+   * Returns the wall-clock time in milliseconds since the Unix epoch. This clock may be wrong or be
+   * adjusted at any time. Unlike most monotonic clocks, it keeps running while the machine is
+   * suspended. A host that is never suspended need not override this method.
    */
   default long nowMs() {
     return nanoTime() / 1_000_000;
   }
 
   /**
-   * The driver has stopped for good because going on could do damage; so must the node. Called once, on the loop's
-   * thread.
+   * Reports that the driver has stopped permanently because continuing would be unsafe. The node
+   * must stop too. It is called once, on the loop thread.
    *
-   * @param cause says what happened, to which group, and what to do
+   * @param cause states what happened, to which group, and what to do
    */
   void failed(Throwable cause);
 }

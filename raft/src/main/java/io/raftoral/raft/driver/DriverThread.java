@@ -13,20 +13,20 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The production host of a driver: a platform thread for the loop, which also ticks, and threads
- * that apply.
+ * The production {@link DriverHost}, with one platform thread that runs and ticks the driver loop,
+ * and further threads that apply entries.
  *
- * <p><b>Ticks.</b> A tick comes at its time or later. If the thread was held up, by a long pump or
- * a paused process, one missed tick is made up for and the others are dropped: the node's clock
- * stood still, that is all. Making up for all of them would be wrong twice over. A follower that
- * wakes up would take the heartbeat that waits for it and then count a second's worth of ticks in a
- * moment, and vote for another candidate beside a lease that it has just confirmed; and it would
- * campaign against a leader whose messages it has not had the chance to read. That a clock which
- * stood still does not make a leader's own lease too long is the business of {@link LeaseClock}.
+ * <p><b>Ticks.</b> A tick is never early. If the thread was delayed by a long pump or a process
+ * pause, it delivers one missed tick and drops the others, so the node's logical clock simply
+ * pauses. Delivering all of them would cause two problems. A resuming follower would acknowledge a
+ * queued heartbeat, count a second's worth of ticks at once, and vote for another candidate during
+ * the lease that it has just confirmed. It would also campaign against a leader whose messages it
+ * has not read yet. {@link LeaseClock} ensures that a paused clock does not extend a leader's own
+ * lease.
  *
- * <p><b>Waking.</b> The driver calls {@link #wake()} at most once a batch; a system call follows
- * only if the thread sleeps. A thread that is lent ({@link LentThread}) runs the turn itself. So
- * "the loop's thread" is the thread that has the turn, one at a time.
+ * <p><b>Wake-ups.</b> The driver calls {@link #wake()} at most once per batch, which costs a system
+ * call only if the thread is asleep. A {@link LentThread} runs the loop iteration itself instead.
+ * The "loop thread" is therefore whichever single thread is currently running the loop.
  */
 public final class DriverThread implements DriverHost, AutoCloseable {
 
@@ -89,11 +89,12 @@ public final class DriverThread implements DriverHost, AutoCloseable {
   private volatile @Nullable Throwable failure;
 
   /**
-   * A host that does not run yet.
+   * Creates a host without starting it.
    *
-   * @param name of the node, for the names of threads
-   * @param applyThreads how many threads apply; every group belongs to one of them. Positive
-   * @param onFailure told once if the driver fails, on the loop's thread
+   * @param name the node's name, which is used in thread names
+   * @param applyThreads the number of apply threads, which must be positive; each group is assigned
+   *     to one of them
+   * @param onFailure called once, on the loop thread, if the driver fails
    */
   public DriverThread(
       String name, DriverConfig config, int applyThreads, Consumer<Throwable> onFailure) {
@@ -123,7 +124,8 @@ public final class DriverThread implements DriverHost, AutoCloseable {
   }
 
   /**
-   * Starts the loop of {@code driver}, which was made with this host and has all its groups. Once.
+   * Starts the loop of a driver that was created with this host. Call it once, after all groups are
+   * opened.
    */
   public void start(RaftDriver driver) {
     if (this.driver != null) {
@@ -207,8 +209,9 @@ public final class DriverThread implements DriverHost, AutoCloseable {
   }
 
   /**
-   * Stops in an orderly way, within about a second: takes no more commands, hands leadership over,
-   * and lets writes and what is being applied finish. Blocks, except on the threads of this host.
+   * Shuts down gracefully within about a second: rejects new commands, transfers leadership, and
+   * lets pending writes and apply tasks finish. The call blocks unless it is made on one of this
+   * host's threads.
    */
   @Override
   public void close() {
@@ -221,9 +224,9 @@ public final class DriverThread implements DriverHost, AutoCloseable {
   }
 
   /**
-   * Stops as if power was cut: when this returns, nothing is sent, written or applied any more.
-   * What the store was given before may still reach the disk. Blocks, except on the threads of this
-   * host.
+   * Stops abruptly, as in a power failure. Once this method returns, nothing more is sent, written
+   * or applied, although writes already passed to the store may still reach the disk. The call
+   * blocks unless it is made on one of this host's threads.
    */
   public void kill() {
     RaftDriver running = driver;
@@ -368,28 +371,29 @@ public final class DriverThread implements DriverHost, AutoCloseable {
   }
 
   /**
-   * A thread of the node that brings the loop something, and runs the loop's next turn itself
-   * instead of waking the thread of the loop: a frame that arrived, a write that is durable. Each
-   * of them would otherwise cost a hand-over between threads, of which one assignment alone needs
-   * thirty over three nodes; on a virtual machine they take more time than all that is computed.
+   * Lets a node's I/O thread run the next iteration of the driver loop itself, instead of waking
+   * the loop thread. This applies when the thread delivers an input, such as a received frame or a
+   * completed write. Each input would otherwise cost a thread handoff. One assignment needs thirty
+   * of those across three nodes, and on a virtual machine they take longer than all of the
+   * computation.
    *
    * <pre>{@code
    * LentThread lent = LentThread.current();
-   * lent.lend();          // from here on, whoever calls DriverHost.wake() on this thread is only noted
+   * lent.lend();          // DriverHost.wake() calls on this thread are now deferred
    * receiver.received(...);
-   * lent.giveBack();      // runs the turns that were asked for
+   * lent.giveBack();      // runs the loop iterations that were requested
    * }</pre>
    *
-   * <p>What the turn gives the log to write may be left to the same thread ({@link
-   * #takes(Runnable)}), which then waits for the disk. That spares a follower two more wake-ups for
-   * an entry: of the log's thread, and of the one that sends the acknowledgement. A leader never
-   * does it: while its disk stands still, it has to go on hearing the others.
+   * <p>The same thread may also perform the iteration's log write ({@link #takes(Runnable)}), and
+   * then waits for the disk. This saves a follower two more wake-ups per entry: of the log thread,
+   * and of the thread that sends the acknowledgement. A leader never does this, because it must
+   * keep receiving messages while its disk stalls.
    *
-   * <p>A thread is lent only while it holds no lock and can be spared for as long as a {@link
-   * RaftDriver#pump()} takes. It has to be given back soon: until then, the loops that it was to
-   * wake know of nothing, whatever other threads have for them, and look at their next tick.
-   * Threads of applications are not lent, as they may hold locks; nor are those that apply, as they
-   * propose things long before they are done.
+   * <p>Lend a thread only while it holds no lock and can be spared for the duration of a {@link
+   * RaftDriver#pump()}. Give it back promptly: until then, the loops that it would have woken
+   * process no input from any thread before their next tick. Application threads are not lent,
+   * because they may hold locks. Apply threads are not lent either, because they make proposals
+   * long before they finish.
    */
   public static final class LentThread {
     private static final ThreadLocal<LentThread> CURRENT = ThreadLocal.withInitial(LentThread::new);
@@ -407,20 +411,20 @@ public final class DriverThread implements DriverHost, AutoCloseable {
 
     private LentThread() {}
 
-    /** What stands for the calling thread; for it alone. */
+    /** Returns the instance for the calling thread, which only that thread may use. */
     public static LentThread current() {
       return CURRENT.get();
     }
 
     /**
-     * From now on, loops need not be woken. May be called again before {@link #giveBack()}, without
-     * effect.
+     * Lends the current thread, so that its wake-ups of driver loops are deferred until {@link
+     * #giveBack()}. Repeated calls have no further effect.
      */
     public void lend() {
       lent = true;
     }
 
-    /** Runs the turns that loops need since {@link #lend()}. */
+    /** Runs the loop iterations that were requested since {@link #lend()}, and ends the loan. */
     public void giveBack() {
       lent = false;
       // What a turn wakes from here on gets a thread of its own, so this ends.
@@ -450,11 +454,12 @@ public final class DriverThread implements DriverHost, AutoCloseable {
     }
 
     /**
-     * Leaves to the calling thread what may block for about as long as a sync takes. It is done
-     * after the turn that is under way, once each time that the thread is lent.
+     * Offers the current thread a task that may block for about as long as a disk sync. The task
+     * runs after the current loop iteration. At most one task is accepted each time the thread is
+     * lent.
      *
-     * @return false if this is no turn of a lent thread, or that of a leader: then another thread
-     *     has to do it
+     * @return false if the caller is not in a loop iteration on a lent thread, or the node is a
+     *     leader; another thread must then run the task
      */
     public static boolean takes(Runnable work) {
       if (Thread.currentThread().isVirtual()) {

@@ -8,110 +8,127 @@ import io.raftoral.raft.message.Message;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** A handle on one Raft group of this node. Every method may be called on any thread and returns at once. */
+/** A handle to one Raft group on this node. All methods are thread-safe and return immediately. */
 public interface Group {
-  /** In place of a term: whichever it is. */
+  /** A wildcard that matches any term. */
   long ANY_TERM = -1;
 
-  /** The group's id. */
+  /** Returns the group's ID. */
   long id();
 
   /**
-   * Proposes one command. Commands that are proposed while the loop is busy share a log entry; commands of one caller
-   * stay in order. This node must lead: commands are never forwarded by the driver.
+   * Proposes one command. Commands that are proposed while the loop is busy are batched into one
+   * log entry, and each caller's commands stay in order. This node must be the leader, because the
+   * driver never forwards commands.
    *
-   * @param command owned by the driver from now on
-   * @throws IllegalArgumentException if the command is larger than {@link DriverLimits#maxCommandBytes()}; the listener
-   *     is not told then
+   * @param command the command; the driver takes ownership of the array
+   * @throws IllegalArgumentException if the command is larger than {@link
+   *     DriverLimits#maxCommandBytes()}; the listener is not called in that case
    */
   void propose(byte[] command, ProposalListener listener);
 
   /**
-   * Proposes commands that count in one term alone. Refused where this node leads another one by the time at which they would be
-   * appended: commands wait in a queue, and it may have been deposed and elected again meanwhile.
+   * Proposes commands that are valid only in the given term. They are rejected if this node leads a
+   * different term by the time they would be appended. That can happen if it is deposed and
+   * reelected while they are queued.
    *
-   * @param commands stay in this order, and from the first one that is refused on all are; owned by the driver from now on
-   * @param listener told of each of them in turn
-   * @throws IllegalArgumentException if one is larger than {@link DriverLimits#maxCommandBytes()}; the listener is not told then
+   * @param commands the commands, which stay in order; once one is rejected, so are all that follow
+   *     it. The driver takes ownership of the arrays
+   * @param listener called for each command, in order
+   * @throws IllegalArgumentException if a command is larger than {@link
+   *     DriverLimits#maxCommandBytes()}; the listener is not called in that case
    */
   void propose(List<byte[]> commands, long term, ProposalListener listener);
 
-  /** Proposes a change of the group's members. This node must lead. */
+  /** Proposes a membership change. This node must be the leader. */
   void proposeChange(ConfChange change, ProposalListener listener);
 
-  /** Asks for a linearizable read; works on followers too. */
+  /** Requests a linearizable read, on the leader or on a follower. */
   void read(ReadListener listener);
 
   /**
-   * Asks whether this node still leads {@code term}, for a caller whose lease has ended while it was not looking: after a pause
-   * mostly nobody else was elected. Confirmed by a quorum that answers heartbeats which leave after the question, in any {@link
-   * io.raftoral.raft.RaftConfig.ReadMode}; a sole voter needs nobody. Fails if this node does not lead {@code term}, and if it
-   * has asked another one to take over in that term: that node may campaign at any moment.
+   * Requests confirmation that this node is still the leader of {@code term}. Use it when the lease
+   * has expired during a pause, after which usually no other node has been elected. A quorum must
+   * acknowledge heartbeats that are sent after this call, whatever the {@link
+   * io.raftoral.raft.RaftConfig.ReadMode}; a single voter confirms by itself. The request fails if
+   * this node does not lead {@code term}, or has asked another node to take over in that term,
+   * because that node may campaign at any moment.
    */
   void confirmLeadership(long term, ReadListener listener);
 
   /**
-   * Hands leadership to {@code node}; of several wishes that wait the last one counts. This node must lead, or nothing
-   * happens: a new leader may have to prepare for it. Its lease ends before anything is sent, and does not come back in
-   * this term: the request to campaign may reach {@code node} long after the transfer was given up. If this node has become
-   * the only voter by then, handing over to itself begins a new term, in which it has a lease.
+   * Transfers leadership to {@code node}. Of several pending requests, only the last one takes
+   * effect. The call is ignored unless this node is the leader, because a new leader may need to
+   * prepare for a transfer.
+   *
+   * <p>This node's lease ends before any message is sent, and is not renewed in this term, because
+   * the request to campaign may reach {@code node} long after the transfer was abandoned. If this
+   * node has since become the only voter, a transfer to itself starts a new term in which it has a
+   * lease again.
    */
   default void transferLeadership(long node) {
     transferLeadership(node, ANY_TERM);
   }
 
   /**
-   * Hands leadership to {@code node}, but only if this node leads {@code term}. A state machine hears of roles late, and
-   * may mean a leadership that was lost and won again meanwhile; the new one would lose its lease for nothing.
+   * Transfers leadership to {@code node} only if this node is the leader of {@code term}. A state
+   * machine learns of role changes late, so its request may refer to an earlier term of leadership.
+   * Without this check, the current term would lose its lease needlessly.
    */
   void transferLeadership(long node, long term);
 
   /**
-   * Until when no other node can lead this group, on the clock of {@link System#nanoTime()} or its simulated stand-in;
-   * {@code Long.MIN_VALUE} unless this node leads {@code term} with a confirmed lease. A sole voter's is always far from its
-   * end. Code that must not act beside a
-   * successor asks this immediately before it acts. Never blocks; may be asked on any thread.
+   * Returns the expiry time of this node's leader lease, before which no other node can lead the
+   * group. The time is on the clock of {@link System#nanoTime()} or its simulated equivalent. It is
+   * {@code Long.MIN_VALUE} unless this node leads {@code term} with a confirmed lease, and always
+   * far in the future for a single voter. Code that must not run concurrently with a new leader
+   * should call this immediately before it acts. It never blocks, and may be called on any thread.
    *
-   * @param term in which the caller believes that this node leads. A state machine hears of roles late: by then this node
-   *     may have lost leadership and won it again, and what it holds a lease for is not what the caller knows
+   * @param term the term that the caller believes this node leads. A state machine learns of role
+   *     changes late, so this node may since have lost and regained leadership, and its lease would
+   *     then be for another term
    */
   long leaseUntilNanos(long term);
 
   /**
-   * From now on this node relies on no lease when it leads: {@link #leaseUntilNanos} knows of none. In return a leader whose
-   * process has ended is replaced at once, and not after an election timeout, when all members have said so.
+   * Permanently gives up the leader lease on this node, so that {@link #leaseUntilNanos} never
+   * reports one. In return, once all members have done so, a leader whose process has exited is
+   * replaced immediately rather than after an election timeout.
    */
   default void waiveLease() {}
 
   /**
-   * While this node leads, asks its followers to wait {@code graceMs} longer than usual before they campaign, unless its process has
-   * ended. The lease is not extended.
+   * While this node leads, asks its followers to wait {@code graceMs} longer than usual before they
+   * campaign, unless its process has ended. The lease is not extended.
    *
    * @param graceMs in milliseconds; 0 withdraws the request
    */
   default void requestElectionGrace(long graceMs) {}
 
   /**
-   * Stops the node as if the state machine had thrown: for a failure that it meets on another thread than the driver's.
+   * Stops the node as if the state machine had thrown an exception. Use it for a failure that
+   * occurs on a thread other than the driver's.
    *
-   * @param what has happened, for the message
+   * @param what a description of the failure, for the error message
    */
   default void fail(String what, Throwable cause) {}
 
   /**
-   * Hands a view of the group to {@code consumer}, on the loop's thread. If the driver has stopped, or if too many ask
-   * at once, the consumer is called at once, with the last view that was taken.
+   * Passes the group's current status to {@code consumer} on the loop thread. If the driver has
+   * stopped or too many such requests are pending, the consumer is called immediately with the last
+   * known status.
    */
   void status(Consumer<Status> consumer);
 
   /**
-   * Told exactly once what became of one proposed command. Must be quick and must not block. Called on the loop's thread,
-   * except for a refusal because too much is waiting or the driver has stopped: that one comes from within {@link
-   * Group#propose}, on the caller's thread, since there is no room to keep it.
+   * Receives the result of proposing a command, exactly once per command. Callbacks must be fast
+   * and must not block. They run on the loop thread, except for rejections because the queue is
+   * full or the driver has stopped. Those cannot be queued, so they run on the caller's thread
+   * within {@link Group#propose}.
    */
   interface ProposalListener {
 
-    /** Does not care what becomes of the command. */
+    /** A listener that ignores the result. */
     ProposalListener IGNORE =
         new ProposalListener() {
           @Override
@@ -122,31 +139,42 @@ public interface Group {
         };
 
     /**
-     * The follower on whose behalf the commands are proposed: it hears without delay that they are committed, where others hear
-     * of it with the next entries. {@link Message#NOBODY} if none waits for them.
+     * Returns the follower on whose behalf the commands are proposed, or {@link Message#NOBODY} if
+     * there is none. That follower is notified as soon as they commit, whereas the others learn of
+     * it with the next append.
      */
     default long origin() {
       return Message.NOBODY;
     }
 
-    /** The command was appended to this leader's log; whether it commits is seen by applying. */
+    /**
+     * Called when the command has been appended to the leader's log. It is known to be committed
+     * only once it is applied.
+     */
     void appended(long term, long index);
 
-    /** Nothing was appended; it is safe to try again. */
+    /** Called when the command was rejected without being appended, so it is safe to retry. */
     void refused(ProposalResult.Reason reason, long leader);
   }
 
   /**
-   * Told exactly once whether a linearizable read may be served. Must be quick and must not block. Called on the loop's
-   * thread, except for {@link #failed()} because too many reads are waiting or the driver has stopped: that one comes
-   * from within {@link Group#read} or {@link Group#confirmLeadership}, on the caller's thread.
+   * Receives the result of a linearizable read request, exactly once. Callbacks must be fast and
+   * must not block. They run on the loop thread, except for {@link #failed()} when too many reads
+   * are pending or the driver has stopped. That call runs on the caller's thread within {@link
+   * Group#read} or {@link Group#confirmLeadership}.
    */
   interface ReadListener {
 
-    /** A state that has applied {@code index} holds everything that was acknowledged before the read began. */
+    /**
+     * Called when the read is confirmed. A state machine that has applied {@code index} contains
+     * everything that was acknowledged before the read began.
+     */
     void confirmed(long index);
 
-    /** The read could not be confirmed, for want of a leader or in time; it is safe to try again. */
+    /**
+     * Called when the read could not be confirmed, because there is no leader or it timed out. It
+     * is safe to retry.
+     */
     void failed();
   }
 }

@@ -6,24 +6,26 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 
 /**
- * How one group of this node behaves.
+ * The configuration of one Raft group on this node.
  *
- * @param raft the core's knobs. The driver itself sets {@code appliedIndex} from the state machine
- *     and switches the forwarding of proposals off
- * @param bootstrapVoters the voters of a group that has neither log nor state yet; the same list on
- *     every node. Ignored once there is a log or a state
- * @param random for election time-outs; every node and every group needs a stream of its own, or
- *     nodes that start together campaign together
- * @param snapshotEntries the state is made durable, and the log compacted, once so many entries
- *     were applied since it was last
- * @param snapshotBytes or once their sizes add up to so many bytes
- * @param keepEntries how many entries before that stay in the log, for followers that are a little
- *     behind, as long as they have not more than {@code snapshotBytes}
- * @param tracer told of every transition of the core, on the loop's thread; {@link Tracer#NONE}
- *     costs nothing
- * @param mayHaveLostData whether this node may have taken part before if it has neither log nor
- *     state. Then it neither votes nor counts before a leader has brought it up to date, unless a
- *     majority has no data, which founds the group. To be true for every node that may have voted
+ * @param raft the core's configuration. The driver sets {@code appliedIndex} from the state
+ *     machine, and disables proposal forwarding
+ * @param bootstrapVoters the initial voters of a new group, which must be the same on every node;
+ *     ignored once this node has a log or state
+ * @param random the source of election timeouts; each node and group needs an independent sequence,
+ *     or nodes that start together campaign together
+ * @param snapshotEntries the number of applied entries after which the state is made durable and
+ *     the log is compacted
+ * @param snapshotBytes the size of applied entries after which the same happens, if it is reached
+ *     first
+ * @param keepEntries the number of entries that compaction retains for slightly lagging followers,
+ *     up to a size of {@code snapshotBytes}
+ * @param tracer receives every state transition of the core, on the loop thread; {@link
+ *     Tracer#NONE} has no overhead
+ * @param mayHaveLostData whether this node may have participated before, even though it has no log
+ *     or state. Such a node neither votes nor counts towards a quorum until a leader has brought it
+ *     up to date, unless a majority has no data and bootstraps the group. Must be true for every
+ *     node that may have voted
  */
 public record GroupConfig(
     RaftConfig raft,
@@ -36,15 +38,15 @@ public record GroupConfig(
     boolean mayHaveLostData) {
 
   /**
-   * The appends that suit a network, in bytes: each fits a frame of the transport, where larger
-   * ones are cut up, copied and put together again, and the first of a burst is on its way while
-   * the last is still being packed.
+   * The recommended maximum size of an append message, 96 KiB. Such a message fits in one transport
+   * frame, whereas a larger one is split, copied and reassembled. The first message of a burst can
+   * also be sent while the last is still being encoded.
    */
   public static final long MESSAGE_BYTES = 96 << 10;
 
   /**
-   * An election after 500 to 1000 ms and a heartbeat every 50 ms, if a tick is 10 ms; leaders have
-   * a lease.
+   * Returns the default configuration, with leader leases enabled. With a 10 ms tick, the election
+   * timeout is 500 to 1000 ms and the heartbeat interval is 50 ms.
    */
   public static GroupConfig defaults(
       long node, List<Long> bootstrapVoters, RandomGenerator random) {
@@ -57,8 +59,8 @@ public record GroupConfig(
   }
 
   /**
-   * Compacts after 100 000 entries or 64 MiB and keeps 10 000 entries; the bootstrap voters may
-   * have lost data.
+   * Returns a configuration that compacts the log after 100,000 entries or 64 MiB, and retains
+   * 10,000 entries. It assumes that the bootstrap voters may have lost their data.
    */
   public static GroupConfig of(
       RaftConfig raft, List<Long> bootstrapVoters, RandomGenerator random) {
@@ -81,7 +83,7 @@ public record GroupConfig(
     }
   }
 
-  /** The same with other thresholds of compaction. */
+  /** Returns a copy with the given log compaction thresholds. */
   public GroupConfig withCompaction(long snapshotEntries, long snapshotBytes, long keepEntries) {
     return new GroupConfig(
         raft,
@@ -94,7 +96,7 @@ public record GroupConfig(
         mayHaveLostData);
   }
 
-  /** The same with another {@code mayHaveLostData}. */
+  /** Returns a copy that sets whether this node may have lost its data. */
   public GroupConfig withMayHaveLostData(boolean mayHaveLostData) {
     return new GroupConfig(
         raft,
@@ -107,7 +109,7 @@ public record GroupConfig(
         mayHaveLostData);
   }
 
-  /** The same with a {@code tracer}. */
+  /** Returns a copy with the given tracer. */
   public GroupConfig withTracer(Tracer tracer) {
     return new GroupConfig(
         raft,

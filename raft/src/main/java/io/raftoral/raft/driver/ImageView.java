@@ -8,8 +8,8 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 
 /**
- * A view of a state that is small enough to be one array: for tests and benchmarks with state
- * machines in memory.
+ * A snapshot view of a state that fits in one byte array, for tests and benchmarks with in-memory
+ * state machines.
  */
 public record ImageView(SnapshotMetadata metadata, byte[] image) implements SnapshotView {
 
@@ -33,17 +33,17 @@ public record ImageView(SnapshotMetadata metadata, byte[] image) implements Snap
   @Override
   public void close() {}
 
-  /** Gathers the parts of an {@link ImageView}, in memory. */
+  /** Assembles the chunks of an {@link ImageView} in memory. */
   public static final class ImageStaging implements SnapshotStaging {
     private final SnapshotMetadata metadata;
     private final ByteArrayOutputStream image = new ByteArrayOutputStream();
 
-    /** An empty staging for the snapshot that {@code metadata} names. */
+    /** Creates an empty staging area for the snapshot with the given metadata. */
     public ImageStaging(SnapshotMetadata metadata) {
       this.metadata = metadata;
     }
 
-    /** Which snapshot this is going to be. */
+    /** Returns the metadata of the snapshot being assembled. */
     public SnapshotMetadata metadata() {
       return metadata;
     }
@@ -53,7 +53,7 @@ public record ImageView(SnapshotMetadata metadata, byte[] image) implements Snap
       image.writeBytes(data);
     }
 
-    /** What was gathered so far. */
+    /** Returns the bytes received so far. */
     public byte[] image() {
       return image.toByteArray();
     }

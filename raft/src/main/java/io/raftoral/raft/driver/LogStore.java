@@ -8,65 +8,71 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The disk as the driver sees it: one store for the logs of all groups on a node.
+ * The driver's interface to the disk: one store for the Raft logs of all groups on a node.
  *
- * <p>Writing is asynchronous, so that the loop goes on while the disk works and one fsync serves every group that
- * waits.
+ * <p>Writes are asynchronous, so that the driver loop continues during disk I/O and one fsync
+ * covers all waiting groups.
  */
 public interface LogStore {
 
   /**
-   * The log of one group, created empty if the store has none. Called once a group before the loop starts.
+   * Opens the log of one group, creating an empty log if there is none. It is called once per
+   * group, before the loop starts.
    *
-   * @param group positive
+   * @param group the group's ID; must be positive
    */
   GroupLog open(long group);
 
   /**
-   * Makes writes durable: either all of them or, after a crash, a prefix. Calls are completed in the order they were
-   * made. Never blocks; the store bounds its memory because the driver has a bounded number of writes outstanding.
+   * Persists a batch of writes asynchronously. After a crash, only a prefix of them may have been
+   * persisted. Calls complete in the order in which they were made. This method never blocks; the
+   * store's memory use is bounded because the driver limits its outstanding writes.
    *
-   * @param done told once, on any thread, when all of {@code writes} are on disk, or why they cannot be. After a
-   *     failure the store accepts nothing more, and the node has to stop.
+   * @param done called once, on any thread, when all of {@code writes} are on disk or have failed.
+   *     After a failure the store accepts no more writes, and the node must stop
    */
   void write(List<LogWrite> writes, Completion done);
 
   /**
-   * Lets go of the entries of {@code group} up to and including {@code index}. May happen later, in the background.
+   * Discards the entries of {@code group} up to and including {@code index}. The store may do this
+   * later, in the background.
    *
-   * @param index applied, covered by durable state, and not needed by a follower
+   * @param index an index that is applied, covered by durable state, and not needed by a follower
    */
   void compact(long group, long index);
 
-  /** Told how a write ended. */
+  /** Receives the result of an asynchronous write. */
   interface Completion {
-    /** All writes of the call are on disk. */
+    /** Called when all writes of the batch are on disk. */
     void written();
 
-    /** Nothing can be relied upon; the node must stop. */
+    /** Called when the batch has failed. The log is then unreliable, and the node must stop. */
     void failed(Throwable cause);
   }
 
   /**
-   * One group's log: what the core reads, kept in step with what the disk acknowledged. Confined to the loop's thread.
+   * The readable log of one group, which reflects only the writes that the disk has acknowledged.
+   * It is confined to the loop thread.
    */
   interface GroupLog extends LogStorage {
 
     /**
-     * The loop learned that a write of this group is durable; from now on it is part of what the core reads. Called in
-     * the order of the writes.
+     * Makes a write visible to the core once the loop has learned that it is durable. It is called
+     * in the order of the writes.
      */
     void persisted(LogWrite write);
   }
 
   /**
-   * What one group wants written atomically.
+   * The changes to one group's log that must be written atomically.
    *
-   * @param hardState the new hard state, null if unchanged
-   * @param snapshot if not null, the log is replaced: everything up to its index is gone, and what follows is
+   * @param hardState the new hard state, or null if it is unchanged
+   * @param snapshot if not null, the log is reset to this snapshot's index and continues with
    *     {@code entries}
-   * @param entries replace whatever is stored at the first one's index and after it
-   * @param sync whether {@link LogStore.Completion#written()} promises that it survives a power cut
+   * @param entries the entries to store; they replace any stored entries from their first index
+   *     onward
+   * @param sync whether the write must survive a power failure by the time {@link
+   *     LogStore.Completion#written()} is called
    */
   record LogWrite(
       long group,

@@ -16,19 +16,20 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The loop that owns the Raft groups of a node: it drains an inbox, steps the cores, and hands out
- * what they want done. Disk, network and state machines answer by posting to the same inbox.
+ * The event loop that runs a node's Raft groups. It drains an inbox, steps the Raft cores, and
+ * dispatches their output to the disk, the network and the state machines, which respond through
+ * the same inbox.
  *
- * <p>It has no thread and no clock. The host calls {@link #pump()} and {@link #tick()} on one
- * thread at a time; nothing in them blocks. What others call, on any thread, is {@link Group},
- * {@link Transport.Receiver} and the completions, and all of it does no more than post.
+ * <p>The driver has no thread or clock of its own. The host calls {@link #pump()} and {@link
+ * #tick()} from one thread at a time, and neither blocks. {@link Group}, {@link Transport.Receiver}
+ * and the completion callbacks may be called on any thread, and only post to the inbox.
  *
- * <p>One pump is one batch: it takes all inputs that wait (up to a bound), then proposes the
- * commands among them together, then takes the Readys of all groups that moved, one from each in
- * turn so that no group starves another, and at the end gives the disk one write for all of them.
+ * <p>Each pump processes one batch. It takes all waiting inputs up to a limit, and proposes their
+ * commands together. It then takes the Readys of all active groups round-robin, so that no group
+ * starves another, and finally issues one disk write for all of them.
  *
- * <p>If a write fails, a state machine throws, or a rule of Raft is found broken, the driver stops
- * at once, as by {@link #stop()}, and tells its host.
+ * <p>If a write fails, a state machine throws, or a Raft invariant is violated, the driver stops
+ * immediately, as in {@link #stop()}, and notifies its host.
  */
 public final class RaftDriver implements Transport.Receiver {
 
@@ -64,7 +65,7 @@ public final class RaftDriver implements Transport.Receiver {
   private boolean started;
   private boolean stopped;
 
-  /** A driver without groups. */
+  /** Creates a driver without any groups. */
   public RaftDriver(DriverConfig config, LogStore log, Transport transport, DriverHost host) {
     this.context = new DriverContext(config, log, transport, host);
     this.inbox = context.inbox;
@@ -75,11 +76,11 @@ public final class RaftDriver implements Transport.Receiver {
   }
 
   /**
-   * Opens a group of this node, with what its log and its state machine hold. Before the first
+   * Opens a Raft group from the contents of its log and state machine. Call it before the first
    * pump.
    *
-   * @param group positive, and not open yet
-   * @throws DriverException if log and state do not fit together
+   * @param group the group's ID, which must be positive and not yet open
+   * @throws DriverException if the log and the state are inconsistent
    */
   public Group open(long group, GroupConfig groupConfig, StateMachine machine) {
     long node = context.node;
@@ -114,8 +115,8 @@ public final class RaftDriver implements Transport.Receiver {
   }
 
   /**
-   * Takes what waits in the inbox, steps the cores and hands out what they want done. On the loop's
-   * thread.
+   * Runs one iteration of the loop: drains the inbox, steps the cores and dispatches their output.
+   * Call it on the loop thread.
    */
   public void pump() {
     if (stopped) {
@@ -136,13 +137,13 @@ public final class RaftDriver implements Transport.Receiver {
   }
 
   /**
-   * Time passes by one tick, for all groups. On the loop's thread; {@link #pump()} follows.
+   * Advances the logical clock of all groups by one tick. Call it on the loop thread, followed by
+   * {@link #pump()}.
    *
-   * <p>Leases rely on how the host ticks: no tick comes before its time, and a host that was held
-   * up makes up for no more than one tick that it missed. In any span of time there are no more
-   * than {@code span / tickNanos + 2} ticks. (The ticks that a paused host has missed must not come
-   * in a burst after it has taken a heartbeat: the follower would believe that it has long heard
-   * nothing from a leader whose lease has just begun.)
+   * <p>Leases depend on the host's tick rate. A tick must never be early, and a host that was
+   * delayed may deliver at most one missed tick, so that any time span contains at most {@code span
+   * / tickNanos + 2} ticks. If missed ticks arrived in a burst after a heartbeat, a follower would
+   * time out on a leader whose lease has just begun.
    */
   public void tick() {
     if (stopped) {
@@ -161,9 +162,9 @@ public final class RaftDriver implements Transport.Receiver {
   }
 
   /**
-   * Begins to leave in good order: from now on commands and changes are refused, as by a driver
-   * that has stopped, and leadership is handed over. What was proposed before goes on, and so do
-   * reads. {@link #quiet()} says when it is done, {@link #stop()} follows. Any thread.
+   * Begins a graceful shutdown, which rejects new commands and membership changes and transfers
+   * leadership. Earlier proposals and reads continue. Call {@link #stop()} once {@link #quiet()}
+   * returns true. This method may be called on any thread.
    */
   public void leave() {
     context.leave();
@@ -171,17 +172,17 @@ public final class RaftDriver implements Transport.Receiver {
   }
 
   /**
-   * Asks every group that this node leads to hand leadership over to the member that is best
-   * prepared. Any thread.
+   * Transfers the leadership of every group that this node leads to the most up-to-date member.
+   * This method may be called on any thread.
    */
   public void handOver() {
     inbox.call(null, () -> forAll(GroupLoop::handOver));
   }
 
   /**
-   * Whether nothing is under way that stopping would cut off: no group is led that could be handed
-   * over, no write is outstanding, nothing waits to be applied or in the inbox. On the loop's
-   * thread.
+   * Returns whether the driver can stop without interrupting any work. This is true when there is
+   * no leadership left to transfer, no outstanding write, no entry waiting to be applied and no
+   * input in the inbox. Call it on the loop thread.
    */
   public boolean quiet() {
     if (stopped) {
@@ -209,9 +210,9 @@ public final class RaftDriver implements Transport.Receiver {
   }
 
   /**
-   * Stops for good: from now on nothing is sent, written or applied. Callers that wait for an
-   * answer are refused. On the loop's thread, or when the loop does not run any more. What stops a
-   * node in an orderly way does more, see {@link DriverThread#close()}.
+   * Stops the driver permanently, so that nothing more is sent, written or applied. Pending
+   * requests are rejected. Call it on the loop thread, or after the loop has ended. For a graceful
+   * shutdown, see {@link DriverThread#close()}.
    */
   public void stop() {
     if (stopped) {
@@ -229,7 +230,9 @@ public final class RaftDriver implements Transport.Receiver {
     context.rethrow();
   }
 
-  /** What this driver has done. On the loop's thread, or as a rough figure on any other. */
+  /**
+   * Returns the driver's counters. They are exact on the loop thread, and approximate on any other.
+   */
   public DriverStats stats() {
     return context.stats();
   }
@@ -537,14 +540,14 @@ public final class RaftDriver implements Transport.Receiver {
   }
 
   /**
-   * What a driver has done since it started.
+   * The counters of a driver since it started.
    *
-   * @param entries entries of commands that this node appended as a leader
-   * @param commands the commands in them
-   * @param writes calls of {@link LogStore#write}
-   * @param refusedProposals commands that were refused, for whatever reason
-   * @param droppedMessages messages of peers that were dropped, because there was no room or they
-   *     made no sense
+   * @param entries the number of command entries that this node appended as leader
+   * @param commands the number of commands in those entries
+   * @param writes the number of {@link LogStore#write} calls
+   * @param refusedProposals the number of commands rejected for any reason
+   * @param droppedMessages the number of peer messages dropped because the inbox was full or they
+   *     were invalid
    */
   public record DriverStats(
       long entries, long commands, long writes, long refusedProposals, long droppedMessages) {}

@@ -6,95 +6,111 @@ import io.raftoral.raft.message.SnapshotMetadata;
 import java.util.List;
 
 /**
- * What a group replicates: told of committed commands and of this node's role, in one order, from one thread at a time
- * (the driver's apply executor, never the loop itself). Only {@link #stage} and {@link #makeDurable} come from elsewhere.
+ * The replicated state machine of a Raft group. It receives committed commands and this node's role
+ * changes in a single order, from one thread at a time: the driver's apply executor, never the loop
+ * thread. Only {@link #stage} and {@link #makeDurable} are called from other threads.
  */
 public interface StateMachine {
 
   /**
-   * Which prefix of the log the state contains: index and term of the last entry applied, and the configuration in
-   * force there. After a restart, what is durable. {@link SnapshotMetadata#EMPTY} for an empty state.
+   * Returns the index and term of the last applied entry, and the configuration at that entry.
+   * After a restart, this describes the durable state. An empty state returns {@link
+   * SnapshotMetadata#EMPTY}.
    *
-   * <p>Asked once, before the loop starts. If the log ends before this index, a crash fell between the durable
-   * installation of a snapshot and the log write that follows it: the driver then restarts the log from here.
+   * <p>The driver calls this once, before the loop starts. If the log ends before this index, the
+   * node crashed between installing a snapshot and the log write that follows it. The driver then
+   * resets the log to this index.
    */
   SnapshotMetadata applied();
 
   /**
-   * The group is new to this node: its state is empty, and {@code members} is the configuration in force before the
-   * first entry. No entry of the log names it, so from here on {@link #applied()} does, and with it every snapshot.
-   * Called before the loop starts, and again at the next start if nothing was applied until then.
+   * Initializes the empty state of a new group with its initial configuration. No log entry
+   * contains that configuration, so {@link #applied()} and every snapshot must report it from now
+   * on. It is called before the loop starts, and again at the next start if nothing has been
+   * applied by then.
    */
   default void founded(ConfState members) {}
 
   /**
-   * Applies committed entries. When this returns, the state contains them (it need not be durable: after a crash they
-   * come again).
+   * Applies committed entries, which the state must contain when this method returns. They need not
+   * be durable, because they are applied again after a crash.
    *
-   * @param batch consecutive, starting after the last entry applied
+   * @param batch consecutive entries, starting after the last applied entry
    */
   void apply(List<Committed> batch);
 
   /**
-   * The node's role changed. Ordered with {@link #apply}: entries handed over earlier were committed before the change
-   * was seen.
+   * Called when this node's role has changed. The call is ordered with {@link #apply}: entries
+   * delivered earlier were committed before the change was observed.
    */
   void roleChanged(RoleChange change);
 
   /**
-   * A view of the present state, for followers that are too far behind. Costs little: it is read, in parts, while the
-   * state moves on.
+   * Opens a point-in-time view of the state, to be sent as a snapshot to followers that are too far
+   * behind. This must be cheap, because the view is read in chunks while the state continues to
+   * change.
    */
   SnapshotView view();
 
   /**
-   * Begins to gather the state that a leader sends. Whatever an earlier staging of this group still holds is void. Called
-   * off the thread that applies, and possibly at the same time.
+   * Creates a staging area for a snapshot that the leader is sending, invalidating any earlier one
+   * of this group. It is called outside the apply thread, and possibly concurrently with it.
    *
-   * @param metadata which prefix of the log the state is going to contain
+   * @param metadata the log prefix that the snapshot covers
    */
   SnapshotStaging stage(SnapshotMetadata metadata);
 
   /**
-   * Replaces the state by what was gathered. When this returns, the new state is durable: only then does the driver let go
-   * of the log that it replaces. A crash before that leaves the old state or the new one.
+   * Replaces the state with a staged snapshot. The new state must be durable when this method
+   * returns, because the driver then discards the log that it replaces. An earlier crash must leave
+   * either the old state or the new one.
    *
-   * @param staging complete, and made by {@link #stage}; closed by this
+   * @param staging a complete staging area created by {@link #stage}; this method closes it
    */
   void restore(SnapshotStaging staging);
 
   /**
-   * The highest index up to which the state would survive a power cut. The log is never compacted past it.
+   * Returns the highest index up to which the state would survive a power failure. The log is never
+   * compacted past it.
    */
   long durableIndex();
 
   /**
-   * Makes the state durable as it is, or as it was a moment ago, and returns {@link #durableIndex()} after that. May block
-   * for long; called off the thread that applies, and possibly at the same time, when the log has grown so much that it is
-   * worth while to compact it.
+   * Makes the current state, or a very recent one, durable and returns the new {@link
+   * #durableIndex()}. The driver calls this when the log has grown enough to be worth compacting.
+   * It may block for a long time, and runs outside the apply thread, possibly concurrently with it.
    */
   default long makeDurable() {
     return durableIndex();
   }
 
-  /** Reads commands that lie among others. */
+  /** Reads a command in place from a buffer that holds several commands. */
   @FunctionalInterface
   interface CommandReader {
-    /** The command is in the {@code length} bytes from {@code at} on, which must not be changed. */
+    /**
+     * Reads the command in the {@code length} bytes starting at offset {@code at}. The array must
+     * not be modified.
+     */
     void read(byte[] bytes, int at, int length);
   }
 
-  /** One committed log entry, as the state machine sees it. */
+  /** A committed log entry, as it is delivered to the state machine. */
   sealed interface Committed {
-    /** The entry's index. */
+    /** Returns the entry's log index. */
     long index();
 
-    /** The term in which it was appended. */
+    /** Returns the term in which the entry was appended. */
     long term();
 
-    /** Commands that were proposed together, in order; empty for a leader's blank entry. */
+    /**
+     * An entry with a batch of commands in proposal order. The batch is empty for a leader's blank
+     * entry.
+     */
     record Commands(long index, long term, List<byte[]> commands) implements Committed {
-      /** Has each command read where it lies, in order: spares the copies that {@link #commands} makes. */
+      /**
+       * Passes each command to the reader in order, without the copies that {@link #commands}
+       * makes.
+       */
       public void read(CommandReader reader) {
         if (commands instanceof CommandPack.Packed packed) {
           packed.read(reader);
@@ -103,7 +119,7 @@ public interface StateMachine {
         }
       }
 
-      /** The size of all commands together. */
+      /** Returns the total size of the commands in bytes. */
       public long sizeBytes() {
         return commands instanceof CommandPack.Packed packed
             ? packed.sizeBytes()
@@ -111,59 +127,66 @@ public interface StateMachine {
       }
     }
 
-    /** From this index on, {@code confState} is in force. */
+    /** A membership entry, whose {@code confState} is the configuration from this index onward. */
     record Configuration(long index, long term, ConfState confState) implements Committed {}
   }
 
   /**
-   * This node's place in a term.
+   * This node's role in a term.
    *
-   * @param term the present term
-   * @param leader its leader, {@link Message#NOBODY} if none is known
-   * @param leads whether that is this node
-   * @param quietNanos if it leads: for how long at least no other node had led when it was elected; 0 if that is not known
+   * @param term the current term
+   * @param leader the leader of that term, or {@link Message#NOBODY} if it is unknown
+   * @param leads whether this node is the leader
+   * @param quietNanos if this node is the leader, a lower bound on how long the group had been
+   *     without a leader when it was elected; 0 if unknown
    */
   record RoleChange(long term, long leader, boolean leads, long quietNanos) {
-    /** One that does not say for how long nobody had led. */
+    /** Creates a role change for which the preceding time without a leader is unknown. */
     public RoleChange(long term, long leader, boolean leads) {
       this(term, leader, leads, 0);
     }
   }
 
   /**
-   * A state machine's state at one index, held still so that it can be read in parts while the state itself moves on.
+   * A point-in-time view of a state machine's state at one index, which can be read in chunks while
+   * the state continues to change.
    *
-   * <p>Read from one thread at a time, and not by the one that applies. The same cursor always gives the same part: that is
-   * what makes a transfer resumable, and lets several followers read at their own pace.
+   * <p>It is read by one thread at a time, and never by the apply thread. The same cursor must
+   * always return the same chunk, so that a transfer can resume and several followers can read at
+   * their own pace.
    */
   interface SnapshotView extends AutoCloseable {
-    /** Where the first part begins; as {@link Part#next()}, that there is none. */
+    /**
+     * The cursor of the first chunk. As the value of {@link Part#next()}, it means that no chunk
+     * follows.
+     */
     byte[] START = {};
 
-    /** Which prefix of the log the state contains. */
+    /** Returns the log prefix that this view covers. */
     SnapshotMetadata metadata();
 
     /**
-     * Reads the part that begins at {@code cursor}.
+     * Reads the chunk that begins at {@code cursor}.
      *
-     * @param cursor {@link #START}, or what the part before gave as {@link Part#next()}
-     * @param maxBytes about how large the part may be; it exceeds this by less than one record of the state
-     * @throws IllegalArgumentException for a cursor that no part has given
+     * @param cursor {@link #START}, or the previous chunk's {@link Part#next()}
+     * @param maxBytes the target size of the chunk, which may be exceeded by less than one record
+     *     of the state
+     * @throws IllegalArgumentException if the cursor did not come from a chunk of this view
      */
     Part read(byte[] cursor, int maxBytes);
 
-    /** Lets go of the state. May be called twice. */
+    /** Releases the view's resources. This method is idempotent. */
     @Override
     void close();
 
     /**
-     * A part of the state.
+     * One chunk of a snapshot.
      *
-     * @param data opaque to all but the state machine
-     * @param next where the part after this one begins; empty if this was the last
+     * @param data the chunk's contents, which only the state machine interprets
+     * @param next the cursor of the next chunk, or empty if this is the last
      */
     record Part(byte[] data, byte[] next) {
-      /** Whether this is the last part. */
+      /** Returns whether this is the last chunk. */
       public boolean last() {
         return next.length == 0;
       }
@@ -171,25 +194,25 @@ public interface StateMachine {
   }
 
   /**
-   * Where a state machine gathers the parts of a state that it is going to take over. Nothing of it is seen, and nothing of
-   * it lasts, before {@link StateMachine#restore}.
+   * A staging area in which a state machine assembles an incoming snapshot. The data is neither
+   * visible nor persistent until {@link StateMachine#restore}.
    *
-   * <p>Used by one thread at a time, which need not be the one that applies.
+   * <p>It is used by one thread at a time, which need not be the apply thread.
    */
   interface SnapshotStaging extends AutoCloseable {
 
     /**
-     * Takes the next part.
+     * Adds the next chunk.
      *
-     * @throws RuntimeException if it cannot be kept, or is no part of a state; the node must stop
+     * @throws RuntimeException if the chunk cannot be stored or is invalid; the node must then stop
      */
     void add(byte[] data);
 
-    /** Throws away what was gathered, unless it was taken over. May be called twice. */
+    /** Discards the staged data unless it has been restored. This method is idempotent. */
     @Override
     void close();
 
-    /** Reads a whole view into this staging, in parts of about {@code maxPartBytes}. */
+    /** Copies an entire view into this staging area, in chunks of about {@code maxPartBytes}. */
     default void addAll(SnapshotView view, int maxPartBytes) {
       byte[] cursor = SnapshotView.START;
       do {

@@ -3,42 +3,52 @@ package io.raftoral.raft.driver;
 import io.raftoral.raft.message.Message;
 import java.util.List;
 
-/** The network as the driver sees it. */
+/** The driver's interface to the network. */
 public interface Transport {
 
   /**
-   * Sends messages of a group to the nodes they name. Never blocks and promises nothing: messages may be lost, late,
-   * repeated or reordered. What cannot be queued is dropped and counted; Raft sends again.
+   * Sends a group's messages to their destination nodes without blocking. Delivery is not
+   * guaranteed: messages may be lost, delayed, duplicated or reordered. Messages that cannot be
+   * queued are dropped and counted, and Raft resends them.
    *
-   * @param messages in the order in which they should leave
+   * @param messages the messages, in the order in which they should be sent
    */
   void send(long group, List<Message> messages);
 
-  /** Told what arrives, and what is known to be unreachable. Implemented by the driver; may be called on any thread. */
+  /**
+   * Receives incoming messages and connection events from a transport. The driver implements it,
+   * and it may be called on any thread.
+   */
   interface Receiver {
-    /** A message of {@code group} arrived from an authenticated member of the cluster. */
+    /** Delivers a message for {@code group} from an authenticated member of the cluster. */
     void received(long group, Message message);
 
-    /** {@code node} cannot be reached at present, so that sending optimistically is a waste. */
+    /**
+     * Reports that {@code node} is currently unreachable, so that optimistic sends to it would be
+     * wasted.
+     */
     void unreachable(long node);
 
     /**
-     * The process of {@code node} seems to have ended: its connections have, without a goodbye, and where it listened new ones are
-     * refused. Not told of a node that is merely silent.
+     * Reports that the process of {@code node} appears to have exited: its connections closed
+     * abruptly, and its port refuses new ones. It is not called for a node that is merely
+     * unresponsive.
      */
     default void gone(long node) {
       unreachable(node);
     }
 
     /**
-     * The way to {@code node} is congested: it takes less than it is given, and so much waits that appends should not be
-     * added to it; or it is free again. Whatever is urgent is sent all the same. Every change is told, in order.
+     * Reports that the connection to {@code node} has become congested, or is no longer congested.
+     * A congested connection has such a backlog that no appends should be added, although urgent
+     * messages are still sent. Every change is reported, in order.
      */
     void congested(long node, boolean congested);
 
     /**
-     * A snapshot of {@code group} did not reach {@code node} and will not: send another one. That it did arrive needs
-     * no report; the follower says so itself.
+     * Reports that a snapshot of {@code group} could not be delivered to {@code node}, so that
+     * another one must be sent. Successful delivery needs no report, because the follower
+     * acknowledges it.
      */
     void snapshotLost(long group, long node);
   }

@@ -1,19 +1,20 @@
 /**
- * The loop that owns the Raft groups of a node, and its ports: disk, network, state machine, clock. The only package of
- * the module that may know threads and time.
+ * The event loop that runs a node's Raft groups, and its interfaces to the disk, network, state
+ * machine and clock. This is the only package of the module that may use threads and time.
  *
- * <p>What happens to a command on the leader, in the order of the classes that deal with it:
+ * <p>On the leader, a command passes through these classes:
  *
  * <pre>
- *   GroupHandle   on the caller's thread: is there room? Then it goes into the Inbox
- *   RaftDriver    a pump takes the inputs and lets each GroupLoop hand out what its core wants done
- *   Proposals     packs the commands that wait into an entry, for the core, when Rounds says that it is time
- *   GroupLoop     takes a Ready from the core: messages for the followers, entries to write and to apply
- *   Persistence   merges what one group has to write; RaftDriver gives the LogStore what all groups have
- *   ApplyQueue    has the StateMachine apply what is committed, on a thread of the DriverHost
+ *   GroupHandle   checks the limits on the caller's thread, and posts the command to the Inbox
+ *   RaftDriver    drains the inputs in a pump, and lets each GroupLoop process its core's output
+ *   Proposals     batches the waiting commands into one entry once the next round is due
+ *   GroupLoop     takes a Ready from the core: messages to send, entries to write and to apply
+ *   Persistence   merges one group's writes; RaftDriver passes those of all groups to the LogStore
+ *   ApplyQueue    applies committed entries to the StateMachine, on a thread of the DriverHost
  * </pre>
  *
- * Everything that ends elsewhere, a write or a step of the state machine, comes back as an input.
+ * <p>Work that completes on another thread, such as a write or an apply task, returns to the loop
+ * as an input.
  */
 @NullMarked
 package io.raftoral.raft.driver;

@@ -1,8 +1,9 @@
 package io.raftoral.raft.log;
 
 /**
- * Stretches of the log that are on their way and not acknowledged, the oldest first: appends to a follower, proposals of a
- * leader, entries that are being applied. A ring of (last index, bytes), which grows on demand; its owner keeps the bounds.
+ * Tracks unacknowledged ranges of the log, oldest first, such as appends to a follower, a leader's
+ * proposals or entries being applied. It is a growable ring buffer of (last index, size) pairs; the
+ * caller enforces any limits.
  */
 public final class InFlights {
   private static final int INITIAL_CAPACITY = 8;
@@ -13,7 +14,7 @@ public final class InFlights {
   private int count;
   private long bytes;
 
-  /** A stretch that ends at {@code lastIndex} has left. */
+  /** Adds an in-flight range that ends at {@code lastIndex}. */
   public void add(long lastIndex, long stretchBytes) {
     if (count == lastIndexes.length) {
       grow();
@@ -25,7 +26,7 @@ public final class InFlights {
     bytes += stretchBytes;
   }
 
-  /** Everything up to {@code index} is acknowledged. */
+  /** Removes all ranges that end at or before the acknowledged {@code index}. */
   public void freeUpTo(long index) {
     while (count > 0 && lastIndexes[start] <= index) {
       bytes -= sizes[start];
@@ -34,19 +35,19 @@ public final class InFlights {
     }
   }
 
-  /** Forgets everything. */
+  /** Removes all ranges. */
   public void reset() {
     start = 0;
     count = 0;
     bytes = 0;
   }
 
-  /** How many stretches are under way. */
+  /** Returns the number of ranges in flight. */
   public int count() {
     return count;
   }
 
-  /** How many bytes they add up to. */
+  /** Returns the total size of the ranges in flight, in bytes. */
   public long bytes() {
     return bytes;
   }

@@ -7,65 +7,75 @@ import io.raftoral.raft.message.Snapshot;
 import java.util.List;
 
 /**
- * What the core may read of the durable log: the read side only, called from the thread that owns the core.
+ * Read-only access to the durable Raft log, which the core calls on its own thread.
  *
- * <p>The core asks only for what was acknowledged to it as durable; what is on its way to the disk, the core still
- * holds itself. Indexes run from {@link #firstIndex()} to {@link #lastIndex()}; the entry before the first is known by
- * its term alone.
+ * <p>The core reads only entries that were acknowledged to it as durable, and holds the others in
+ * memory itself. Indexes range from {@link #firstIndex()} to {@link #lastIndex()}. Of the entry
+ * before the first, only the term is available.
  */
 public interface LogStorage {
 
-  /** What was durable when the node started. */
+  /** Returns the hard state that was durable when the node started. */
   HardState hardState();
 
-  /** The configuration as of the durable applied index. */
+  /** Returns the configuration as of the durable applied index. */
   ConfState confState();
 
-  /** Index of the first entry that is still there; 1 for a log that was never compacted. */
+  /**
+   * Returns the index of the first entry that has not been compacted, which is 1 if the log was
+   * never compacted.
+   */
   long firstIndex();
 
-  /** Index of the last durable entry; {@code firstIndex() - 1} if there is none. */
+  /** Returns the index of the last durable entry, or {@code firstIndex() - 1} if there is none. */
   long lastIndex();
 
   /**
-   * The term of an entry.
+   * Returns the term of the entry at an index.
    *
    * @param index from {@code firstIndex() - 1} to {@code lastIndex()}
-   * @throws CompactedException if {@code index} was compacted away
+   * @throws CompactedException if {@code index} has been compacted
    * @throws IndexOutOfBoundsException if {@code index} is beyond the last entry
    */
   long term(long index);
 
   /**
-   * Entries {@code [from, to)}, as many as fit into {@code maxBytes} but at least one.
+   * Returns the entries in {@code [from, to)} that fit in {@code maxBytes}, but at least one.
    *
-   * @throws CompactedException if {@code from} was compacted away
+   * @throws CompactedException if {@code from} has been compacted
    * @throws IndexOutOfBoundsException if {@code to} is beyond {@code lastIndex() + 1}
    */
   List<Entry> entries(long from, long to, long maxBytes);
 
   /**
-   * The newest snapshot that can be sent to a follower.
+   * Returns the latest snapshot that can be sent to a follower.
    *
-   * @throws SnapshotUnavailableException if it is still being made; the core asks again later
+   * @throws SnapshotUnavailableException if the snapshot is still being created; the core retries
+   *     later
    */
   Snapshot snapshot();
 
-  /** The index asked for was compacted; a snapshot stands in its place. */
+  /** Thrown when the requested log index has been compacted and replaced by a snapshot. */
   final class CompactedException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
-    /** Names the index that was asked for and the first one that is left. */
+    /**
+     * Creates an exception with the requested index and the first index that is still available.
+     */
     public CompactedException(long index, long firstIndex) {
-      super("log index " + index + " was compacted; the first one left is " + firstIndex, null, false, false);
+      super(
+          "log index " + index + " was compacted; the first one left is " + firstIndex,
+          null,
+          false,
+          false);
     }
   }
 
-  /** No snapshot can be had right now. */
+  /** Thrown when a snapshot is temporarily unavailable. */
   final class SnapshotUnavailableException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
-    /** A snapshot that cannot be had for the reason {@code why}. */
+    /** Creates an exception with the reason why the snapshot is unavailable. */
     public SnapshotUnavailableException(String why) {
       super(why, null, false, false);
     }

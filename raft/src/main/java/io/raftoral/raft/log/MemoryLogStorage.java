@@ -12,8 +12,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A log in memory: for tests, examples, and embedders whose node may forget everything when its
- * process ends. Confined to the thread that owns the core.
+ * An in-memory {@link LogStorage} for tests, examples, and applications whose nodes may lose all
+ * state when the process exits. It is confined to the core's thread.
  */
 public final class MemoryLogStorage implements LogStorage {
   private static final Entry[] NO_ENTRIES = {};
@@ -26,12 +26,12 @@ public final class MemoryLogStorage implements LogStorage {
   private long compactedIndex;
   private long compactedTerm;
 
-  /** An empty log of a group that starts with this configuration. */
+  /** Creates an empty log with the given initial configuration. */
   public MemoryLogStorage(ConfState confState) {
     this.confState = confState;
   }
 
-  /** Makes one Ready's writes durable, as far as memory is. */
+  /** Stores the hard state, snapshot and entries of one Ready. */
   public void write(
       @Nullable HardState newHardState, @Nullable Snapshot newSnapshot, List<Entry> newEntries) {
     if (newSnapshot != null) {
@@ -43,7 +43,7 @@ public final class MemoryLogStorage implements LogStorage {
     }
   }
 
-  /** Puts entries in place of everything from the first one's index on. */
+  /** Appends entries, replacing any stored entries from their first index onward. */
   public void append(List<Entry> newEntries) {
     if (newEntries.isEmpty()) {
       return;
@@ -65,7 +65,7 @@ public final class MemoryLogStorage implements LogStorage {
     newEntries.forEach(entries::add);
   }
 
-  /** Replaces the whole log by a snapshot. */
+  /** Replaces the entire log with a snapshot. */
   public void install(Snapshot newSnapshot) {
     snapshot = newSnapshot;
     confState = newSnapshot.metadata().confState();
@@ -74,12 +74,12 @@ public final class MemoryLogStorage implements LogStorage {
     compactedTerm = newSnapshot.metadata().term();
   }
 
-  /** Remembers a snapshot of the state machine at {@code index}; the log stays as it is. */
+  /** Stores a snapshot of the state machine at {@code index}, without compacting the log. */
   public void createSnapshot(long index, ConfState at, byte[] data) {
     snapshot = new Snapshot(new SnapshotMetadata(index, term(index), at), data);
   }
 
-  /** Lets go of the entries up to and including {@code index}. */
+  /** Discards the entries up to and including {@code index}. */
   public void compact(long index) {
     if (index <= compactedIndex) {
       return;
@@ -90,7 +90,7 @@ public final class MemoryLogStorage implements LogStorage {
     compactedTerm = term;
   }
 
-  /** Replaces term, vote and commit index. */
+  /** Sets the hard state: the term, vote and commit index. */
   public void hardState(HardState newHardState) {
     hardState = newHardState;
   }
@@ -154,7 +154,7 @@ public final class MemoryLogStorage implements LogStorage {
         Arrays.asList(entries.subList(start, end).toArray(NO_ENTRIES)));
   }
 
-  /** The snapshot that was created or installed last. */
+  /** Returns the most recently created or installed snapshot. */
   @Override
   public Snapshot snapshot() {
     if (snapshot.metadata().index() == 0) {

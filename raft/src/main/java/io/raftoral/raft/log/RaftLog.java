@@ -8,35 +8,35 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The whole log of one node: the durable part behind {@link LogStorage}, the {@link UnstableTail}
- * after it, and the cursors that move along it.
+ * The complete Raft log of one node: the durable entries in {@link LogStorage}, the {@link
+ * UnstableTail} that follows them, and the commit and apply indexes.
  *
  * <pre>
  *   compacted │ first ··· applied ··· applying ··· committed ··· last
  *             └──────── storage ────────┘└───── unstable ─────┘
  * </pre>
  *
- * <p>Invariant: {@code applied <= applying <= committed <= last}. Entries are handed out for
- * applying only when they are committed <em>and</em> durable on this node, or will be by the time
- * the embedder comes to apply them, if it does one thing after the other.
+ * <p>Invariant: {@code applied <= applying <= committed <= last}. Entries are handed out to be
+ * applied only when they are committed <em>and</em> durable on this node. With synchronous storage,
+ * it is enough that the same Ready makes them durable first.
  */
 public final class RaftLog {
   private static final String LOST =
       ". Its storage has lost acknowledged entries, or was replaced by an older copy: start this node with an empty directory while the other nodes are healthy, so that it catches up from them";
 
-  /** No term: the entry was compacted, or does not exist yet. */
+  /** The term reported for an entry that has been compacted or does not exist yet. */
   public static final long UNKNOWN_TERM = -1;
 
-  /** What {@link #maybeAppend} answers when the entry before the appended ones does not match. */
+  /** The result of {@link #maybeAppend} when the entry preceding the new ones does not match. */
   public static final long MISMATCH = -1;
 
   /**
-   * What is thrown where a rule of Raft is broken. The core gives it, as it knows which node this
-   * is, and in which term.
+   * Creates the exceptions that the log throws when a Raft invariant is violated. The core supplies
+   * it, because only the core knows the node ID and term.
    */
   @FunctionalInterface
   public interface Violations {
-    /** The violation of {@code rule} at the log's {@code index}. */
+    /** Returns an exception for a violation of {@code rule} at the given log index. */
     RuntimeException of(long index, String rule);
   }
 
@@ -54,14 +54,16 @@ public final class RaftLog {
   private boolean pausesApplying;
 
   /**
-   * Continues from what {@code storage} holds.
+   * Creates a log that continues from the contents of {@code storage}.
    *
-   * @param violations thrown, by this constructor too, if the log lacks entries that were applied
-   *     or committed
-   * @param appliedIndex what the state machine contains; 0 if it starts where the log starts
-   * @param maxApplyingBytes how much may be handed out for applying and not be acknowledged
-   * @param appliesOnlyDurable whether what is handed out for applying must be durable here; see
-   *     {@link io.raftoral.raft.RaftConfig#asyncStorage()}
+   * @param violations creates the exception to throw, also from this constructor, if applied or
+   *     committed entries are missing
+   * @param appliedIndex the last index that the state machine has applied, or 0 if it starts where
+   *     the log starts
+   * @param maxApplyingBytes the maximum size of the entries that are handed out but not yet
+   *     reported as applied
+   * @param appliesOnlyDurable whether entries must be durable on this node before they are handed
+   *     out; see {@link io.raftoral.raft.RaftConfig#asyncStorage()}
    */
   public RaftLog(
       Violations violations,
@@ -94,18 +96,18 @@ public final class RaftLog {
     }
   }
 
-  /** Index of the first entry that can be read. */
+  /** Returns the index of the first readable entry. */
   public long firstIndex() {
     Snapshot pending = unstable.snapshot();
     return pending != null ? pending.metadata().index() + 1 : storage.firstIndex();
   }
 
-  /** Index of the last entry, durable or not. */
+  /** Returns the index of the last entry, whether or not it is durable. */
   public long lastIndex() {
     return unstable.lastIndex();
   }
 
-  /** Term of the last entry. */
+  /** Returns the term of the last entry. */
   public long lastTerm() {
     return term(lastIndex());
   }
@@ -118,7 +120,7 @@ public final class RaftLog {
     return applied;
   }
 
-  /** The term of an entry, or {@link #UNKNOWN_TERM}. */
+  /** Returns the term of the entry at an index, or {@link #UNKNOWN_TERM}. */
   public long term(long index) {
     if (index > lastIndex()) {
       return UNKNOWN_TERM;
@@ -134,15 +136,16 @@ public final class RaftLog {
   }
 
   /**
-   * Whether the log holds an entry of that term at that index; the empty log holds the entry 0 of
-   * term 0.
+   * Returns whether the log has an entry with the given index and term. An empty log matches index
+   * 0 and term 0.
    */
   public boolean matches(long index, long term) {
     return term(index) == term;
   }
 
   /**
-   * Whether a log that ends so is at least as up to date as this one (Raft paper, section 5.4.1).
+   * Returns whether a log with the given last index and term is at least as up to date as this one
+   * (Raft paper, section 5.4.1).
    */
   public boolean isUpToDate(long theirLastIndex, long theirLastTerm) {
     long ours = lastTerm();
@@ -150,9 +153,9 @@ public final class RaftLog {
   }
 
   /**
-   * Entries from {@code from} to {@code to} (exclusive), as many as fit but at least one.
+   * Returns the entries in {@code [from, to)} that fit in {@code maxBytes}, but at least one.
    *
-   * @throws LogStorage.CompactedException if {@code from} was compacted
+   * @throws LogStorage.CompactedException if {@code from} has been compacted
    */
   public List<Entry> entries(long from, long to, long maxBytes) {
     if (from >= to) {
@@ -195,7 +198,7 @@ public final class RaftLog {
     return end;
   }
 
-  /** What entries count against limits, in bytes. */
+  /** Returns the total size of the entries in bytes, as counted against size limits. */
   public static long sizeOf(List<? extends Entry> entries) {
     long bytes = 0;
     for (int i = 0; i < entries.size(); i++) {
@@ -204,7 +207,7 @@ public final class RaftLog {
     return bytes;
   }
 
-  /** Appends a leader's own entries. */
+  /** Appends entries that this node created as leader. */
   public void append(List<? extends Entry> entries) {
     long first = entries.getFirst().index();
     if (first <= committed) {
@@ -217,11 +220,11 @@ public final class RaftLog {
   }
 
   /**
-   * Takes over a leader's entries (Raft paper, figure 2, AppendEntries, steps 2 to 5): only from
-   * the first one that conflicts with the log, since a late append must not take away what a later
-   * one added.
+   * Appends entries from the leader if the preceding entry matches (Raft paper, figure 2,
+   * AppendEntries, steps 2 to 5). The log is overwritten only from the first conflicting entry,
+   * because a delayed append must not remove entries that a later one added.
    *
-   * @return index of the last entry known to match the leader's log, or {@link #MISMATCH}
+   * @return the index of the last entry known to match the leader's log, or {@link #MISMATCH}
    */
   public long maybeAppend(long prevIndex, long prevTerm, long leaderCommit, List<Entry> entries) {
     if (!matches(prevIndex, prevTerm)) {
@@ -243,9 +246,10 @@ public final class RaftLog {
   }
 
   /**
-   * The highest index up to {@code index} whose term is not above {@code term}: where logs may
-   * still agree, if the other one has {@code term} there (see {@code Replication} for the use of
-   * it). Index 0 if there is none; the first compacted index if its term cannot be known.
+   * Returns the highest index, up to {@code index}, whose term is at most {@code term}. This is the
+   * last position at which this log may match another one that has that term at that index; {@code
+   * Replication} uses it to backtrack. The result is 0 if there is no such index, and the first
+   * compacted index that the search reaches if its term is unknown.
    */
   public long lastIndexNotAbove(long index, long term) {
     long candidate = index;
@@ -259,7 +263,7 @@ public final class RaftLog {
     return 0;
   }
 
-  /** Moves the commit index up to {@code index}; never back. */
+  /** Advances the commit index to {@code index}. The commit index never decreases. */
   public void commitTo(long index) {
     if (index > committed) {
       if (index > lastIndex()) {
@@ -274,8 +278,8 @@ public final class RaftLog {
   }
 
   /**
-   * Moves the commit index to {@code index} if the entry there is of {@code term}; returns whether
-   * it moved.
+   * Advances the commit index to {@code index} if that entry has the given term, and returns
+   * whether it advanced.
    */
   public boolean maybeCommit(long index, long term) {
     if (index > committed && matches(index, term)) {
@@ -285,23 +289,27 @@ public final class RaftLog {
     return false;
   }
 
-  /** Replaces the whole log by a snapshot. */
+  /** Replaces the entire log with a snapshot. */
   public void restore(Snapshot snapshot) {
     unstable.restore(snapshot);
     committed = snapshot.metadata().index();
   }
 
-  /** Whether a snapshot is not installed yet; until then nothing can be applied. */
+  /**
+   * Returns whether a snapshot is waiting to be installed. No entries can be applied until it is.
+   */
   public boolean hasPendingSnapshot() {
     return unstable.snapshot() != null;
   }
 
-  /** The snapshot that has to be written, if there is a new one. */
+  /** Returns the new snapshot that must be persisted, or null if there is none. */
   public @Nullable Snapshot newSnapshot() {
     return unstable.hasNewSnapshot() ? unstable.snapshot() : null;
   }
 
-  /** The newest snapshot that can be sent to a follower; see {@link LogStorage#snapshot()}. */
+  /**
+   * Returns the latest snapshot that can be sent to a follower; see {@link LogStorage#snapshot()}.
+   */
   public Snapshot snapshotToSend() {
     Snapshot pending = unstable.snapshot();
     return pending != null ? pending : storage.snapshot();
@@ -311,31 +319,34 @@ public final class RaftLog {
     return unstable.hasNewEntries();
   }
 
-  /** The entries that have to be written. */
+  /** Returns the new entries that must be persisted. */
   public List<Entry> newEntries() {
     return unstable.newEntries();
   }
 
-  /** Everything new was handed out to be written, as number {@code number}. */
+  /**
+   * Marks the new entries and snapshot as handed out for persisting, in the Ready with the given
+   * number.
+   */
   public void handOut(long number) {
     unstable.handOut(number);
   }
 
   /**
-   * The hand-outs up to {@code number} are durable; returns the metadata of a snapshot that is
-   * thereby installed.
+   * Marks everything handed out up to the given Ready number as durable. Returns the metadata of a
+   * snapshot that this installs, or null if there is none.
    */
   public @Nullable SnapshotMetadata persisted(long number) {
     Snapshot installed = unstable.persisted(number);
     return installed == null ? null : installed.metadata();
   }
 
-  /** Whether there are entries to apply. */
+  /** Returns whether there are committed entries to apply. */
   public boolean hasCommittedEntries() {
     return !hasPendingSnapshot() && !pausesApplying && lastApplying < appliable();
   }
 
-  /** The next entries to apply, within the limit on what is being applied. */
+  /** Takes the next committed entries to apply, up to the size limit on entries being applied. */
   public List<Entry> takeCommittedEntries() {
     if (!hasCommittedEntries()) {
       return List.of();
@@ -355,7 +366,10 @@ public final class RaftLog {
     return appliesOnlyDurable ? Math.min(committed, unstable.offset() - 1) : committed;
   }
 
-  /** The state machine contains everything up to {@code index}. Older news is ignored. */
+  /**
+   * Records that the state machine has applied all entries up to {@code index}. A lower index than
+   * before is ignored.
+   */
   public void appliedTo(long index) {
     if (index > committed) {
       throw violations.of(

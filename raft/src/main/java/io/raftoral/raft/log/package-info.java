@@ -1,6 +1,6 @@
 /**
- * The log as the core sees it: the durable part behind {@link io.raftoral.raft.log.LogStorage}, the unstable tail,
- * commit and apply cursors.
+ * The Raft log of the core: the durable entries in {@link io.raftoral.raft.log.LogStorage}, the
+ * unstable tail, and the commit and apply indexes.
  */
 @NullMarked
 package io.raftoral.raft.log;

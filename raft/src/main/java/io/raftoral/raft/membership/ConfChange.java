@@ -3,10 +3,12 @@ package io.raftoral.raft.membership;
 import java.util.List;
 
 /**
- * A wished change of the configuration (Raft thesis, chapter 4; joint consensus, paper section 6).
+ * A request to change a group's membership (Raft thesis, chapter 4; for joint consensus, Raft
+ * paper, section 6).
  *
- * @param transition how to get there when more than one voter changes
- * @param changes what to change; empty asks to leave a joint configuration
+ * @param transition whether and how the change uses joint consensus
+ * @param changes the changes to individual members; an empty list requests leaving a joint
+ *     configuration
  */
 public record ConfChange(Transition transition, List<Change> changes) {
 
@@ -15,41 +17,41 @@ public record ConfChange(Transition transition, List<Change> changes) {
     changes = List.copyOf(changes);
   }
 
-  /** What happens to one member. */
+  /** The kind of change to one member. */
   public enum Kind {
     ADD_VOTER,
     ADD_LEARNER,
     REMOVE
   }
 
-  /** How a change passes through a joint configuration. */
+  /** Whether a change uses a joint configuration, and how that configuration is left. */
   public enum Transition {
-    /** A simple change if there is but one, else {@link #JOINT_IMPLICIT}. */
+    /** Uses a simple change if only one member changes, and otherwise {@link #JOINT_IMPLICIT}. */
     AUTO,
-    /** Through a joint configuration that the leader leaves by itself. */
+    /** Uses a joint configuration, which the leader leaves automatically. */
     JOINT_IMPLICIT,
-    /** Through a joint configuration that stays until another change leaves it. */
+    /** Uses a joint configuration, which remains in effect until another change leaves it. */
     JOINT_EXPLICIT
   }
 
   /**
-   * One member's change.
+   * A change to one member.
    *
-   * @param nodeId positive; 0 for a change that changes nothing
+   * @param nodeId the member's positive ID, or 0 for a change that has no effect
    */
   public record Change(Kind kind, long nodeId) {}
 
-  /** A change of one member. */
+  /** Returns a membership change that affects a single member. */
   public static ConfChange simple(Kind kind, long nodeId) {
     return new ConfChange(Transition.AUTO, List.of(new Change(kind, nodeId)));
   }
 
-  /** Asks to leave a joint configuration. */
+  /** Returns a membership change that leaves a joint configuration. */
   public static ConfChange leaveJoint() {
     return new ConfChange(Transition.AUTO, List.of());
   }
 
-  /** What this change counts against size limits, in bytes. */
+  /** Returns the size of this change in bytes, as counted against size limits. */
   public int sizeBytes() {
     return 2 + 9 * changes.size();
   }

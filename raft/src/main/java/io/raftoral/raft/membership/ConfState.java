@@ -3,15 +3,16 @@ package io.raftoral.raft.membership;
 import java.util.List;
 
 /**
- * A configuration as it is stored and sent: who votes, who learns, and whether a joint change is under way.
+ * A group's membership as it is stored and transmitted: its voters, its learners and any joint
+ * configuration in effect.
  *
- * <p>All lists are sorted ascending and hold no duplicates.
+ * <p>All lists are sorted in ascending order and contain no duplicates.
  *
- * @param voters the voters; in a joint configuration those of the incoming half
- * @param learners members that receive the log but do not vote
- * @param votersOutgoing voters of the outgoing half; empty unless the configuration is joint
- * @param learnersNext voters of the outgoing half that become learners when the joint configuration is left
- * @param autoLeave whether the leader leaves the joint configuration by itself
+ * @param voters the voters; in a joint configuration, the incoming voters
+ * @param learners the members that replicate the log but do not vote
+ * @param votersOutgoing the outgoing voters; empty unless the configuration is joint
+ * @param learnersNext the outgoing voters that become learners when the joint configuration is left
+ * @param autoLeave whether the leader leaves the joint configuration automatically
  */
 public record ConfState(
     List<Long> voters,
@@ -20,8 +21,9 @@ public record ConfState(
     List<Long> learnersNext,
     boolean autoLeave) {
 
-  /** A configuration without members: what a node has that was not told of any. */
-  public static final ConfState EMPTY = new ConfState(List.of(), List.of(), List.of(), List.of(), false);
+  /** The configuration without members, which a node has until it learns of one. */
+  public static final ConfState EMPTY =
+      new ConfState(List.of(), List.of(), List.of(), List.of(), false);
 
   /** Copies and sorts the lists. */
   public ConfState {
@@ -31,7 +33,7 @@ public record ConfState(
     learnersNext = sorted(learnersNext);
   }
 
-  /** A configuration of voters alone. */
+  /** Returns a configuration with the given voters and no learners. */
   public static ConfState ofVoters(List<Long> voters) {
     return new ConfState(voters, List.of(), List.of(), List.of(), false);
   }

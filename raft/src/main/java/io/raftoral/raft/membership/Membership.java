@@ -7,10 +7,10 @@ import java.util.function.LongUnaryOperator;
 import java.util.stream.LongStream;
 
 /**
- * Who is a member of a configuration, and what its voters have decided. Immutable.
+ * An immutable view of a configuration that answers membership and quorum questions.
  *
- * <p>During a joint change there are two sets of voters, which must both decide, each by its own majority (Raft paper,
- * section 6). Otherwise the outgoing set is empty: nobody in it objects to anything.
+ * <p>A joint configuration has two sets of voters, and a quorum requires a majority of each (Raft
+ * paper, section 6). Otherwise the outgoing set is empty and does not affect the quorum.
  */
 public final class Membership {
   private final ConfState confState;
@@ -20,10 +20,10 @@ public final class Membership {
   private final long[] members;
 
   /**
-   * Prepares {@code confState}, which may come from a snapshot that a peer sent.
+   * Validates a configuration, which may come from a peer's snapshot, and returns its membership.
    *
-   * @throws ConfChanger.InvalidChangeException if a node is voter and learner at once, or learns next without voting
-   *     now
+   * @throws ConfChanger.InvalidChangeException if a node is both a voter and a learner, or is in
+   *     {@code learnersNext} without being a current voter
    */
   public static Membership of(ConfState confState) {
     Membership membership = new Membership(confState);
@@ -33,7 +33,7 @@ public final class Membership {
     return membership;
   }
 
-  /** Whether {@code confState} is one that a correct node could have. */
+  /** Returns whether {@code confState} is a configuration that a correct node could have. */
   public static boolean isValid(ConfState confState) {
     return new Membership(confState).isConsistent();
   }
@@ -57,7 +57,8 @@ public final class Membership {
   private boolean isConsistent() {
     boolean learnersApart = ids(confState.learners()).noneMatch(this::isVoter);
     boolean nextVoteNow =
-        ids(confState.learnersNext()).allMatch(id -> contains(outgoing, id) && !contains(incoming, id));
+        ids(confState.learnersNext())
+            .allMatch(id -> contains(outgoing, id) && !contains(incoming, id));
     boolean positive = LongStream.of(members).allMatch(id -> id > 0);
     boolean jointComplete = outgoing.length == 0 || incoming.length > 0;
     boolean autoLeaveJoint = !confState.autoLeave() || outgoing.length > 0;
@@ -68,47 +69,50 @@ public final class Membership {
     return Arrays.binarySearch(ascending, node) >= 0;
   }
 
-  /** The configuration as it is stored and sent. */
+  /** Returns the configuration in its stored and transmitted form. */
   public ConfState confState() {
     return confState;
   }
 
-  /** Everybody who votes, in either half, ascending; a copy. */
+  /** Returns a new array of all incoming and outgoing voters, in ascending order. */
   public long[] voters() {
     return voters.clone();
   }
 
-  /** Everybody who receives the log, ascending; a copy. */
+  /** Returns a new array of all voters and learners, in ascending order. */
   public long[] members() {
     return members.clone();
   }
 
-  /** Whether {@code node} votes, in either half. */
+  /** Returns whether {@code node} is an incoming or outgoing voter. */
   public boolean isVoter(long node) {
     return contains(voters, node);
   }
 
-  /** Whether {@code node} decides alone. */
+  /** Returns whether {@code node} is the only voter. */
   public boolean isOnlyVoter(long node) {
     return voters.length == 1 && voters[0] == node && !isJoint();
   }
 
-  /** Whether {@code node} only learns. */
+  /** Returns whether {@code node} is a learner, which replicates the log but does not vote. */
   public boolean isLearner(long node) {
     return confState.learners().contains(node);
   }
 
-  /** Whether {@code node} receives the log. */
+  /** Returns whether {@code node} is a voter or a learner. */
   public boolean contains(long node) {
     return contains(members, node);
   }
 
-  /** Whether a joint change is under way. */
+  /** Returns whether this is a joint configuration. */
   public boolean isJoint() {
     return outgoing.length > 0;
   }
 
-  /** Whether a quorum agrees: more than half of the voters, and of both halves during a joint change. */
+  /**
+   * Returns whether a quorum of voters satisfies the predicate. In a joint configuration, this
+   * requires a majority of both sets of voters.
+   */
   public boolean agree(LongPredicate agrees) {
     return majorityAgrees(incoming, agrees) && majorityAgrees(outgoing, agrees);
   }
@@ -122,13 +126,15 @@ public final class Membership {
   }
 
   /**
-   * The highest index that a quorum has acknowledged.
+   * Returns the highest log index that a quorum has acknowledged.
    *
-   * @param acknowledgedBy the highest index that a voter acknowledged, 0 if none
-   * @return {@link Long#MAX_VALUE} if there are no voters
+   * @param acknowledgedBy returns the highest index that a given voter has acknowledged, or 0 if
+   *     none
+   * @return the index, or {@link Long#MAX_VALUE} if there are no voters
    */
   public long committed(LongUnaryOperator acknowledgedBy) {
-    return Math.min(majorityHolds(incoming, acknowledgedBy), majorityHolds(outgoing, acknowledgedBy));
+    return Math.min(
+        majorityHolds(incoming, acknowledgedBy), majorityHolds(outgoing, acknowledgedBy));
   }
 
   /** With n voters, the (n/2 + 1)-th largest acknowledgement. */
@@ -137,7 +143,8 @@ public final class Membership {
     if (n == 0) {
       return Long.MAX_VALUE;
     }
-    // Insertion sort: clusters are small, and this runs for every acknowledgement that a leader receives.
+    // Insertion sort: clusters are small, and this runs for every acknowledgement that a leader
+    // receives.
     long[] sorted = new long[n];
     for (int i = 0; i < n; i++) {
       long index = acknowledgedBy.applyAsLong(half[i]);

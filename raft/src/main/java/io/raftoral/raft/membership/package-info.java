@@ -1,4 +1,7 @@
-/** Configurations, what their majorities decide, and how they change: pure functions. Depends on nothing. */
+/**
+ * Group configurations, quorum calculations and membership changes, as pure functions. This package
+ * depends on no other.
+ */
 @NullMarked
 package io.raftoral.raft.membership;
 

@@ -4,34 +4,44 @@ import io.raftoral.raft.membership.ConfChange;
 import java.util.Arrays;
 
 /**
- * One slot of the replicated log (Raft paper, section 5.3).
+ * An entry of the replicated log (Raft paper, section 5.3).
  *
- * <p>An entry holds either opaque data of the state machine or a change of the cluster's configuration; the kind is
- * part of the type, so that no code has to guess what the bytes mean.
+ * <p>An entry holds either opaque data for the state machine or a membership change. Each kind has
+ * its own type, so no code has to infer the kind from the bytes.
  */
 public sealed interface Entry {
 
-  /** Bytes that an entry costs besides its data: term, index, kind and length. Used by every size limit. */
+  /**
+   * The fixed size of an entry's term, index, kind and length, in bytes. Every size limit includes
+   * it.
+   */
   int OVERHEAD_BYTES = 24;
 
-  /** The term in which the leader appended this entry; at least 1. */
+  /** Returns the term in which the leader appended this entry, which is at least 1. */
   long term();
 
-  /** The entry's place in the log; the first entry has index 1. */
+  /** Returns the entry's log index. The first entry has index 1. */
   long index();
 
-  /** What this entry counts against limits of messages, caches and uncommitted data, in bytes. */
+  /**
+   * Returns the entry's size in bytes, as counted against the limits on messages, caches and
+   * uncommitted data.
+   */
   int sizeBytes();
 
   /**
-   * Data for the state machine. Empty data is the blank entry with which a leader starts its term.
+   * An entry with data for the state machine. An entry with empty data is the blank (no-op) entry
+   * with which a leader starts its term.
    *
-   * @param data owned by the entry: neither the creator nor any reader may change it
+   * @param data the payload, which neither the creator nor any reader may modify
    */
   record Normal(long term, long index, byte[] data) implements Entry {
     private static final byte[] NO_DATA = new byte[0];
 
-    /** The entry with which a new leader commits everything before it (Raft paper, section 8). */
+    /**
+     * Returns the blank (no-op) entry that a new leader appends in order to commit all earlier
+     * entries (Raft paper, section 8).
+     */
     public static Normal blank(long term, long index) {
       return new Normal(term, index, NO_DATA);
     }
@@ -60,7 +70,10 @@ public sealed interface Entry {
     }
   }
 
-  /** A change of the configuration. It takes effect when it is applied, not when it is appended. */
+  /**
+   * An entry with a membership change. The change takes effect when the entry is applied, not when
+   * it is appended.
+   */
   record Membership(long term, long index, ConfChange change) implements Entry {
     @Override
     public int sizeBytes() {

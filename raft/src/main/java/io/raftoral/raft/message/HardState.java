@@ -1,59 +1,73 @@
 package io.raftoral.raft.message;
 
 /**
- * What a node must remember across a restart besides its log (Raft paper, figure 2, "persistent state").
+ * The state that a node must persist across restarts in addition to its log (Raft paper, figure 2,
+ * "persistent state").
  *
- * <p>Term and vote are one value, written together: written apart, a crash in between lets a node vote twice in one
- * term (hashicorp/raft#661).
+ * <p>The term and vote must be written atomically. Otherwise a crash between the two writes would
+ * let a node vote twice in one term (hashicorp/raft#661).
  *
- * @param term the newest term this node has seen; 0 before the first
- * @param vote the candidate this node voted for in {@code term}, {@link Message#NOBODY} if none. Its complement, which is
- *     negative, if this node may have lost what it once knew, and has not been brought up to date since
- * @param commit an index up to which the log is known to be committed. The newest may be missing, since a leader tells it
- *     again; but not one that an entry of the log rests on: a leader appends a change of members only when the one before
- *     it is committed, and who has forgotten that counts by members who are gone
- * @param founding which founding of the group the log goes back to: the milliseconds from 1970 until it took place, and in the
- *     last {@link #FOUNDING_BITS} bits what tells it from others. These are 0 if all that is known is that it was no later
- *     than that. 0 altogether if nothing is known
+ * @param term the latest term that this node has seen, initially 0
+ * @param vote the candidate that this node voted for in {@code term}, or {@link Message#NOBODY}. It
+ *     is stored as its bitwise complement, which is negative, while the node may have lost its data
+ *     and has not caught up
+ * @param commit an index up to which the log is known to be committed. It may lag, because the
+ *     leader sends it again, but it must cover any commit on which a stored entry depends. A leader
+ *     appends a membership change only after the previous one is committed, and a node that forgot
+ *     that commit would count quorums with former members
+ * @param founding the bootstrap ID, which identifies the bootstrap of the group that the log
+ *     descends from, or 0 if it is unknown. It consists of the bootstrap time in milliseconds since
+ *     the Unix epoch, followed by {@link #FOUNDING_BITS} random bits. If those bits are 0, the time
+ *     is only an upper bound
  */
 public record HardState(long term, long vote, long commit, long founding) {
-  /** How many bits of a founding are random. */
+  /** The number of random bits in a bootstrap ID. */
   public static final int FOUNDING_BITS = 14;
 
   /** The state of a node that has never run. */
   public static final HardState EMPTY = new HardState(0, Message.NOBODY, 0);
 
-  /** The state of a node that does not know when the group was founded. */
+  /** Creates a hard state with an unknown bootstrap ID. */
   public HardState(long term, long vote, long commit) {
     this(term, vote, commit, 0);
   }
 
-  /** The founding of a log that is there, or may begin, at this time. */
+  /**
+   * Returns a bootstrap ID that states only that the group was bootstrapped no later than the given
+   * time.
+   */
   public static long foundedBy(long nowMs) {
     return Math.max(1, nowMs) << FOUNDING_BITS;
   }
 
-  /** Whether this node may have made promises that it does not remember, so that it does not vote. */
+  /**
+   * Returns whether this node may have lost earlier votes and acknowledgements, and therefore does
+   * not vote.
+   */
   public boolean amnesic() {
     return vote < 0;
   }
 
-  /** The candidate this node voted for in {@code term}, whatever else it may have forgotten. */
+  /**
+   * Returns the candidate that this node voted for in {@code term}, without the data-loss marker.
+   */
   public long votedFor() {
     return amnesic() ? ~vote : vote;
   }
 
-  /** The same for a node that may have made promises which it does not remember. */
+  /**
+   * Returns a copy that marks this node as possibly having lost earlier votes and acknowledgements.
+   */
   public HardState withAmnesia() {
     return amnesic() ? this : new HardState(term, ~vote, commit, founding);
   }
 
-  /** The same with another commit index. */
+  /** Returns a copy with the given commit index. */
   public HardState withCommit(long index) {
     return new HardState(term, vote, index, founding);
   }
 
-  /** The same of a log that goes back to another founding. */
+  /** Returns a copy with the given bootstrap ID. */
   public HardState withFounding(long other) {
     return new HardState(term, vote, commit, other);
   }

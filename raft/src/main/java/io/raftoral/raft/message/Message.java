@@ -6,108 +6,140 @@ import java.util.HexFormat;
 import java.util.List;
 
 /**
- * Everything that one node of a Raft group says to another. One record a kind, with only the fields that kind has.
+ * A message between two nodes of a Raft group. Each kind of message is a record with only the
+ * fields that it needs.
  *
- * <p>Local events (ticks, campaigns, storage acknowledgements) are method calls on {@link io.raftoral.raft.RawNode}
- * and have no message: they can never arrive from the network.
+ * <p>Local events, such as ticks, campaigns and storage acknowledgements, are method calls on
+ * {@link io.raftoral.raft.RawNode} rather than messages, so they can never arrive from the network.
  *
- * <p>Node ids are positive. {@code term} is the sender's term, or for {@link PreVoteRequest} and a granted
- * {@link PreVoteResponse} the term the candidate would campaign in; forwarded requests carry term 0, which means
- * "whatever term you are in".
+ * <p>Node IDs are positive. {@code term} is normally the sender's term. In a {@link PreVoteRequest}
+ * and a granted {@link PreVoteResponse}, it is the term in which the candidate would campaign.
+ * Forwarded requests have term 0, which matches the receiver's current term.
  */
 public sealed interface Message {
 
-  /** The id that names no node: no vote, no leader, no transferee. */
+  /** The node ID that means no node, as in no vote, no leader or no transferee. */
   long NOBODY = 0;
 
-  /** The node that sent this message. */
+  /** Returns the ID of the sender. */
   long from();
 
-  /** The node that this message is for. */
+  /** Returns the ID of the recipient. */
   long to();
 
-  /** The term this message belongs to; see the interface's comment. */
+  /** Returns the term of this message, as described in the documentation of {@link Message}. */
   long term();
 
   /**
-   * Which founding of the group the sender's log goes back to, as in {@link HardState}. 0 if it does not say: answers do not,
-   * nor do nodes of older releases, nor heartbeats of a leader that knows of no committed entry.
+   * Returns the bootstrap ID of the sender's log, as in {@link HardState}, or 0 if the message has
+   * none. Responses have none, nor do messages from older releases or heartbeats from a leader that
+   * knows of no committed entry.
    */
   default long founding() {
     return 0;
   }
 
   /**
-   * Replicates entries (Raft paper, AppendEntries).
+   * A leader's request to replicate entries (Raft paper, AppendEntries).
    *
-   * @param prevIndex index of the entry before {@code entries}
-   * @param prevTerm term of that entry; the receiver must hold it or refuses
+   * @param prevIndex the index of the entry that precedes {@code entries}
+   * @param prevTerm the term of that entry; the receiver rejects the request unless it has that
+   *     entry
    * @param commit the leader's commit index
-   * @param entries consecutive, starting at {@code prevIndex + 1}; may be empty
+   * @param entries consecutive entries starting at {@code prevIndex + 1}; may be empty
    */
   record AppendRequest(
-      long from, long to, long term, long prevIndex, long prevTerm, long commit, List<Entry> entries, long founding)
+      long from,
+      long to,
+      long term,
+      long prevIndex,
+      long prevTerm,
+      long commit,
+      List<Entry> entries,
+      long founding)
       implements Message {
-    /** One that does not name the founding. */
+    /** Creates an append request without a bootstrap ID. */
     public AppendRequest(
-        long from, long to, long term, long prevIndex, long prevTerm, long commit, List<Entry> entries) {
+        long from,
+        long to,
+        long term,
+        long prevIndex,
+        long prevTerm,
+        long commit,
+        List<Entry> entries) {
       this(from, to, term, prevIndex, prevTerm, commit, entries, 0);
     }
   }
 
   /**
-   * The sender holds, durably, the leader's log up to {@code matchIndex}.
+   * A follower's acknowledgement that it has durably stored the leader's log up to {@code
+   * matchIndex}.
    *
-   * @param matchIndex index of the last entry that is known to match
+   * @param matchIndex the index of the last entry that is known to match
    */
   record AppendAccepted(long from, long to, long term, long matchIndex) implements Message {}
 
   /**
-   * The sender does not hold the entry before the appended ones.
+   * A follower's rejection of an append, because it lacks the entry that precedes the new ones.
    *
-   * @param rejectedIndex the {@code prevIndex} that was refused
-   * @param hintIndex the highest index at which the logs may still agree
-   * @param hintTerm the sender's term at {@code hintIndex}, 0 if it does not know it
+   * @param rejectedIndex the {@code prevIndex} of the rejected request
+   * @param hintIndex the highest index at which the logs may still match
+   * @param hintTerm the sender's term at {@code hintIndex}, or 0 if it is unknown
    */
-  record AppendRejected(long from, long to, long term, long rejectedIndex, long hintIndex, long hintTerm)
+  record AppendRejected(
+      long from, long to, long term, long rejectedIndex, long hintIndex, long hintTerm)
       implements Message {}
 
   /**
-   * The leader is alive.
+   * A leader's periodic heartbeat to a follower.
    *
-   * @param commit what the receiver may commit: never beyond what it is known to hold
-   * @param round counts the leader's rounds of heartbeats; echoed in the answer, so that the leader knows when the
-   *     answer was asked for. Reads and the lease are confirmed by rounds
-   * @param leaseless whether the leader relies on no lease: then the answer does not keep the receiver from voting for another
-   * @param graceTicks how much longer than usual the receiver should wait before it campaigns; a request, not a promise
+   * @param commit the index that the receiver may commit, which never exceeds what it is known to
+   *     have stored
+   * @param round the number of the leader's heartbeat round. The response echoes it, so that the
+   *     leader knows when the heartbeat was sent; reads and the lease are confirmed by round
+   * @param leaseless whether the leader has waived its lease, in which case responding does not
+   *     prevent the receiver from voting for another node
+   * @param graceTicks how much longer than usual the receiver should wait before it campaigns; this
+   *     is advisory
    */
-  record Heartbeat(long from, long to, long term, long commit, long round, long founding, boolean leaseless, long graceTicks)
+  record Heartbeat(
+      long from,
+      long to,
+      long term,
+      long commit,
+      long round,
+      long founding,
+      boolean leaseless,
+      long graceTicks)
       implements Message {
     /** A heartbeat that requests no grace period. */
-    public Heartbeat(long from, long to, long term, long commit, long round, long founding, boolean leaseless) {
+    public Heartbeat(
+        long from, long to, long term, long commit, long round, long founding, boolean leaseless) {
       this(from, to, term, commit, round, founding, leaseless, 0);
     }
 
-    /** One that does not name the founding, of a leader that may rely on its lease. */
+    /** Creates a heartbeat without a bootstrap ID, from a leader that may rely on its lease. */
     public Heartbeat(long from, long to, long term, long commit, long round) {
       this(from, to, term, commit, round, 0, false);
     }
   }
 
   /**
-   * Answers a {@link Heartbeat}; confirms that the sender followed this leader after the round had begun.
+   * The response to a {@link Heartbeat}, which confirms that the sender still followed this leader
+   * after the round began.
    *
-   * @param round the heartbeat's
+   * @param round the round number of the heartbeat
    */
   record HeartbeatResponse(long from, long to, long term, long round) implements Message {}
 
   /**
-   * Asks for a vote (Raft paper, RequestVote).
+   * A candidate's request for a vote (Raft paper, RequestVote).
    *
-   * @param commit the candidate's commit index. A voter that must refuse may learn from it that a membership change is
-   *     committed, and become electable (etcd-io/etcd#12359)
-   * @param commitTerm the term of the entry at {@code commit}, 0 if it is not known any more
-   * @param transfer true if the old leader asked for this election, so that the receiver's leader lease does not count
+   * @param commit the candidate's commit index. A voter that must reject the request may learn from
+   *     it that a membership change is committed, and become electable itself (etcd-io/etcd#12359)
+   * @param commitTerm the term of the entry at {@code commit}, or 0 if it is no longer known
+   * @param transfer whether the previous leader requested this election, in which case the receiver
+   *     ignores that leader's lease
    */
   record VoteRequest(
       long from,
@@ -120,69 +152,98 @@ public sealed interface Message {
       boolean transfer,
       long founding)
       implements Message {
-    /** One that does not name the founding. */
+    /** Creates a vote request without a bootstrap ID. */
     public VoteRequest(
-        long from, long to, long term, long lastIndex, long lastTerm, long commit, long commitTerm, boolean transfer) {
+        long from,
+        long to,
+        long term,
+        long lastIndex,
+        long lastTerm,
+        long commit,
+        long commitTerm,
+        boolean transfer) {
       this(from, to, term, lastIndex, lastTerm, commit, commitTerm, transfer, 0);
     }
   }
 
   /**
-   * Answers a {@link VoteRequest}.
+   * The response to a {@link VoteRequest}.
    *
-   * @param commit the sender's commit index if it refuses, else 0
+   * @param commit the sender's commit index if it rejects the request, and otherwise 0
    * @param commitTerm the term of the entry at {@code commit}
-   * @param quietTicks if granted: for how many ticks at least the sender has neither followed a leader nor been one; 0 if that is not
-   *     known, as of release 0.2.0
+   * @param quietTicks if the vote is granted, a lower bound on the ticks since the sender last
+   *     followed a leader or was one; 0 if unknown, as from release 0.2.0
    */
   record VoteResponse(
       long from, long to, long term, boolean granted, long commit, long commitTerm, long quietTicks)
       implements Message {
-    /** One that does not say how long it was quiet. */
-    public VoteResponse(long from, long to, long term, boolean granted, long commit, long commitTerm) {
+    /** Creates a vote response that does not report the time since the sender last had a leader. */
+    public VoteResponse(
+        long from, long to, long term, boolean granted, long commit, long commitTerm) {
       this(from, to, term, granted, commit, commitTerm, 0);
     }
   }
 
   /**
-   * Asks whether a vote would be granted, without raising anybody's term (Raft thesis, section 9.6). The fields are
-   * those of {@link VoteRequest}.
+   * A request that asks whether a vote would be granted, without increasing any node's term (Raft
+   * thesis, section 9.6). It has the same fields as {@link VoteRequest}.
    */
   record PreVoteRequest(
-      long from, long to, long term, long lastIndex, long lastTerm, long commit, long commitTerm, long founding)
+      long from,
+      long to,
+      long term,
+      long lastIndex,
+      long lastTerm,
+      long commit,
+      long commitTerm,
+      long founding)
       implements Message {
-    /** One that does not name the founding. */
+    /** Creates a pre-vote request without a bootstrap ID. */
     public PreVoteRequest(
-        long from, long to, long term, long lastIndex, long lastTerm, long commit, long commitTerm) {
+        long from,
+        long to,
+        long term,
+        long lastIndex,
+        long lastTerm,
+        long commit,
+        long commitTerm) {
       this(from, to, term, lastIndex, lastTerm, commit, commitTerm, 0);
     }
   }
 
   /**
-   * Answers a {@link PreVoteRequest}; carries the candidate's future term if granted, the sender's own if not. The
-   * other fields are those of {@link VoteResponse}.
+   * The response to a {@link PreVoteRequest}. Its term is the candidate's future term if the
+   * pre-vote is granted, and otherwise the sender's own. The other fields are as in {@link
+   * VoteResponse}.
    */
-  record PreVoteResponse(long from, long to, long term, boolean granted, long commit, long commitTerm)
+  record PreVoteResponse(
+      long from, long to, long term, boolean granted, long commit, long commitTerm)
       implements Message {}
 
-  /** Replaces the receiver's log prefix by a snapshot (Raft paper, section 7). */
-  record InstallSnapshot(long from, long to, long term, Snapshot snapshot, long founding) implements Message {
-    /** One that does not name the founding. */
+  /**
+   * A leader's request to replace a prefix of the receiver's log with a snapshot (Raft paper,
+   * section 7).
+   */
+  record InstallSnapshot(long from, long to, long term, Snapshot snapshot, long founding)
+      implements Message {
+    /** Creates a snapshot message without a bootstrap ID. */
     public InstallSnapshot(long from, long to, long term, Snapshot snapshot) {
       this(from, to, term, snapshot, 0);
     }
   }
 
   /**
-   * Asks for the next part of a snapshot's data. What the paper does with one message, {@code InstallSnapshot} with offset
-   * and data, is done here by the driver: the core sends and takes snapshots whole, and throws this message and the next
-   * away.
+   * A follower's request for the next chunk of a snapshot. In the Raft paper, {@code
+   * InstallSnapshot} itself carries an offset and data. Here the driver transfers the chunks: the
+   * core handles only whole snapshots, and drops this message and {@link SnapshotPart}.
    *
-   * @param index the snapshot's last index
-   * @param indexTerm the term of that entry; together they name the snapshot
-   * @param cursor where to go on: empty at first, then what the last part said
+   * @param index the last index that the snapshot covers
+   * @param indexTerm the term of that entry; together, the two identify the snapshot
+   * @param cursor the position to read from: empty for the first chunk, and then the previous
+   *     chunk's {@code next}
    */
-  record SnapshotRequest(long from, long to, long index, long indexTerm, byte[] cursor) implements Message {
+  record SnapshotRequest(long from, long to, long index, long indexTerm, byte[] cursor)
+      implements Message {
     @Override
     public long term() {
       return 0;
@@ -205,21 +266,38 @@ public sealed interface Message {
 
     @Override
     public String toString() {
-      return "SnapshotRequest[from=" + from + ", to=" + to + ", " + index + "/" + indexTerm + ", cursor="
-          + HexFormat.of().formatHex(cursor) + "]";
+      return "SnapshotRequest[from="
+          + from
+          + ", to="
+          + to
+          + ", "
+          + index
+          + "/"
+          + indexTerm
+          + ", cursor="
+          + HexFormat.of().formatHex(cursor)
+          + "]";
     }
   }
 
   /**
-   * Answers a {@link SnapshotRequest}.
+   * The response to a {@link SnapshotRequest}, with one chunk of the snapshot.
    *
-   * @param cursor the request's
-   * @param next where the part after this one begins; empty if this is the last
-   * @param data the part itself
-   * @param crc CRC-32C of cursor, next and data, made where the data was read
+   * @param cursor the cursor of the request
+   * @param next the cursor of the next chunk, or empty if this is the last
+   * @param data the contents of the chunk
+   * @param crc the CRC-32C of {@code cursor}, {@code next} and {@code data}, computed where the
+   *     data was read
    */
   record SnapshotPart(
-      long from, long to, long index, long indexTerm, byte[] cursor, byte[] next, byte[] data, int crc)
+      long from,
+      long to,
+      long index,
+      long indexTerm,
+      byte[] cursor,
+      byte[] next,
+      byte[] data,
+      int crc)
       implements Message {
     @Override
     public long term() {
@@ -248,14 +326,27 @@ public sealed interface Message {
 
     @Override
     public String toString() {
-      return "SnapshotPart[from=" + from + ", to=" + to + ", " + index + "/" + indexTerm + ", " + data.length + "B]";
+      return "SnapshotPart[from="
+          + from
+          + ", to="
+          + to
+          + ", "
+          + index
+          + "/"
+          + indexTerm
+          + ", "
+          + data.length
+          + "B]";
     }
   }
 
-  /** The leader asks the receiver to campaign at once (Raft thesis, section 3.10). */
+  /**
+   * A leader's request that the receiver start an election immediately, to transfer leadership
+   * (Raft thesis, section 3.10).
+   */
   record TimeoutNow(long from, long to, long term) implements Message {}
 
-  /** A proposal, passed on to the leader. */
+  /** A proposal that a follower forwards to the leader. */
   record ForwardedProposal(long from, long to, List<byte[]> data) implements Message {
     @Override
     public long term() {
@@ -263,7 +354,7 @@ public sealed interface Message {
     }
   }
 
-  /** A membership change, passed on to the leader. */
+  /** A membership change that a follower forwards to the leader. */
   record ForwardedConfChange(long from, long to, ConfChange change) implements Message {
     @Override
     public long term() {
@@ -272,15 +363,17 @@ public sealed interface Message {
   }
 
   /**
-   * A follower's read, passed on to the leader.
+   * A linearizable read request that a follower forwards to the leader.
    *
-   * @param context the follower's own counter
-   * @param withoutData the sender has lost its data, and with it what it has promised: the leader is to forget what it
-   *     acknowledged, and the read waits for an entry that is committed without it. Older releases take this for an
-   *     ordinary read
+   * @param context the follower's own request counter
+   * @param withoutData whether the sender has lost its data, including its earlier votes and
+   *     acknowledgements. The leader must then reset the sender's replication progress, and respond
+   *     only after it has committed an entry without the sender. Older releases treat the request
+   *     as an ordinary read
    */
-  record ReadIndexRequest(long from, long to, long context, boolean withoutData) implements Message {
-    /** An ordinary read. */
+  record ReadIndexRequest(long from, long to, long context, boolean withoutData)
+      implements Message {
+    /** Creates an ordinary read request, from a node that has not lost its data. */
     public ReadIndexRequest(long from, long to, long context) {
       this(from, to, context, false);
     }
@@ -292,19 +385,22 @@ public sealed interface Message {
   }
 
   /**
-   * Answers a {@link ReadIndexRequest}: a node that has applied {@code index} may serve the read.
+   * The response to a {@link ReadIndexRequest}. The follower may serve the read once it has applied
+   * {@code index}.
    *
-   * @param forgotten whether the leader has done what {@code withoutData} asks for
+   * @param forgotten whether the leader has reset the follower's progress, as {@code withoutData}
+   *     requests
    */
-  record ReadIndexResponse(long from, long to, long term, long context, long index, boolean forgotten)
+  record ReadIndexResponse(
+      long from, long to, long term, long context, long index, boolean forgotten)
       implements Message {
-    /** The answer to an ordinary read. */
+    /** Creates the response to an ordinary read request. */
     public ReadIndexResponse(long from, long to, long term, long context, long index) {
       this(from, to, term, context, index, false);
     }
   }
 
-  /** A follower's wish to hand leadership over, passed on to the leader. */
+  /** A leadership transfer request that a follower forwards to the leader. */
   record ForwardedTransfer(long from, long to, long transferee) implements Message {
     @Override
     public long term() {

@@ -3,16 +3,19 @@ package io.raftoral.raft.message;
 import java.util.Arrays;
 
 /**
- * A state machine's state at one index, in place of the log up to it.
+ * The state of a state machine at one log index, which replaces the log up to that index.
  *
- * @param data opaque to the core. The driver leaves it empty: state travels in parts of bounded size, see {@link
- *     Message.SnapshotRequest}, and the metadata names it. Owned by the snapshot: must not be changed.
+ * @param data the state, which is opaque to the core and must not be modified. The driver leaves it
+ *     empty, and transfers the state that the metadata identifies in bounded chunks; see {@link
+ *     Message.SnapshotRequest}
  */
 public record Snapshot(SnapshotMetadata metadata, byte[] data) {
 
   @Override
   public boolean equals(Object other) {
-    return other instanceof Snapshot that && metadata.equals(that.metadata) && Arrays.equals(data, that.data);
+    return other instanceof Snapshot that
+        && metadata.equals(that.metadata)
+        && Arrays.equals(data, that.data);
   }
 
   @Override

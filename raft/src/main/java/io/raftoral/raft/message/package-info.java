@@ -1,6 +1,6 @@
 /**
- * The messages, entries and states that nodes exchange and store, as records. Depends on {@code membership} records
- * alone; everything in the core may depend on it.
+ * The messages, log entries and state that Raft nodes exchange and store, as records. This package
+ * depends only on the records of {@code membership}, and any part of the core may depend on it.
  */
 @NullMarked
 package io.raftoral.raft.message;

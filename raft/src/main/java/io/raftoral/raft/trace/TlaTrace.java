@@ -10,14 +10,18 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes events as TLA+ records, one at a time, in the form that {@code docs/spec/raft/RaftTrace.tla} reads. Give one
- * of them to all nodes of a group that run on one thread, and the records are a run that the model checker can compare
- * with the specification of Raft; {@code docs/spec/raft/check.sh} does so with the golden interactions.
+ * A tracer that writes each event as a TLA+ record, in the format that {@code
+ * docs/spec/raft/RaftTrace.tla} reads. Share one instance among all nodes of a group that run on
+ * one thread. The records then form a trace that the model checker can validate against the Raft
+ * specification, as {@code docs/spec/raft/check.sh} does for the golden interaction tests.
  */
 public final class TlaTrace implements Tracer {
   private final Consumer<String> records;
 
-  /** Passes each record on to {@code records}, on the thread of the core that it comes from. */
+  /**
+   * Creates a tracer that passes each record to {@code records}, on the thread of the core that
+   * produced the event.
+   */
   public TlaTrace(Consumer<String> records) {
     this.records = records;
   }
@@ -75,9 +79,15 @@ public final class TlaTrace implements Tracer {
               .number("commit", m.commit())
               .number("commitTerm", m.commitTerm());
       case Message.VoteResponse m ->
-          fields.truth("granted", m.granted()).number("commit", m.commit()).number("commitTerm", m.commitTerm());
+          fields
+              .truth("granted", m.granted())
+              .number("commit", m.commit())
+              .number("commitTerm", m.commitTerm());
       case Message.PreVoteResponse m ->
-          fields.truth("granted", m.granted()).number("commit", m.commit()).number("commitTerm", m.commitTerm());
+          fields
+              .truth("granted", m.granted())
+              .number("commit", m.commit())
+              .number("commitTerm", m.commitTerm());
       case Message.InstallSnapshot m ->
           fields
               .number("index", m.snapshot().metadata().index())

@@ -6,18 +6,20 @@ import io.raftoral.raft.message.Message;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One transition and the state right after it. The fields are the variables of the usual TLA+ specification of Raft, so
- * that a recorded sequence can be checked against it step by step.
+ * One state transition of a node, and its state immediately afterwards. The fields correspond to
+ * the variables of the standard TLA+ specification of Raft, so that a recorded trace can be checked
+ * against it step by step.
  *
- * @param kind what happened
- * @param node where
+ * @param kind the kind of transition
+ * @param node the ID of the node
  * @param term {@code currentTerm[node]}
- * @param vote {@code votedFor[node]}, {@link Message#NOBODY} for Nil
+ * @param vote {@code votedFor[node]}, with {@link Message#NOBODY} for Nil
  * @param commit {@code commitIndex[node]}
  * @param role {@code state[node]}
- * @param logLength index of the last entry, durable or not: {@code Len(log[node])} of a log that was never compacted
- * @param configuration the configuration in force
- * @param message what was sent or received, null for other kinds
+ * @param logLength the index of the last entry, whether or not it is durable; this is {@code
+ *     Len(log[node])} of an uncompacted log
+ * @param configuration the configuration in effect
+ * @param message the message that was sent or received, or null for other kinds
  */
 public record TraceEvent(
     Kind kind,
@@ -30,32 +32,42 @@ public record TraceEvent(
     ConfState configuration,
     @Nullable Message message) {
 
-  /** What happened; in brackets the action of the TLA+ specification. */
+  /**
+   * The kind of a state transition. Each constant names the corresponding action of the TLA+
+   * specification in parentheses.
+   */
   public enum Kind {
     /** The node starts from its durable state (Restart). */
     INIT,
-    /** It follows, in a new term or the present one (UpdateTerm, BecomeFollower). */
+    /**
+     * The node becomes a follower, in a new term or the current one (UpdateTerm, BecomeFollower).
+     */
     BECOME_FOLLOWER,
-    /** It asks around before campaigning (no counterpart: a stutter). */
+    /** The node starts a pre-vote (no corresponding action: a stuttering step). */
     BECOME_PRE_CANDIDATE,
-    /** It campaigns (Timeout). */
+    /** The node starts an election (Timeout). */
     BECOME_CANDIDATE,
-    /** It won (BecomeLeader). */
+    /** The node wins an election (BecomeLeader). */
     BECOME_LEADER,
-    /** A leader appended entries of its own (ClientRequest, AddNewServer, DeleteServer). */
+    /**
+     * The leader appends new entries to its own log (ClientRequest, AddNewServer, DeleteServer).
+     */
     REPLICATE,
-    /** A follower's log took over entries or a snapshot (part of HandleAppendEntriesRequest). */
+    /** A follower accepts entries or a snapshot (part of HandleAppendEntriesRequest). */
     APPEND,
     /** The commit index advanced (AdvanceCommitIndex, or part of HandleAppendEntriesRequest). */
     COMMIT,
-    /** A configuration came into force (ApplyConfigChange). */
+    /** A new configuration takes effect (ApplyConfigChange). */
     APPLY_CONFIGURATION,
     /**
-     * A message leaves the core: at once, or once what it promises is durable (RequestVote, AppendEntries,
-     * responses).
+     * The core sends a message, either immediately or once the state behind it is durable
+     * (RequestVote, AppendEntries, responses).
      */
     SEND,
-    /** A message is about to be handled; the state is the one before (Receive). */
+    /**
+     * The core is about to handle a message, and the event has the state before it does so
+     * (Receive).
+     */
     RECEIVE
   }
 }

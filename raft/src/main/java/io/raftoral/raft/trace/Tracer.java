@@ -1,14 +1,14 @@
 package io.raftoral.raft.trace;
 
 /**
- * Told of every transition of a core, in order, on the core's thread, while the transition is being made: it must not
- * call the core. With {@link #NONE} no event is even built.
+ * Receives every state transition of a Raft core, in order. It is called on the core's thread
+ * during the transition, so it must not call the core. With {@link #NONE}, no events are created.
  */
 @FunctionalInterface
 public interface Tracer {
-  /** Traces nothing, at no cost. */
+  /** A tracer that disables tracing and has no overhead. */
   Tracer NONE = event -> {};
 
-  /** Takes one transition; {@link TraceEvent} says what it holds. */
+  /** Receives the event for one state transition. */
   void trace(TraceEvent event);
 }

@@ -1,6 +1,7 @@
 /**
- * A window on the core's transitions, detailed enough to validate a run against a TLA+ specification of Raft. Depends
- * on the records of {@code message} and {@code membership}.
+ * Tracing of the core's state transitions, in enough detail to validate a run against a TLA+
+ * specification of Raft. This package depends on the records of {@code message} and {@code
+ * membership}.
  */
 @NullMarked
 package io.raftoral.raft.trace;
