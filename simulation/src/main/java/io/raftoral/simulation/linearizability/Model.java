@@ -4,56 +4,63 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an object does when one client uses it: the sequential specification that a history is held against.
+ * A sequential specification of an object, against which a concurrent history is checked for
+ * linearizability.
  *
- * @param <S> the state; immutable, with {@code equals} and {@code hashCode}
- * @param <I> what an operation was asked
- * @param <O> what it answered
+ * @param <S> the state, which must be immutable and implement {@code equals} and {@code hashCode}
+ * @param <I> the input of an operation
+ * @param <O> the output of an operation
  */
 public interface Model<S, I, O> {
 
-  /** The state before the first operation. */
+  /** Returns the state before the first operation. */
   S initial();
 
-  /** The state after the operation, or empty if it cannot answer {@code output} in {@code state}. */
+  /**
+   * Returns the state after an operation, or empty if the operation cannot return {@code output} in
+   * {@code state}.
+   */
   Optional<S> step(S state, I input, O output);
 
-  /** The state after an operation whose answer is unknown. */
+  /** Returns the state after an operation whose output is unknown. */
   S stepUnknown(S state, I input);
 
   /**
-   * Which part of the object the operation touches. Operations of different parts do not see each other, so that each
-   * part can be checked alone (Horn and Kroening, "Faster linearizability checking via P-compositionality").
+   * Returns the partition of the object that an operation accesses, such as a key. Operations on
+   * different partitions must be independent, so that each partition can be checked separately
+   * (Horn and Kroening, "Faster linearizability checking via P-compositionality").
    */
   default Object part(I input) {
     return "";
   }
 
-  /** The operation as a person wants to read it. */
+  /** Returns a human-readable description of an operation. */
   default String describe(I input, @Nullable O output) {
     return output == null ? input + " -> ?" : input + " -> " + output;
   }
 
   /**
-   * One call of a client.
+   * One client call in a history.
    *
-   * @param process who called; a process has one call at a time, and none after one whose answer it never saw
-   * @param output the answer, null if it never came: the call may have taken effect at any time after it was made, or not
-   *     at all
-   * @param callNanos when it was made
-   * @param returnNanos when it was answered; ignored without an answer
+   * @param process the calling process, which makes one call at a time, and none after a call that
+   *     received no response
+   * @param output the response, or null if none arrived; the call may then have taken effect at any
+   *     time after it was made, or not at all
+   * @param callNanos when the call was made
+   * @param returnNanos when the response arrived; ignored if there was none
    */
   public record Operation<I, O>(
       int process, I input, @Nullable O output, long callNanos, long returnNanos) {
 
-    /** Checks the order of the times. */
+    /** Validates that the call does not return before it is made. */
     public Operation {
       if (output != null && returnNanos < callNanos) {
-        throw new IllegalArgumentException("operation returns before it is called: " + callNanos + " > " + returnNanos);
+        throw new IllegalArgumentException(
+            "operation returns before it is called: " + callNanos + " > " + returnNanos);
       }
     }
 
-    /** Whether the answer never came. */
+    /** Returns whether the call never received a response. */
     public boolean pending() {
       return output == null;
     }

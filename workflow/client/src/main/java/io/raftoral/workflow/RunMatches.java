@@ -11,10 +11,12 @@ import org.jspecify.annotations.Nullable;
  * A page of search results; see {@link RaftoralClient#search}.
  *
  * @param nextPageToken the token of the next page; empty on the last page
- * @param total the total number of matching runs; {@link #UNKNOWN} if counting would require scanning every run
+ * @param total the total number of matching runs; {@link #UNKNOWN} if counting would require
+ *     scanning every run
  * @param examined the number of runs examined for this page
  * @param index the state of the responding node's search index
- * @param failures up to 50 errors with which matching runs ended, most frequent first; empty if the total is unknown
+ * @param failures up to 50 errors with which matching runs ended, most frequent first; empty if the
+ *     total is unknown
  * @param groups up to 50 groups of matching runs, by {@link RunSearch#groupBy}, largest first
  */
 public record RunMatches(
@@ -32,10 +34,10 @@ public record RunMatches(
    * A run that matches a search.
    *
    * @param parent the parent's workflow ID; empty if there is no parent
-   * @param failure the exception's class and message, or the reason given for ending the run, if it ended without a
-   *     result; otherwise empty
-   * @param values the run's {@linkplain WorkflowType#withSearchable search attributes} as JSON by name, in declaration
-   *     order
+   * @param failure the exception's class and message, or the reason given for ending the run, if it
+   *     ended without a result; otherwise empty
+   * @param values the run's {@linkplain WorkflowType#withSearchable search attributes} as JSON by
+   *     name, in declaration order
    */
   public record Match(RunSummary run, String parent, String failure, Map<String, String> values) {
     /** Copies {@code values}. */
@@ -52,25 +54,33 @@ public record RunMatches(
   /**
    * Aggregate counts for matching runs that have the same value of the grouping attribute.
    *
-   * @param value the search attribute as JSON, or a string with the type and version; empty for runs without a value
+   * @param value the search attribute as JSON, or a string with the type and version; empty for
+   *     runs without a value
    * @param failed the number of runs that failed or timed out
-   * @param tookMs the average duration of the completed runs, in milliseconds; -1 if none has completed
+   * @param tookMs the average duration of the completed runs, in milliseconds; -1 if none has
+   *     completed
    */
   public record Group(String value, long runs, long open, long failed, long tookMs) {}
 
-  /** The number of runs that ended with the same error, ignoring any numbers in the error message. */
+  /**
+   * The number of runs that ended with the same error, ignoring any numbers in the error message.
+   */
   public record FailureCount(String failure, long runs) {}
 
   /**
-   * The search index of the node that answered. Runs are missing from it while it is being built, and when they exceed {@link
-   * NodeBuilder#maxIndexBytes}. {@link RaftoralClient#list} and {@link RaftoralClient#describe(String)} do not use it, and find every run.
+   * The state of the responding node's search index. The index lacks runs while it is being built,
+   * and when they exceed {@link NodeBuilder#maxIndexBytes}. {@link RaftoralClient#list} and {@link
+   * RaftoralClient#describe(String)} do not use the index, and find every run.
    *
-   * @param complete whether the index has every run that could be part of this answer
-   * @param runs how many runs it has
-   * @param omitted about how many runs it leaves out to stay within its budget; 0 if none of them could be part of this answer
-   * @param completeSince it has every run that started at or after this time; null if {@code omitted} is 0
+   * @param complete whether the index contains every run that could match this request
+   * @param runs the number of runs in the index
+   * @param omitted the approximate number of runs omitted to stay within the budget; 0 if none of
+   *     them could match this request
+   * @param completeSince the index contains every run that started at or after this time; null if
+   *     {@code omitted} is 0
    */
-  public record IndexState(boolean complete, long runs, long omitted, @Nullable Instant completeSince) {
+  public record IndexState(
+      boolean complete, long runs, long omitted, @Nullable Instant completeSince) {
     /** Creates the state of an index that is within its budget. */
     public IndexState(boolean complete, long runs) {
       this(complete, runs, 0, null);
@@ -85,7 +95,8 @@ public record RunMatches(
   }
 
   /** Creates a page without failure counts or groups. */
-  public RunMatches(List<Match> matches, String nextPageToken, long total, long examined, IndexState index) {
+  public RunMatches(
+      List<Match> matches, String nextPageToken, long total, long examined, IndexState index) {
     this(matches, nextPageToken, total, examined, index, List.of(), List.of());
   }
 }

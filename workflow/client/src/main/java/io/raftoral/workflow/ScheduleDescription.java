@@ -14,12 +14,13 @@ import org.jspecify.annotations.Nullable;
  * @param last the due time of the most recently started run; null if there is none
  * @param lastWorkflowId that run's workflow ID; empty if there is none
  * @param started the number of runs started
- * @param skipped the number of due times skipped because the previous run was open or the catch-up window had passed;
- *     excludes times while paused
+ * @param skipped the number of due times skipped because the previous run was open or the catch-up
+ *     window had passed; excludes times while paused
  * @param waiting the number of due times waiting for the previous run to end
- * @param ended the outcomes of up to ten recent runs, newest first; empty while a member runs release 0.2.0 or older
- * @param revision identifies this state of the schedule, for {@link Schedules#ifUnchanged}; empty if the node runs
+ * @param ended the outcomes of up to ten recent runs, newest first; empty while a member runs
  *     release 0.2.0 or older
+ * @param revision identifies this state of the schedule, for {@link Schedules#ifUnchanged}; empty
+ *     if the node runs release 0.2.0 or older
  */
 public record ScheduleDescription(
     String id,
@@ -58,13 +59,29 @@ public record ScheduleDescription(
       long started,
       long skipped,
       int waiting) {
-    this(id, type, input, timing, options, created, paused, next, last, lastWorkflowId, started, skipped, waiting, List.of(), "");
+    this(
+        id,
+        type,
+        input,
+        timing,
+        options,
+        created,
+        paused,
+        next,
+        last,
+        lastWorkflowId,
+        started,
+        skipped,
+        waiting,
+        List.of(),
+        "");
   }
 
   /**
-   * The next due times, computed with this JVM's time zones. Empty while the schedule is paused.
+   * Returns the next due times, computed with this JVM's time zone rules. The list is empty while
+   * the schedule is paused.
    *
-   * @param max the most times to return
+   * @param max the maximum number of times to return
    */
   public List<Instant> upcoming(int max) {
     List<Instant> times = new ArrayList<>();

@@ -1,11 +1,11 @@
 package io.raftoral.workflow.lint;
 
-/** What a finding does. */
+/** How the determinism lint treats a finding. */
 public enum Severity {
-  /** It is not reported. */
+  /** The finding is not reported. */
   OFF,
-  /** It is reported, and nothing else happens. */
+  /** The finding is reported, but the class is accepted. */
   WARNING,
-  /** The class does not compile, or is not registered. */
+  /** The finding fails the compilation or registration of the class. */
   ERROR
 }

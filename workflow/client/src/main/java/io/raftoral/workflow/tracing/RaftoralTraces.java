@@ -19,18 +19,21 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Makes spans of what happens to runs: each start, signal and update of a client, and each attempt of a side effect that really
- * runs. The context of the start travels with the run in its headers. So an attempt belongs to the trace of the start,
- * whichever node runs it and however much later, and what its body calls belongs to the attempt.
+ * Traces workflows with Micrometer, creating a span for each client start, signal and update, and
+ * for each side effect attempt that is executed. The trace context of the start is stored in the
+ * run's headers. An attempt therefore belongs to the trace that started the run, whichever node
+ * executes it and however much later. Calls made by the side effect's body are children of the
+ * attempt's span.
  *
  * <pre>{@code
  * RaftoralTraces traces = new RaftoralTraces(observationRegistry);
  * Raftoral.node("n1").clientInterceptor(traces).interceptor(traces)
  * }</pre>
  *
- * <p>Where values are encrypted, spans have the classes of exceptions, and no messages.
+ * <p>If values are encrypted, spans record the classes of exceptions but not their messages.
  *
- * <p>Ids and names that applications choose are on spans alone, since Micrometer makes metrics of the same observations.
+ * <p>IDs and names that applications choose appear only on spans, as high-cardinality values,
+ * because Micrometer derives metrics from the same observations.
  */
 public final class RaftoralTraces implements ClientInterceptor, WorkflowInterceptor, Discreet {
   private static final Logger LOG = QueuedLog.of(RaftoralTraces.class);
@@ -40,7 +43,10 @@ public final class RaftoralTraces implements ClientInterceptor, WorkflowIntercep
   /** Whether spans go without the messages of exceptions. */
   private volatile boolean discreet;
 
-  /** Traces by way of {@code registry}, whose handlers make the spans. */
+  /**
+   * Creates an interceptor that reports observations to {@code registry}, whose handlers create the
+   * spans.
+   */
   public RaftoralTraces(ObservationRegistry registry) {
     this.registry = registry;
   }
@@ -60,7 +66,8 @@ public final class RaftoralTraces implements ClientInterceptor, WorkflowIntercep
         switch (call.operation()) {
           case "start" -> {
             SenderContext<ClientCall> sender =
-                new SenderContext<>((carrier, name, value) -> header(call, name, value), Kind.PRODUCER) {
+                new SenderContext<>(
+                    (carrier, name, value) -> header(call, name, value), Kind.PRODUCER) {
                   @Override
                   public void setError(Throwable failed) {
                     super.setError(told(failed));
@@ -96,7 +103,8 @@ public final class RaftoralTraces implements ClientInterceptor, WorkflowIntercep
   }
 
   @Override
-  public <T extends @Nullable Object> T effect(EffectContext effect, Callable<T> attempt) throws Exception {
+  public <T extends @Nullable Object> T effect(EffectContext effect, Callable<T> attempt)
+      throws Exception {
     ReceiverContext<EffectContext> context =
         new ReceiverContext<>((carrier, name) -> effect.headers().get(name), Kind.CONSUMER) {
           @Override

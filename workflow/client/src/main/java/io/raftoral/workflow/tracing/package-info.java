@@ -1,6 +1,6 @@
 /**
- * Traces for Micrometer, and through it for OpenTelemetry. Micrometer is an optional dependency: nothing outside this package
- * touches it. {@code docs/metrics.md} lists the spans.
+ * Workflow tracing with Micrometer, which can export to OpenTelemetry. Micrometer is an optional
+ * dependency that only this package uses. {@code docs/metrics.md} lists the spans.
  */
 @NullMarked
 package io.raftoral.workflow.tracing;
