@@ -39,6 +39,7 @@ class SimulatedWorkersTest {
 
   private final SimulatedCluster.Builder builder = VirtualCluster.of(3).owners(Owners.EVERY_NODE);
   private final List<String> begun = new ArrayList<>();
+  private final List<Long> stepNanos = new ArrayList<>();
 
   @SuppressWarnings("NullAway.Init")
   private VirtualCluster cluster;
@@ -59,9 +60,14 @@ class SimulatedWorkersTest {
   }
 
   private Worker startWorker(Duration taskTime) {
+    return startWorker(taskTime, 8);
+  }
+
+  private Worker startWorker(Duration taskTime, int concurrency) {
     return cluster
         .client()
         .worker()
+        .concurrency(concurrency)
         .lease(Duration.ofSeconds(2))
         .handle(
             RENDER,
@@ -203,6 +209,67 @@ class SimulatedWorkersTest {
     assertThat(cluster.session().runFor(Duration.ofMillis(700), () -> begun.size() >= ids.size()))
         .isTrue();
     assertThat(begun).containsExactlyInAnyOrderElementsOf(ids);
+  }
+
+  @Test
+  void saturatedWorkersDoNotDelayAnIdleOne() {
+    var type = open((context, input) -> context.task(RENDER, input).call());
+    for (int busy = 1; busy <= 3; busy++) {
+      var _ = startWorker(Duration.ofHours(1), 1);
+      cluster.start(type, "long" + busy, "long");
+      awaitBegun(busy);
+    }
+    cluster.session().runFor(Duration.ofMillis(100), () -> false);
+    // Its polls are the newest, so each node wakes the saturated workers first.
+    var _ = startWorker(Duration.ZERO);
+    cluster.session().runFor(Duration.ofMillis(100), () -> false);
+
+    for (int i = 0; i < 10; i++) {
+      String id = "w" + i;
+      cluster.start(type, id, id);
+      assertThat(cluster.session().runFor(Duration.ofMillis(10), () -> begun.contains(id)))
+          .as("%s begins before its node wakes all workers", id)
+          .isTrue();
+    }
+  }
+
+  @Test
+  void aSequentialTaskWaitsForNoTimer() {
+    builder.owners(Owners.LEADER);
+    var type =
+        open(
+            (context, kind) -> {
+              for (int i = 0; i < 200; i++) {
+                if (kind.equals("task")) {
+                  context.task(RENDER, kind).call();
+                } else {
+                  context.sideEffect("local", String.class, effect -> recordStep()).call();
+                }
+              }
+              return kind;
+            });
+    cluster.client().worker().handle(RENDER, (input, effect) -> recordStep()).start();
+
+    // The shortest timer would add 1 ms of simulated time to each task.
+    Duration local = medianStep(type, "local");
+    assertThat(medianStep(type, "task")).isLessThan(local.plusMillis(1));
+  }
+
+  private String recordStep() {
+    stepNanos.add(Objects.requireNonNull(SimRuntime.ofEffect()).nanoTime());
+    return "";
+  }
+
+  /** Returns the median, because the simulator stalls threads at random. */
+  private Duration medianStep(WorkflowType<String, String> type, String kind) {
+    stepNanos.clear();
+    assertThat(cluster.start(type, kind, kind).result()).isEqualTo(kind);
+    long[] gaps =
+        IntStream.range(1, stepNanos.size())
+            .mapToLong(i -> stepNanos.get(i) - stepNanos.get(i - 1))
+            .sorted()
+            .toArray();
+    return Duration.ofNanos(gaps[gaps.length / 2]);
   }
 
   @Test

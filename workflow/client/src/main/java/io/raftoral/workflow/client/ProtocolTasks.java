@@ -66,6 +66,9 @@ final class ProtocolTasks implements Tasks {
   private final Map<Request.AwaitTasks, CompletableFuture<Boolean>> polls =
       new ConcurrentHashMap<>();
 
+  /** How many takes are in progress, for each worker that has any. */
+  private final Map<String, Integer> activeTakes = new ConcurrentHashMap<>();
+
   private volatile @Nullable KnownNodes known;
 
   private record KnownNodes(SortedMap<String, String> addresses, Deadline refreshAt) {}
@@ -89,8 +92,7 @@ final class ProtocolTasks implements Tasks {
     return current.addresses();
   }
 
-  // -----------------------------------------------------------------------------------------------
-  // status
+  // Status
 
   @Override
   public TaskStatus status() {
@@ -149,8 +151,7 @@ final class ProtocolTasks implements Tasks {
         Collections.min(List.of(one.lastSeen(), other.lastSeen())));
   }
 
-  // -----------------------------------------------------------------------------------------------
-  // taking
+  // Taking
 
   @Override
   public List<Execution> take(
@@ -162,13 +163,28 @@ final class ProtocolTasks implements Tasks {
       BooleanSupplier wanted) {
     Names.check("worker", worker);
     List<String> sorted = TaskProtocol.checkNames(names);
-    long leaseMs = TaskProtocol.checkLease(lease);
+    TaskProtocol.checkLease(lease);
     if (max < 1) {
       throw new ConfigurationException(
           "the number of tasks to take must be at least 1, but is " + max);
     }
     Deadline deadline =
         Deadline.after(Collections.max(List.of(wait, Duration.ofMillis(MIN_WAIT_MS))));
+    activeTakes.merge(worker, 1, Integer::sum);
+    try {
+      return pollAndTake(worker, sorted, max, lease, deadline, wanted);
+    } finally {
+      activeTakes.computeIfPresent(worker, (key, count) -> count == 1 ? null : count - 1);
+    }
+  }
+
+  private List<Execution> pollAndTake(
+      String worker,
+      List<String> sorted,
+      int max,
+      Duration lease,
+      Deadline deadline,
+      BooleanSupplier wanted) {
     Map<String, CompletableFuture<Boolean>> open = new TreeMap<>();
     do {
       SortedMap<String, String> nodes = nodes(false);
@@ -202,7 +218,7 @@ final class ProtocolTasks implements Tasks {
                   List.of(),
                   ProtocolClient.requestId(),
                   Math.min(max, TaskProtocol.MAX_BATCH),
-                  leaseMs);
+                  lease.toMillis());
           if (exchange(take) instanceof Answer.TaskBatch batch && !batch.executions().isEmpty()) {
             return open(batch.executions(), lease);
           }
@@ -229,11 +245,33 @@ final class ProtocolTasks implements Tasks {
           if (answer instanceof Answer.Refused) {
             poll.completeOnTimeout(false, PAUSE_MS, TimeUnit.MILLISECONDS);
           } else {
+            // Read first, because the take that waits for this poll may end at any time after it.
+            boolean abandoned = !activeTakes.containsKey(request.worker());
             poll.complete(answer instanceof Answer.Accepted);
+            if (abandoned && answer instanceof Answer.Accepted) {
+              decline(address, request);
+            }
           }
         },
         failure -> poll.completeOnTimeout(false, PAUSE_MS, TimeUnit.MILLISECONDS));
     return poll;
+  }
+
+  /**
+   * Sends an exchange that takes nothing, which makes the node wake another worker. If it is lost,
+   * the node does so after a delay.
+   */
+  private void decline(String address, Request.AwaitTasks poll) {
+    Request request =
+        new Request.ExchangeTasks(
+            poll.node(),
+            poll.worker(),
+            poll.names(),
+            List.of(),
+            "",
+            0,
+            Worker.DEFAULT_LEASE.toMillis());
+    var ignored = requester.askNode(address, request, REQUEST_MS);
   }
 
   /**
@@ -261,8 +299,7 @@ final class ProtocolTasks implements Tasks {
     }
   }
 
-  // --------------------------------------------------------------------------------------------
-  // reporting
+  // Reporting
 
   @Override
   public Receipt heartbeat(String execution, @Nullable String progressJson) {

@@ -101,6 +101,9 @@ final class WorkerLoop implements Worker {
     /** Whether the node has said that tasks are waiting. */
     boolean hasTasks;
 
+    /** Whether the node has woken this worker's poll, and has not been sent an exchange since. */
+    boolean woken;
+
     boolean polling;
     boolean taking;
     int exchanges;
@@ -194,8 +197,7 @@ final class WorkerLoop implements Worker {
     runtime.await(closed);
   }
 
-  // ----------------------------------------------------------------------------------------------
-  // the loop
+  // The loop
 
   private void update(Runnable event) {
     List<Runnable> due;
@@ -235,7 +237,9 @@ final class WorkerLoop implements Worker {
         // workers.
         boolean overdue =
             link.member && !link.polling && nowMs - link.lastRequestMs >= TaskProtocol.POLL_MS;
-        if (recovers || overdue || hasReportDue(link, nowMs)) {
+        // An exchange that takes nothing makes the node wake another worker.
+        boolean declines = link.woken && (running >= concurrency || shutdownMs != NEVER);
+        if (recovers || overdue || declines || hasReportDue(link, nowMs)) {
           exchange(link, recovers, nowMs);
         }
         if (link.member && !link.hasTasks && !link.polling && !link.taking && shutdownMs == NEVER) {
@@ -340,8 +344,7 @@ final class WorkerLoop implements Worker {
         });
   }
 
-  // ------------------------------------------------------------------------------------- members
-  // and polls
+  // Members and polls
 
   private void refreshMembers() {
     membersDueMs = NEVER;
@@ -378,7 +381,8 @@ final class WorkerLoop implements Worker {
           link.polling = false;
           if (answer instanceof Answer.Accepted || answer instanceof Answer.StillRunning) {
             onSuccess(link);
-            link.hasTasks |= answer instanceof Answer.Accepted;
+            link.woken = answer instanceof Answer.Accepted;
+            link.hasTasks |= link.woken;
           } else {
             onFailure(link, answer);
           }
@@ -413,8 +417,7 @@ final class WorkerLoop implements Worker {
         : "it responded with " + answer.getClass().getSimpleName();
   }
 
-  // ---------------------------------------------------------------------------------------------
-  // exchanges
+  // Exchanges
 
   private int freeCapacity() {
     return concurrency - running - promised;
@@ -463,6 +466,7 @@ final class WorkerLoop implements Worker {
             : 0;
     promised += max;
     link.exchanges++;
+    link.woken = false;
     link.lastRequestMs = nowMs;
     if (take) {
       link.taking = true;
@@ -566,7 +570,7 @@ final class WorkerLoop implements Worker {
     task.leaseEndMs = sentMs + leaseMs * LEASE_PERCENT / 100;
   }
 
-  // ------------------------------------------------------------------------------------------------- tasks
+  // Tasks
 
   private void accept(NodeLink link, TaskExecution execution, long sentMs) {
     LeasedTask task = new LeasedTask(execution);

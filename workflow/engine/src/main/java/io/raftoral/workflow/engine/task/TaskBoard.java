@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -62,8 +63,8 @@ public final class TaskBoard {
   private static final long LINGER_MS = 100;
 
   /**
-   * One poll is woken per task. That worker may be busy or gone, so all polls are woken if tasks
-   * remain this long.
+   * One poll is woken per task, and the next one if that worker's next exchange leaves tasks
+   * waiting. The worker may also be gone, so all polls are woken if tasks remain this long.
    */
   private static final long WAKE_ALL_MS = 25;
 
@@ -137,6 +138,13 @@ public final class TaskBoard {
     final TreeSet<Offer> ready = new TreeSet<>(OLDEST_FIRST);
 
     final LinkedHashSet<Poll> polls = new LinkedHashSet<>();
+
+    /**
+     * The workers that were woken instead of others and have sent no exchange since. Cleared within
+     * {@link #WAKE_ALL_MS}.
+     */
+    final Set<String> woken = new HashSet<>();
+
     int open;
     int loading;
     int running;
@@ -151,7 +159,12 @@ public final class TaskBoard {
 
   /** A worker's long poll. */
   private static final class Poll {
+    final String worker;
     final CompletableFuture<Answer> response = new CompletableFuture<>();
+
+    Poll(String worker) {
+      this.worker = worker;
+    }
 
     void wake() {
       response.complete(new Answer.Accepted());
@@ -237,8 +250,7 @@ public final class TaskBoard {
     }
   }
 
-  // ----------------------------------------------------------------------------------------------
-  // the run's side
+  // The run's side
 
   /**
    * Offers an attempt of a task to workers.
@@ -464,8 +476,7 @@ public final class TaskBoard {
     wakeOnePoll(offer.queue());
   }
 
-  // ------------------------------------------------------------------------------------------- the
-  // workers' side
+  // The workers' side
 
   /** Serves a worker's request. Does not block. Cancelling the future ends a long poll. */
   public CompletableFuture<Answer> serve(Request.OfWorker request) {
@@ -487,7 +498,7 @@ public final class TaskBoard {
   }
 
   private CompletableFuture<Answer> poll(Request.AwaitTasks request) {
-    Poll poll = new Poll();
+    Poll poll = new Poll(request.worker());
     List<TaskQueue> watched = new ArrayList<>();
     update(
         () -> {
@@ -529,9 +540,22 @@ public final class TaskBoard {
     if (!queue.polls.isEmpty() && hasTasks(queue)) {
       Poll poll = queue.polls.removeFirst();
       afterUnlock.add(poll::wake);
+      if (!queue.polls.isEmpty()) {
+        queue.woken.add(poll.worker);
+      }
     }
     if (!queue.polls.isEmpty()) {
       scheduleWakeAll(WAKE_ALL_MS);
+    }
+  }
+
+  /** Wakes the next poll if a woken worker has left tasks waiting, usually for lack of capacity. */
+  private void passOnWakeUp(Request.ExchangeTasks request) {
+    for (String name : request.names()) {
+      TaskQueue queue = queues.get(name);
+      if (queue != null && queue.woken.remove(request.worker())) {
+        wakeOnePoll(queue);
+      }
     }
   }
 
@@ -548,6 +572,7 @@ public final class TaskBoard {
   private void wakeAllPolls() {
     wakeAllScheduled = false;
     for (TaskQueue queue : queues.values()) {
+      queue.woken.clear();
       if (hasTasks(queue)) {
         queue.polls.forEach(poll -> afterUnlock.add(poll::wake));
         queue.polls.clear();
@@ -575,6 +600,7 @@ public final class TaskBoard {
       }
       takes.put(request.takeId(), exchange);
     }
+    passOnWakeUp(request);
     if (isComplete(exchange)) {
       respond(exchange);
     } else {
@@ -582,7 +608,7 @@ public final class TaskBoard {
     }
   }
 
-  // ----------------------------------------------------------------------------------------------------- taking
+  // Taking
 
   private void reserve(Exchange take) {
     int max = take.request.max();
@@ -723,7 +749,7 @@ public final class TaskBoard {
     afterUnlock.add(() -> exchange.response.complete(answer));
   }
 
-  // ----------------------------------------------------------------------------------------------------- leases
+  // Leases
 
   /** Starts or renews an offer's lease, and returns its execution. */
   private TaskExecution lease(Offer offer) {
@@ -854,7 +880,7 @@ public final class TaskBoard {
     }
   }
 
-  // ----------------------------------------------------------------------------------------------------- status
+  // Status
 
   /** Returns whether no task is waiting or running. */
   public boolean isEmpty() {
