@@ -316,10 +316,10 @@ public final class LargeMedia {
       if (failed.is(TimeoutException.class)) {
         return false;
       }
-      throw new MediaException(
-          "messages are too large for the journal, and the media store could not store them ("
+      // The wording is fixed: workflow code may store this message, and replays must reproduce it.
+throw new MediaException("messages are too large for a journal, and the store has not taken them ("
               + failed.failureMessage()
-              + "). Fix the store and restart the run",
+              + "). Mend that and restart the run",
           failed);
     }
   }

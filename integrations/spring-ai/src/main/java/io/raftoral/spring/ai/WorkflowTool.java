@@ -74,10 +74,10 @@ final class WorkflowTool implements ToolCallback {
    */
   static void check(String wanted, Set<String> offered) {
     if (!offered.contains(wanted)) {
-      throw new IllegalStateException(
-          "the model requested tool "
+      // The wording is fixed: workflow code may store this message, and replays must reproduce it.
+throw new IllegalStateException("the model wants tool "
               + wanted
-              + ", which was not offered; the offered tools are "
+              + " to be called, which it was not offered; it was offered "
               + offered);
     }
   }

@@ -54,10 +54,11 @@ final class Children {
       @Nullable QueueEntry queue) {
     RunInfo.checkId(id);
     if (queue != null && !queue.deduplicationKey().isEmpty()) {
+// The wording is fixed: workflow code may store this message, and replays must reproduce it.
       throw new IllegalArgumentException(
           "child \""
               + id
-              + "\" has a deduplication key, which is supported only for runs that a client starts");
+              + "\" has a deduplication key, which only runs can have that a client starts");
     }
     String what = "the input of child " + id;
     byte[] json = context.payloads().encodeStable(what, type.inputType(), input);

@@ -133,8 +133,8 @@ final class ForkJoin {
   <T extends @Nullable Object> List<T> all(
       List<? extends Callable<? extends T>> callables, int atOnce) {
     if (atOnce < 1) {
-      throw new IllegalArgumentException(
-          "the branch concurrency must be at least 1, but is " + atOnce);
+      // The wording is fixed: workflow code may store this message, and replays must reproduce it.
+throw new IllegalArgumentException("at least 1 branch has to run at once, not " + atOnce);
     }
     if (callables.isEmpty()) {
       return List.of();
@@ -155,7 +155,8 @@ final class ForkJoin {
   <T extends @Nullable Object> T firstResult(
       Outcome.Join join, List<? extends Callable<? extends T>> callables) {
     if (callables.isEmpty()) {
-      throw new IllegalArgumentException("at least one branch is required");
+      // The wording is fixed: workflow code may store this message, and replays must reproduce it.
+throw new IllegalArgumentException("there is no branch that could be decisive");
     }
     List<Task<T>> tasks = new ArrayList<>();
     int decidedBy = forkAndJoin(join, callables, tasks, MAX_BRANCHES);

@@ -67,8 +67,8 @@ final class ResultCodec<T extends @Nullable Object> {
         yield (T) (result == verified ? verifiedValue : readOrBlock(value));
       }
       case Result.Failure failure -> throw RunContext.toException(kind + " " + name, failure);
-      case Result.Unknown _ ->
-          throw new OutcomeUnknownException(
+      // The wording is fixed: workflow code may store this message, and replays must reproduce it.
+case Result.Unknown _ -> throw new OutcomeUnknownException(
               kind
                   + " "
                   + name

@@ -597,6 +597,7 @@ public final class RunContext implements RunOfFormat {
   /** Wraps JSON as a value, or returns a failure if it exceeds the payload size limit. */
   Result checkPayloadSize(String what, byte[] json) {
     int max = services.config().limits().maxPayloadBytes();
+    // The wording is fixed: workflow code may store this message, and replays must reproduce it.
     return json.length <= max
         ? new Result.Value(json)
         : toFailure(
@@ -606,9 +607,7 @@ public final class RunContext implements RunOfFormat {
                     + info.workflowId()
                     + " has "
                     + json.length
-                    + " bytes as JSON, which exceeds the payload limit of "
-                    + max
-                    + " bytes"));
+                    + " bytes as JSON, more than the " + max + " that a payload may have"));
   }
 
   /** Returns the JSON of a stored value, decrypting it if necessary. */
@@ -655,8 +654,8 @@ public final class RunContext implements RunOfFormat {
               + name.length());
     }
     if (hasSurrogates(name) && !StandardCharsets.UTF_8.newEncoder().canEncode(name)) {
-      throw new IllegalArgumentException(
-          what + " name \"" + name + "\" contains an unpaired surrogate");
+      // The wording is fixed: workflow code may store this message, and replays must reproduce it.
+throw new IllegalArgumentException(what + " name \"" + name + "\" holds half of a surrogate pair");
     }
   }
 
