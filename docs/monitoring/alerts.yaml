@@ -1,59 +1,59 @@
-# Alerts for Prometheus: list this file under rule_files. docs/metrics.md says what the meters mean, docs/runbook.md what to do.
-# Times and shares are for services that answer people; set them to what yours may take.
+# Alerts for Prometheus: list this file under rule_files. docs/metrics.md describes the meters, and docs/runbook.md the procedures.
+# The thresholds suit interactive services; adjust them to your service level objectives.
 groups:
   - name: raftoral
     rules:
       - alert: RaftoralNoLeader
-        # Also where all nodes are gone, with whatever they told: a cluster is known for three days. Followers know a leader that
-        # Prometheus does not reach.
+        # Also fires if all nodes and their series are gone: a cluster is remembered for three days. Followers report a leader that
+        # Prometheus cannot scrape.
         expr: group by (cluster) (last_over_time(raftoral_raft_term[3d])) unless on (cluster) (raftoral_raft_leader_id > 0)
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.cluster }} has no leader: nothing begins or goes on"
-          action: "Start the nodes that are down. A majority has to reach each other."
+          summary: "{{ $labels.cluster }} has no leader: no workflow can start or make progress"
+          action: "Start the nodes that are down. A quorum of nodes must be able to reach each other."
 
       - alert: RaftoralLeaderChanges
         expr: max by (cluster) (increase(raftoral_raft_leader_changes_total[30m])) > 5
         labels: {severity: warning}
         annotations:
           summary: "The leader of {{ $labels.cluster }} has changed {{ $value | humanize }} times within half an hour"
-          action: "Give the nodes more processor time and memory, and disks of their own: raftoral_process_pause_seconds_max shows which one is not run."
+          action: "Give the nodes more CPU and memory, and dedicated disks. raftoral_process_pause_seconds_max shows which node pauses."
 
       - alert: RaftoralNodeMissing
-        # As the leader sees it: neither a restart nor a member that was removed is taken for a loss.
+        # Uses the leader's view, so that neither a restart nor a removed member counts as a failure.
         expr: max by (cluster) (raftoral_raft_members_silent) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value }} of the nodes of {{ $labels.cluster }} do not answer its leader"
-          action: "raftoral cluster status names them. Start them again, or replace them: one more may be too many."
+          summary: "{{ $value }} of the nodes of {{ $labels.cluster }} do not respond to the leader"
+          action: "raftoral cluster status names them. Restart or replace them: another failure may cost the quorum."
 
       - alert: RaftoralWarns
-        # Whatever else is wrong and costs nothing yet, such as an address that is wrong on one node.
+        # Other problems that have no impact yet, such as a wrong address on one node.
         expr: max by (cluster, node) (raftoral_warnings) > 0
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.node }} of {{ $labels.cluster }} has something to say"
-          action: "raftoral cluster status has its warnings, and says what to do."
+          summary: "{{ $labels.node }} of {{ $labels.cluster }} reports warnings"
+          action: "raftoral cluster status shows the warnings and what to do."
 
       - alert: RaftoralNodeIdle
-        # Where the leader acts for all, one node alone has a share.
+        # If the leader owns all workflows, only one node has a share.
         expr: raftoral_owners_share == 0 and on (cluster) count by (cluster) (raftoral_owners_share > 0) > 1
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.node }} of {{ $labels.cluster }} is up, and the others do its work"
-          action: "raftoral cluster status says why: its disk is full, its clock is off, or it does not reach the leader."
+          summary: "{{ $labels.node }} of {{ $labels.cluster }} is up, but owns no workflows"
+          action: "raftoral cluster status shows the cause: a full disk, clock skew, or no connection to the leader."
 
       - alert: RaftoralStartsRefused
         expr: sum by (cluster, cause) (rate(raftoral_engine_starts_refused_total{cause=~"overloaded|no_leader|unavailable|limit_exceeded"}[5m])) > 0
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.cluster }} refuses new workflows: {{ $labels.cause }}"
-          action: "raftoral cluster status says why: too many open runs, full disks, or no leader."
+          summary: "{{ $labels.cluster }} rejects new workflows: {{ $labels.cause }}"
+          action: "raftoral cluster status shows the cause: too many open runs, full disks, or no leader."
 
       - alert: RaftoralRunsWaitForMemory
         expr: max by (cluster, node) (raftoral_engine_memory_runs{state="queued"}) > 0
@@ -68,15 +68,15 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "One start in a hundred takes {{ $value | humanizeDuration }} in {{ $labels.cluster }}"
-          action: "Compare raftoral_log_fsync_seconds of the nodes: it is the disk more often than not."
+          summary: "The 99th percentile of start latency is {{ $value | humanizeDuration }} in {{ $labels.cluster }}"
+          action: "Compare raftoral_log_fsync_seconds across the nodes: a slow disk is the usual cause."
 
       - alert: RaftoralRunsBlocked
         expr: raftoral_engine_runs_blocked_longest_seconds > 300
         labels: {severity: critical}
         annotations:
-          summary: "Workflows cannot go on at {{ $labels.node }} of {{ $labels.cluster }}"
-          action: "raftoral workflow list --stuck 5m names them, and describe says why: a release without their code, or one that changed it."
+          summary: "Workflows are blocked on {{ $labels.node }} of {{ $labels.cluster }}"
+          action: "raftoral workflow list --stuck 5m lists them, and describe shows the cause: usually a build that lacks their code or changed it."
 
       - alert: RaftoralReplayCheckFailed
         expr: max by (cluster, node) (raftoral_replay_regressions) > 0
@@ -93,12 +93,12 @@ groups:
           action: "The node's log names them. Fix the cause and release them with raftoral workflow retry, or terminate them."
 
       - alert: RaftoralCodeDiffers
-        # Not increase(): most often code differs when a process has just begun, and its counter with it.
+        # Not increase(): code usually diverges right after startup, before the counter is first scraped.
         expr: raftoral_engine_divergences_last_seconds < 900
         labels: {severity: critical}
         annotations:
-          summary: "Workflow code at {{ $labels.node }} of {{ $labels.cluster }} does something else than open workflows began with"
-          action: "raftoral workflow list --diverged names them. A call of changed(...) in the new code mends each."
+          summary: "Workflow code at {{ $labels.node }} of {{ $labels.cluster }} diverges from the journals of open runs"
+          action: "raftoral workflow list --diverged lists them. Guard each change with changed(...) in the new code."
 
       - alert: RaftoralScheduleFails
         expr: max by (cluster) (raftoral_schedules_failing) > 0
@@ -112,12 +112,12 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value }} runs or side effects wait in queue {{ $labels.queue }} of {{ $labels.cluster }}, and none begins"
-          action: "raftoral queue describe {{ $labels.queue }} says whether it is paused, and which runs have its places."
+          summary: "{{ $value }} runs or side effects wait in queue {{ $labels.queue }} of {{ $labels.cluster }}, and none is dispatched"
+          action: "raftoral queue describe {{ $labels.queue }} shows whether it is paused, and which runs hold its permits."
 
       - alert: RaftoralQueueFallsBehind
-        # One in which nothing begins has the alert above. A batch that is put in at once and takes hours fires this one too:
-        # leave its queue out.
+        # The alert above covers a queue that dispatches nothing. A large batch that takes hours also fires this alert:
+        # exclude its queue.
         expr: >-
           max by (cluster, queue) (raftoral_queue_oldest_seconds) > 900
           and max by (cluster, queue) (raftoral_queue_oldest_seconds) > max by (cluster, queue) (raftoral_queue_oldest_seconds offset 10m)
@@ -125,16 +125,16 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "The oldest in queue {{ $labels.queue }} of {{ $labels.cluster }} has waited for {{ $value | humanizeDuration }}, and the wait grows"
-          action: "raftoral queue describe {{ $labels.queue }} has its limits, its rate and who waits longest. Raise the limits, or start less."
+          summary: "The oldest entry in queue {{ $labels.queue }} of {{ $labels.cluster }} has waited for {{ $value | humanizeDuration }}, and the wait is growing"
+          action: "raftoral queue describe {{ $labels.queue }} shows its limits, throughput and oldest entry. Raise the limits, or reduce the load."
 
       - alert: RaftoralQueueFills
         expr: max by (cluster, queue) (raftoral_queue_waiting) / max by (cluster, queue) (raftoral_queue_capacity) > 0.8
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "Queue {{ $labels.queue }} of {{ $labels.cluster }} is {{ $value | humanizePercentage }} full: a full one refuses starts"
-          action: "raftoral queue describe {{ $labels.queue }} says what holds it back. Let more begin, or more wait, with raftoral queue put."
+          summary: "Queue {{ $labels.queue }} of {{ $labels.cluster }} is {{ $value | humanizePercentage }} full: a full queue rejects starts"
+          action: "raftoral queue describe {{ $labels.queue }} shows what limits it. Raise its concurrency, rate or capacity with raftoral queue put."
 
       - alert: RaftoralNodeUnavailable
         expr: max by (cluster, node, kind) (raftoral_health_problem{severity="unavailable"}) > 0
@@ -150,18 +150,18 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Workflow code at {{ $labels.node }} of {{ $labels.cluster }} loops, or blocks outside of a side effect"
-          action: "The node's log has its stack, and so has raftoral workflow describe."
+          action: "The node's log and raftoral workflow describe show the stack trace."
 
       - alert: RaftoralRunsFail
-        # Over an hour, for those that are rare; more than one, since it may be the only one.
+        # The one-hour window covers rare workflow types. A single failure is ignored, because it may be the only run.
         expr: >-
           sum by (cluster, type) (increase(raftoral_engine_run_seconds_count{status=~"failed|timed_out"}[1h]))
           > 1.5 + 0.1 * sum by (cluster, type) (increase(raftoral_engine_run_seconds_count[1h]))
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "More than a tenth of the workflows {{ $labels.type }} fail in {{ $labels.cluster }}"
-          action: "raftoral workflow list --status FAILED --since 1h names them, and describe has the cause."
+          summary: "More than 10% of the {{ $labels.type }} workflows fail in {{ $labels.cluster }}"
+          action: "raftoral workflow list --status FAILED --since 1h lists them, and describe shows the cause."
 
       - alert: RaftoralTasksWithoutWorker
         # Evaluated per node, because a node whose tasks no worker can reach is a problem even if the others have workers.
@@ -183,26 +183,26 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "More than a tenth of the attempts of {{ $labels.effect }} in {{ $labels.type }} fail"
-          action: "Look at the service that it calls. Its workflows try again as their retry policy says."
+          summary: "More than 10% of the attempts of {{ $labels.effect }} in {{ $labels.type }} fail"
+          action: "Check the service that the side effect calls. Workflows retry according to their retry policy."
 
       - alert: RaftoralEffectHangs
         expr: raftoral_engine_effects_oldest_seconds > 900
         labels: {severity: warning}
         annotations:
           summary: "A side effect has run for {{ $value | humanizeDuration }} at {{ $labels.node }} of {{ $labels.cluster }}"
-          action: "raftoral workflow list --stuck 15m names its workflow, and describe --stack shows where it waits. Give effects a time-out."
+          action: "raftoral workflow list --stuck 15m names its workflow, and describe --stack shows where it waits. Set a timeout on side effects."
 
       - alert: RaftoralDiskHangs
         expr: raftoral_log_waiting > 0 and rate(raftoral_log_syncs_total[3m]) == 0
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "The disk of {{ $labels.node }} of {{ $labels.cluster }} has taken nothing for minutes"
-          action: "Look at the machine's disk. If it does not come back, kill the node and replace it: the others go on."
+          summary: "The disk of {{ $labels.node }} of {{ $labels.cluster }} has completed no write for minutes"
+          action: "Check the machine's disk. If it does not recover, kill the node and replace it; the other nodes continue."
 
       - alert: RaftoralDiskFills
-        # By node, since a new process may have other labels and the same disk.
+        # Grouped by node, because a restarted process may have different labels but the same disk.
         expr: >-
           max by (cluster, node) (raftoral_disk_low) == 1
           or predict_linear(min by (cluster, node) (raftoral_disk_free_bytes)[6h:5m], 86400) < 0
@@ -211,15 +211,15 @@ groups:
         for: 10m
         labels: {severity: critical}
         annotations:
-          summary: "The disk of {{ $labels.node }} of {{ $labels.cluster }} will be full within a day, or is"
-          action: "Make room: a node without any stops."
+          summary: "The disk of {{ $labels.node }} of {{ $labels.cluster }} is full, or will be within a day"
+          action: "Free up disk space: a node stops when its disk is full."
 
       - alert: RaftoralCertificateEnds
         expr: raftoral_certificate_left_seconds < 14 * 86400
         labels: {severity: critical}
         annotations:
-          summary: "The certificate of {{ $labels.node }} of {{ $labels.cluster }} ends in {{ $value | humanizeDuration }}"
-          action: "Replace the files: the node reads them by itself. After the end nobody connects to it."
+          summary: "The certificate of {{ $labels.node }} of {{ $labels.cluster }} expires in {{ $value | humanizeDuration }}"
+          action: "Replace the files: the node reloads them automatically. Nodes and clients cannot connect after the expiry."
 
       - alert: RaftoralClockOff
         expr: abs(raftoral_clock_offset_seconds) > 2
@@ -227,12 +227,12 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The clock of {{ $labels.node }} of {{ $labels.cluster }} is {{ $value | humanizeDuration }} off"
-          action: "Have it set by NTP. Beyond 5 seconds the node does not lead."
+          action: "Synchronize it with NTP. With more than 5 seconds of skew, the node gives up leadership."
 
       - alert: RaftoralPaused
         expr: raftoral_process_pause_seconds_max > 0.5
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "The process of {{ $labels.node }} of {{ $labels.cluster }} is paused again and again"
-          action: "Look for garbage collection, swapping, and limits on its processors: pauses cost leadership."
+          summary: "The process of {{ $labels.node }} of {{ $labels.cluster }} pauses repeatedly"
+          action: "Look for garbage collection, swapping, and CPU throttling: pauses cause leader changes."

@@ -427,6 +427,20 @@ task('A blocked run says Blocked, and shows its error once with the next action'
   await page.unrouteAll({ behavior: 'wait' });
 });
 
+task('The run list shows a blocked run as Blocked, with the node', async page => {
+  await page.route(/\/runs\?/, async route => {
+    const listed = (await (await route.fetch()).json()) as { runs: { status: string }[] };
+    const activity = { branch: '', kind: 'blocked', name: '', node: 'n2', lastError: 'The type is not registered.' };
+    const first = listed.runs.findIndex(run => run.status === 'RUNNING');
+    await route.fulfill({ json: { ...listed, runs: listed.runs.map((run, i) => (i === first ? { ...run, activity } : run)) } });
+  });
+  await page.goto(double.url + '#/runs?status=RUNNING');
+  const row = page.getByRole('row').filter({ hasText: 'The type is not registered.' });
+  assert.equal(await row.locator('.status').innerText(), 'Blocked on n2');
+  await page.locator('td .status', { hasText: 'Running' }).first().waitFor();
+  await page.unrouteAll({ behavior: 'wait' });
+});
+
 task(
   'A run whose shadow is blocked is still running',
   async page => {

@@ -1,5 +1,5 @@
 import type { JSX } from 'preact';
-import type { Status } from '../api/types';
+import type { Doing, Status } from '../api/types';
 
 export const STATUSES: Status[] = ['RUNNING', 'COMPLETED', 'FAILED', 'TIMED_OUT', 'CANCELLED', 'TERMINATED', 'CONTINUED_AS_NEW'];
 
@@ -40,15 +40,20 @@ export function StatusBadge({ status }: { status: Status }): JSX.Element {
   );
 }
 
-/** Replaces "Running" for a run whose owner cannot continue it. The API still reports the status RUNNING. */
-export function BlockedBadge(): JSX.Element {
+/** The status of a run in a list. It names a blocked node, because that may be a shadow whose owner still makes progress. */
+export function ListedStatus({ run }: { run: { status: Status; activity?: Doing | null | undefined } }): JSX.Element {
+  return run.activity?.kind === 'blocked' ? <BlockedBadge node={run.activity.node ?? ''} /> : <StatusBadge status={run.status} />;
+}
+
+/** Replaces "Running" for a run that cannot continue. The API still reports the status RUNNING. */
+export function BlockedBadge({ node = '' }: { node?: string }): JSX.Element {
   return (
     <span class="status failed">
       <svg viewBox="0 0 12 12" width="14" height="14" aria-hidden="true">
         <circle cx="6" cy="6" r="6" />
         <path d="M4.5 3.5v5m3-5v5" />
       </svg>
-      Blocked
+      {node === '' ? 'Blocked' : 'Blocked on ' + node}
     </span>
   );
 }

@@ -4,7 +4,7 @@ import { get } from '../api/client';
 import type { Run, RunPage } from '../api/types';
 import { runMeant } from '../model/runs';
 import { address, go } from '../router';
-import { StatusBadge } from '../ui/status';
+import { ListedStatus } from '../ui/status';
 import { Text } from '../ui/text';
 
 const SHOWN = 7;
@@ -103,7 +103,7 @@ export function FindRun({ input }: { input: { current: HTMLInputElement | null }
               onMouseDown={event => event.preventDefault()}
               onClick={() => leave(address(['run', run.workflow]))}
             >
-              <StatusBadge status={run.status} />{' '}
+              <ListedStatus run={run} />{' '}
               <strong>
                 <Text value={run.workflow} max={60} />
               </strong>{' '}

@@ -5,7 +5,7 @@ import { useLoad } from '../api/load';
 import type { Run, RunPage, Statistics } from '../api/types';
 import { briefError } from '../model/text';
 import { address } from '../router';
-import { StatusBadge } from '../ui/status';
+import { ListedStatus } from '../ui/status';
 import { Text } from '../ui/text';
 import { Time } from '../ui/time';
 import { DoingBrief } from './doing';
@@ -44,7 +44,7 @@ export function Needed({ statistics, since }: { statistics: Statistics; since: s
           {runs.map(run => (
             <tr key={run.run}>
               <td>
-                <StatusBadge status={run.status} />
+                <ListedStatus run={run} />
               </td>
               <td class="id">
                 <a href={address(['run', run.workflow])}>

@@ -9,7 +9,7 @@ import { AfterTypes, useMayAct } from '../session';
 import { Command } from '../ui/copy';
 import { Download } from '../ui/download';
 import { Empty, Loading, ProblemNotice } from '../ui/notice';
-import { StatusBadge } from '../ui/status';
+import { ListedStatus } from '../ui/status';
 import { Text } from '../ui/text';
 import { Time, Took } from '../ui/time';
 import { type Chosen, BatchBar } from './batch-start';
@@ -242,7 +242,7 @@ function RunRow({ run, names, chosen, onToggle, onValue, onOpen }: RowProps): JS
         <input type="checkbox" aria-label={'Select ' + run.workflow} disabled={!isNewest(run)} checked={chosen} onChange={onToggle} />
       </td>
       <td>
-        <StatusBadge status={run.status} />
+        <ListedStatus run={run} />
       </td>
       <td class="id">
         <a href={address(['run', run.workflow], isNewest(run) ? {} : { run: String(run.run) })}>

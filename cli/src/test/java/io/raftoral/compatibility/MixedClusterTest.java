@@ -264,7 +264,7 @@ class MixedClusterTest {
       cluster.process(leader).terminate();
       cluster.startOld(leader).awaitReady();
       cluster.awaitEqualStates();
-      cluster.awaitOutput(lost, "has caught up");
+      cluster.awaitOutput(lost, "has caught up and votes again");
       cluster.assertNothingIsBlocked();
 
       cluster.process(others.getLast()).kill();

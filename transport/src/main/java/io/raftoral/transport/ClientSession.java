@@ -120,7 +120,7 @@ final class ClientSession {
       refuse(
           request.id(),
           RequestRefused.Code.CODE_OVERLOADED,
-          "no memory for another request at present");
+          "the memory limit for requests is reached; try again");
     } else if (!control && node.stats.requestsOutstanding.incrementAndGet() > limits.maxTotal()) {
       node.stats.requestsOutstanding.decrementAndGet();
       memory().release(request.body().length);

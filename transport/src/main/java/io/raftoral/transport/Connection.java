@@ -378,7 +378,7 @@ abstract class Connection extends ByteToMessageDecoder {
               ? "it speaks HTTP, so this is probably a console or application port: use the node's --listen port"
               : "a frame of "
                   + Integer.toUnsignedString(length)
-                  + " bytes, want 1 to "
+                  + " bytes, expected 1 to "
                   + maxFrameBytes);
     }
     if (in.readableBytes() < Frames.PREFIX_BYTES + length) {

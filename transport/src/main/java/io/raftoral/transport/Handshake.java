@@ -149,7 +149,7 @@ final class Handshake {
           CloseCode.CLOSE_CODE_WRONG_NODE,
           "node "
               + sender
-              + " wants "
+              + " expects "
               + hello.getTargetName()
               + " (id "
               + hello.getTargetId()
@@ -221,7 +221,7 @@ final class Handshake {
           CloseCode.CLOSE_CODE_CERTIFICATE,
           "the certificate belongs to "
               + identity
-              + ", want "
+              + ", expected "
               + (name.isEmpty() ? "a node" : "node " + name)
               + (cluster.isEmpty() ? "" : " of cluster '" + cluster + "'"));
     }
@@ -316,7 +316,7 @@ final class Handshake {
     if (!theirs.equals(ours)) {
       throw new ProtocolException(
           CloseCode.CLOSE_CODE_WRONG_CLUSTER,
-          "belongs to cluster '" + theirs + "', want '" + ours + "'");
+          "belongs to cluster '" + theirs + "', expected '" + ours + "'");
     }
   }
 

@@ -17,8 +17,8 @@ import java.net.InetSocketAddress;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The accepting side of a connection: waits for a Hello, judges it, and from then on hands over the messages of a peer, or has
- * the requests of a client served.
+ * The accepting side of a connection: waits for a Hello, judges it, and from then on hands over the
+ * messages of a peer, or has the requests of a client served.
  */
 final class InboundConnection extends Connection {
   private final NodeContext node;
@@ -122,7 +122,8 @@ final class InboundConnection extends Connection {
     if (identity != null) {
       Handshake.checkHelloCertificate(identity, hello, node.config);
     } else if (node.config.security() instanceof Security.Tls) {
-      throw new ProtocolException(CloseCode.CLOSE_CODE_CERTIFICATE, "a Hello before the certificate was checked");
+      throw new ProtocolException(
+          CloseCode.CLOSE_CODE_CERTIFICATE, "a Hello before the certificate was checked");
     }
     Handshake.checkHello(hello, node.config, node.peers);
     TransportLimits limits = node.config.limits();
@@ -149,7 +150,13 @@ final class InboundConnection extends Connection {
     if (message.from() != peer || message.to() != node.config.nodeId()) {
       throw new ProtocolException(
           CloseCode.CLOSE_CODE_FORGED,
-          "a message from " + message.from() + " to " + message.to() + " on the connection from " + peer + " to "
+          "a message from "
+              + message.from()
+              + " to "
+              + message.to()
+              + " on the connection from "
+              + peer
+              + " to "
               + node.config.nodeId());
     }
     if (!node.stopped) {
@@ -161,7 +168,8 @@ final class InboundConnection extends Connection {
   /** Plaintext came where TLS is spoken. */
   void speaksNoTls() {
     channel.pipeline().remove(SslHandler.class);
-    endWithoutTls("it does not speak TLS", node.config.node() + " speaks TLS only: connect with a certificate");
+    endWithoutTls(
+        "it does not speak TLS", node.config.node() + " requires TLS: connect with a certificate");
   }
 
   @Override
@@ -191,7 +199,8 @@ final class InboundConnection extends Connection {
       return;
     }
     String cause = stats.refused(code, how.tls());
-    if (!how.byOther() && (code == CloseCode.CLOSE_CODE_SHUTTING_DOWN || code == CloseCode.CLOSE_CODE_REPLACED)) {
+    if (!how.byOther()
+        && (code == CloseCode.CLOSE_CODE_SHUTTING_DOWN || code == CloseCode.CLOSE_CODE_REPLACED)) {
       LOG.debug("{}: closing the connection of {}: {}", node.config.node(), who, how.reason());
     } else {
       node.logRefusal(how.byOther() ? "was refused by" : "refused", who, how.reason(), cause);

@@ -248,7 +248,7 @@ final class MessageFrames {
       throw ProtocolException.malformed(
           "a fragment of a message of "
               + Long.toUnsignedString(total)
-              + " bytes, want at most "
+              + " bytes, expected at most "
               + maxMessageBytes);
     }
     Partial partial = lanes[lane];
@@ -269,13 +269,12 @@ final class MessageFrames {
               + total
               + " bytes of group "
               + fragment.getGroup()
-              + " where "
+              + ", expected "
               + partial.filled
               + " of "
               + partial.total
               + " of group "
-              + partial.group
-              + " belongs");
+              + partial.group);
     }
     partial.append(fragment);
     if (partial.filled == partial.total) {

@@ -28,12 +28,13 @@ public record NetworkAddress(String host, int port) {
     if (host.startsWith("[") && host.endsWith("]")) {
       host = host.substring(1, host.length() - 1);
       if (!looksLikeIpv6(host)) {
-        throw malformed(what, text, "only an IPv6 address may stand in brackets");
+        throw malformed(what, text, "only an IPv6 address may be in brackets");
       }
     } else if (host.indexOf(':') >= 0) {
       throw malformed(what, text, "an IPv6 address needs brackets, as in [::1]:7101");
     } else if (!looksLikeName(host)) {
-      throw malformed(what, text, host.isEmpty() ? "it has no host" : "\"" + host + "\" is not a host name");
+      throw malformed(
+          what, text, host.isEmpty() ? "it has no host" : "\"" + host + "\" is not a host name");
     }
     return new NetworkAddress(host, port(what, text, address.substring(colon + 1)));
   }
@@ -60,9 +61,15 @@ public record NetworkAddress(String host, int port) {
   }
 
   private static int port(String what, String text, String digits) {
-    boolean number = !digits.isEmpty() && digits.length() <= 5 && digits.chars().allMatch(c -> c >= '0' && c <= '9');
+    boolean number =
+        !digits.isEmpty()
+            && digits.length() <= 5
+            && digits.chars().allMatch(c -> c >= '0' && c <= '9');
     if (!number || Integer.parseInt(digits) > MAX_PORT) {
-      throw malformed(what, text, "the port must be a number from 0 to " + MAX_PORT + ", but is \"" + digits + "\"");
+      throw malformed(
+          what,
+          text,
+          "the port must be a number from 0 to " + MAX_PORT + ", but is \"" + digits + "\"");
     }
     return Integer.parseInt(digits);
   }
@@ -70,16 +77,28 @@ public record NetworkAddress(String host, int port) {
   private static boolean looksLikeIpv6(String host) {
     return host.indexOf(':') >= 0
         && host.chars()
-            .allMatch(c -> Character.digit(c, 16) >= 0 || c == ':' || c == '.' || c == '%' || Character.isLetter(c));
+            .allMatch(
+                c ->
+                    Character.digit(c, 16) >= 0
+                        || c == ':'
+                        || c == '.'
+                        || c == '%'
+                        || Character.isLetter(c));
   }
 
   private static boolean looksLikeName(String host) {
     return !host.isEmpty()
-        && host.chars().allMatch(c -> Character.isLetterOrDigit(c) || c == '.' || c == '-' || c == '_');
+        && host.chars()
+            .allMatch(c -> Character.isLetterOrDigit(c) || c == '.' || c == '-' || c == '_');
   }
 
   private static IllegalArgumentException malformed(String what, String text, String why) {
     return new IllegalArgumentException(
-        what + ": \"" + text + "\" is not an address: " + why + ". Write host:port, such as 127.0.0.1:7101");
+        what
+            + ": \""
+            + text
+            + "\" is not an address: "
+            + why
+            + ". Write host:port, such as 127.0.0.1:7101");
   }
 }

@@ -4,7 +4,8 @@ package io.raftoral.transport;
  * Where a member of the cluster listens.
  *
  * @param name the member's name, such as "n1"; never empty
- * @param host a host name or an IP literal; asked for at every attempt to connect, though the JVM may remember an old answer
+ * @param host a host name or an IP literal; asked for at every attempt to connect, though the JVM
+ *     may remember an old answer
  * @param port 1 to 65535
  */
 public record PeerAddress(String name, String host, int port) {
@@ -14,7 +15,13 @@ public record PeerAddress(String name, String host, int port) {
     if (name.isBlank() || host.isBlank() || port < 1 || port > 65535) {
       throw new TransportException(
           TransportException.Kind.BAD_ADDRESS,
-          "peer '" + name + "' has no usable address: '" + host + ":" + port + "' (want host:port, port 1 to 65535)");
+          "peer '"
+              + name
+              + "' has no usable address: '"
+              + host
+              + ":"
+              + port
+              + "' (expected host:port, port 1 to 65535)");
     }
   }
 

@@ -51,7 +51,8 @@ class HandshakeTest {
         .setTargetName("n1");
   }
 
-  private void assertRefused(Hello.Builder hello, CloseCode code, String reason) throws IOException {
+  private void assertRefused(Hello.Builder hello, CloseCode code, String reason)
+      throws IOException {
     try (RawConnection connection = new RawConnection(node.port())) {
       connection.hello(hello.build());
       Close close = connection.readClose();
@@ -75,15 +76,20 @@ class HandshakeTest {
 
   @Test
   void anotherProtocolVersionIsRefused() throws IOException {
-    assertRefused(peer().setMinVersion(2).setMaxVersion(9), CloseCode.CLOSE_CODE_VERSION, "versions 2 to 9");
-    assertRefused(peer().setMinVersion(0).setMaxVersion(0), CloseCode.CLOSE_CODE_VERSION, "versions 0 to 0");
+    assertRefused(
+        peer().setMinVersion(2).setMaxVersion(9), CloseCode.CLOSE_CODE_VERSION, "versions 2 to 9");
+    assertRefused(
+        peer().setMinVersion(0).setMaxVersion(0), CloseCode.CLOSE_CODE_VERSION, "versions 0 to 0");
   }
 
   @Test
   void anotherClusterIsRefused() throws IOException {
-    assertRefused(peer().setCluster("prod"), CloseCode.CLOSE_CODE_WRONG_CLUSTER, "'prod', want 'test'");
     assertRefused(
-        peer().setRole(Role.ROLE_CLIENT).setCluster("prod"), CloseCode.CLOSE_CODE_WRONG_CLUSTER, "'prod'");
+        peer().setCluster("prod"), CloseCode.CLOSE_CODE_WRONG_CLUSTER, "'prod', expected 'test'");
+    assertRefused(
+        peer().setRole(Role.ROLE_CLIENT).setCluster("prod"),
+        CloseCode.CLOSE_CODE_WRONG_CLUSTER,
+        "'prod'");
     assertRefused(peer().setCluster(""), CloseCode.CLOSE_CODE_WRONG_CLUSTER, "want 'test'");
   }
 
@@ -97,14 +103,18 @@ class HandshakeTest {
 
   @Test
   void aStrangerIsRefused() throws IOException {
-    assertRefused(peer().setNodeId(9).setNodeName("n9"), CloseCode.CLOSE_CODE_UNKNOWN_NODE, "n9 (id 9)");
+    assertRefused(
+        peer().setNodeId(9).setNodeName("n9"), CloseCode.CLOSE_CODE_UNKNOWN_NODE, "n9 (id 9)");
     assertRefused(peer().setNodeId(0), CloseCode.CLOSE_CODE_UNKNOWN_NODE, "(id 0)");
     assertRefused(peer().setNodeId(-1), CloseCode.CLOSE_CODE_UNKNOWN_NODE, "(id -1)");
   }
 
   @Test
   void aDifferentMappingOfNamesToIdsIsRefused() throws IOException {
-    assertRefused(peer().setNodeName("n3"), CloseCode.CLOSE_CODE_WRONG_NODE, "id 2 is 'n3' there and 'n2' on n1");
+    assertRefused(
+        peer().setNodeName("n3"),
+        CloseCode.CLOSE_CODE_WRONG_NODE,
+        "id 2 is 'n3' there and 'n2' on n1");
     assertRefused(
         peer().addMembers(Member.newBuilder().setId(7).setName("n2")),
         CloseCode.CLOSE_CODE_WRONG_NODE,
@@ -114,7 +124,9 @@ class HandshakeTest {
         CloseCode.CLOSE_CODE_WRONG_NODE,
         "id 1 is 'other' there");
     assertRefused(
-        peer().setTargetId(3).setTargetName("n3"), CloseCode.CLOSE_CODE_WRONG_NODE, "wants n3 (id 3) but this is n1");
+        peer().setTargetId(3).setTargetName("n3"),
+        CloseCode.CLOSE_CODE_WRONG_NODE,
+        "wants n3 (id 3) but this is n1");
   }
 
   @Test
@@ -127,7 +139,9 @@ class HandshakeTest {
       }
     }
     assertRefused(
-        peer().setNodeId(1).setNodeName("n1"), CloseCode.CLOSE_CODE_DUPLICATE_NODE, "claims to be n1 (id 1)");
+        peer().setNodeId(1).setNodeName("n1"),
+        CloseCode.CLOSE_CODE_DUPLICATE_NODE,
+        "claims to be n1 (id 1)");
   }
 
   @Test
@@ -151,7 +165,8 @@ class HandshakeTest {
   @Test
   void whoeverStaysSilentIsClosed() throws IOException {
     try (RawConnection connection = new RawConnection(node.port())) {
-      assertThat(connection.readClose().getCode()).isEqualTo(CloseCode.CLOSE_CODE_HANDSHAKE_TIMEOUT);
+      assertThat(connection.readClose().getCode())
+          .isEqualTo(CloseCode.CLOSE_CODE_HANDSHAKE_TIMEOUT);
     }
   }
 
@@ -216,7 +231,8 @@ class HandshakeTest {
         TestNode two = TestNode.start(2, UnaryOperator.identity())) {
       // Node 2 takes node 1's address for node 3's.
       two.transport.updatePeers(
-          new TreeMap<>(Map.of(3L, new PeerAddress("n3", "127.0.0.1", node.port()), 1L, three.address())));
+          new TreeMap<>(
+              Map.of(3L, new PeerAddress("n3", "127.0.0.1", node.port()), 1L, three.address())));
       await().until(() -> two.unreachable.contains(3L) && two.unreachable.contains(1L));
       assertThat(two.transport.stats().outboundLinks()).isZero();
     }

@@ -204,8 +204,8 @@ class TlsTest {
     assertRefused(
         node,
         other,
-        "the certificate belongs to node n1 of cluster 'test', want a node of cluster 'prod'",
-        "the certificate belongs to node n1 of cluster 'test', want a node of cluster 'prod'");
+        "the certificate belongs to node n1 of cluster 'test', expected a node of cluster 'prod'",
+        "the certificate belongs to node n1 of cluster 'test', expected a node of cluster 'prod'");
   }
 
   @Test
@@ -316,7 +316,7 @@ class TlsTest {
     assertRefused(
         secureNode(1),
         Security.loopbackOnly(),
-        "n1 speaks TLS only: connect with a certificate",
+        "n1 requires TLS: connect with a certificate",
         "it does not speak TLS",
         "plaintext");
   }

@@ -86,7 +86,7 @@ class CheckpointBenchmarkTest {
     assertThatThrownBy(() -> run(shortly("assign").param("valueBytes", "1")))
         .hasStackTraceContaining("valueBytes must be 2");
     assertThatThrownBy(() -> run(shortly("assign").param("store", "paper")))
-        .hasStackTraceContaining("there is no log store \"paper\"");
+        .hasStackTraceContaining("unknown log store \"paper\"");
     assertThatThrownBy(() -> run(shortly("assignAndCommit").param("concurrency", "1").threads(2)))
         .hasStackTraceContaining("2 threads need a workflow each, but concurrency is 1");
   }

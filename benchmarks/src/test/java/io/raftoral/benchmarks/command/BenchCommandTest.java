@@ -350,7 +350,7 @@ class BenchCommandTest {
             "Specify a benchmark",
             "--outstanding must be 1",
             "--state must be heap or rocksdb",
-            "--log: there is no log store \"paper\"; there are segments and rocksdb",
+            "--log: unknown log store \"paper\"; valid values are segments and rocksdb",
             "--nodes must be 3",
             "--five-steps cannot be combined",
             "is not an executable file",

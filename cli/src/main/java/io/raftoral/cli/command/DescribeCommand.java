@@ -88,13 +88,11 @@ final class DescribeCommand implements Callable<Integer> {
     if (found.owner() != null) {
       facts.add("owner", found.owner());
     }
-    List<RunActivity> activities = found.activities();
+    // The status line shows that the run is blocked, and the problem follows below.
+    List<RunActivity> activities =
+        found.activities().stream().filter(each -> !each.kind().equals("blocked")).toList();
     for (int i = 0; i < Math.min(MAX_SHOWN, activities.size()); i++) {
-      RunActivity activity = activities.get(i);
-      // The problem is told below.
-      facts.add(
-          i == 0 ? "now" : "",
-          activity.kind().equals("blocked") ? activity.brief() : activity.text());
+      facts.add(i == 0 ? "now" : "", activities.get(i).text());
     }
     if (activities.size() > MAX_SHOWN) {
       facts.add("", "and other branches: --json shows " + activities.size());

@@ -333,7 +333,8 @@ final class ListCommand implements Callable<Integer> {
                 new Column("started", Fit.WHOLE, false),
                 new Column("ended", Fit.WHOLE, false)));
     for (RunSummary run : runs) {
-      Tone tone = run.status() == RunStatus.FAILED ? Tone.BAD : Tone.PLAIN;
+      boolean blocked = RunRows.isBlocked(run);
+      Tone tone = blocked || run.status() == RunStatus.FAILED ? Tone.BAD : Tone.PLAIN;
       table.row(
           List.of(
               Cell.of(run.workflowId()),
@@ -342,7 +343,7 @@ final class ListCommand implements Callable<Integer> {
               Cell.of(run.version()),
               new Cell(RunRows.status(run), tone),
               Cell.of(run.checkpoints()),
-              Cell.of(run.activity() == null ? "" : run.activity().brief()),
+              Cell.of(blocked || run.activity() == null ? "" : run.activity().brief()),
               Cell.of(Times.seconds(run.startedAt())),
               Cell.of(run.endedAt() == null ? "" : Times.seconds(run.endedAt()))));
     }

@@ -27,8 +27,19 @@ final class RunRows {
     return json;
   }
 
-  /** How a run stands, and which one came after it. */
+  /** Whether the responding node reports that it cannot continue the run. */
+  static boolean isBlocked(RunSummary run) {
+    return run.activity() != null && run.activity().kind().equals("blocked");
+  }
+
+  /**
+   * Returns the run's status and successor. A blocked run's status names the node, because the
+   * responding node may be a shadow whose owner still makes progress.
+   */
   static String status(RunSummary run) {
+    if (run.activity() != null && isBlocked(run)) {
+      return run.activity().brief();
+    }
     return status(run.status()) + (run.successor() == 0 ? "" : ", then run " + run.successor());
   }
 

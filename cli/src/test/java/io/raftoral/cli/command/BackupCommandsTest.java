@@ -35,7 +35,7 @@ class BackupCommandsTest {
       assertThat(backup.exitCode()).as(backup.toString()).isZero();
       assertThat(backup.out()).contains("cluster    raftoral", "Complete and durable");
       assertThat(CommandResult.of("backup", "--peers", node.address(), "--out", file).err())
-          .contains("no backup is overwritten");
+          .contains("will not be overwritten");
     }
     CommandResult seen = CommandResult.of("inspect", "--backup", file, "--json");
     assertThat(seen.exitCode()).as(seen.toString()).isZero();

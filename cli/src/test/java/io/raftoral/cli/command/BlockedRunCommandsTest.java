@@ -93,6 +93,23 @@ class BlockedRunCommandsTest {
   }
 
   @Test
+  void listAndDescribeShowABlockedRunAsBlockedAndJsonKeepsItsStatus() {
+    run("workflow", "start", "order", "listed", "--input", "\"\"");
+    awaitBlocked("listed");
+
+    assertThat(run("workflow", "list", "--id", "listed").out())
+        .containsOnlyOnce("blocked on n1")
+        .doesNotContain("running");
+    assertThat(run("workflow", "describe", "listed").out())
+        .containsPattern("status +blocked on n1")
+        .containsOnlyOnce("blocked on n1");
+    assertThat(run("workflow", "list", "--id", "listed", "--json").out())
+        .contains("\"status\":\"RUNNING\"");
+    assertThat(run("workflow", "describe", "listed", "--json").out())
+        .contains("\"status\":\"RUNNING\"");
+  }
+
+  @Test
   void aQueueListsItsBlockedPermitHoldersAndTerminateReleasesThem() {
     fixed.add("healthy");
     run("queue", "put", "orders", "--running", "2");

@@ -185,7 +185,7 @@ class QueueCommandsTest {
         "200");
     assertFails(
         ExitCode.USAGE,
-        "not -1; pause it to let none begin",
+        "but is -1; to stop dispatching, pause the queue",
         "queue",
         "put",
         "bad",
@@ -217,7 +217,7 @@ class QueueCommandsTest {
         "mia");
     assertFails(
         ExitCode.USAGE,
-        "for both",
+        "both a start delay and a queue",
         "workflow",
         "start",
         "counter",

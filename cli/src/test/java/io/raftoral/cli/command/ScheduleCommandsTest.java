@@ -235,7 +235,7 @@ class ScheduleCommandsTest {
     assertFails(ExitCode.REFUSED, "it has 1 fields, not 5", with(create, "--cron", "daily"));
     assertFails(
         ExitCode.REFUSED,
-        "take a name such as UTC",
+        "use a name such as UTC",
         with(create, "--cron", "@daily", "--zone", "Paris"));
     assertFails(
         ExitCode.USAGE,

@@ -317,7 +317,8 @@ public final class LargeMedia {
         return false;
       }
       // The wording is fixed: workflow code may store this message, and replays must reproduce it.
-throw new MediaException("messages are too large for a journal, and the store has not taken them ("
+      throw new MediaException(
+          "messages are too large for a journal, and the store has not taken them ("
               + failed.failureMessage()
               + "). Mend that and restart the run",
           failed);

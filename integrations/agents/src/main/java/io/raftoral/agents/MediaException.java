@@ -35,7 +35,9 @@ public final class MediaException extends RuntimeException {
     if (failed instanceof LimitExceededException
         && String.valueOf(failed.getMessage()).contains(NOT_KEPT)) {
       // The wording is fixed: workflow code may store this message, and replays must reproduce it.
-throw new MediaException(failed.getMessage() + ". Give all nodes a MediaStore (a bean, raftoral.ai.media.directory, or ModelCalls.withMedia), which"
+      throw new MediaException(
+          failed.getMessage()
+              + ". Give all nodes a MediaStore (a bean, raftoral.ai.media.directory, or ModelCalls.withMedia), which"
               + " takes what is large in answers and in results of other beans' tools; a @SideEffect method returns what LargeMedia.put gives"
               + " it, which for a tool is the StoredText of put(String). Then restart the run, which makes this call again",
           failed);

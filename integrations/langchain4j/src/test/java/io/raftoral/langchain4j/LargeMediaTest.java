@@ -262,7 +262,7 @@ class LargeMediaTest {
   @ValueSource(strings = {"large", "own"})
   void withoutAStoreTheRunSaysSoAndNobodyIsAskedAgain(String question) {
     assertThatThrownBy(() -> talk(DurableServices.DEFAULT, claude, question))
-        .hasMessageContaining("Configure a MediaStore on all nodes");
+        .hasMessageContaining("Give all nodes a MediaStore");
     assertThat(provider.requests()).hasSize(1);
     assertThat(camera.calls).hasValue(1);
   }

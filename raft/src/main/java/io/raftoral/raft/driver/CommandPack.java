@@ -145,7 +145,7 @@ final class CommandPack {
               + sum
               + " bytes, but "
               + (data.length - begin)
-              + " are there");
+              + " are present");
     }
     for (int i = 0; i < count; i++) {
       ends[i] += begin;

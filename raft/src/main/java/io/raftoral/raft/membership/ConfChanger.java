@@ -106,11 +106,11 @@ public final class ConfChanger {
   /**
    * Makes the present voters the outgoing half and carries out the changes on the incoming half.
    *
-   * @throws InvalidChangeException if the configuration is joint already, or a half has no voter
+   * @throws InvalidChangeException if the configuration is already joint, or a half has no voter
    */
   public static ConfState enterJoint(ConfState from, boolean autoLeave, List<Change> changes) {
     if (isJoint(from)) {
-      throw new InvalidChangeException("the configuration is joint already: " + from);
+      throw new InvalidChangeException("the configuration is already joint: " + from);
     }
     if (from.voters().isEmpty()) {
       throw new InvalidChangeException(

@@ -103,7 +103,7 @@ class DriverGroupsTest {
     ListMachine machine = new ListMachine(List.of(1L));
     GroupConfig mine = GroupConfig.defaults(1, List.of(1L), new Random(1));
     driver.open(5, mine, machine);
-    assertThatThrownBy(() -> driver.open(5, mine, machine)).hasMessageContaining("group 5 is open already");
+    assertThatThrownBy(() -> driver.open(5, mine, machine)).hasMessageContaining("group 5 is already open");
     assertThatThrownBy(() -> driver.open(0, mine, machine)).hasMessageContaining("not positive");
     GroupConfig foreign = GroupConfig.of(RaftConfig.defaults(2), List.of(1L), new Random(1));
     assertThatThrownBy(() -> driver.open(6, foreign, machine)).hasMessageContaining("configured for node 2");

@@ -66,7 +66,7 @@ class PromisesTest {
   void whatOnlyPromisesAnOutcomeIsRefusedBeforeItBegins(TypeRef<?> declared) {
     assertThatThrownBy(() -> run(declared))
         .hasMessageContaining("was not run because its return type")
-        .hasMessageContaining("no value");
+        .hasMessageMatching("(?s).*(is not serializable|cannot be serialized).*");
     assertThat(begun).hasValue(0);
   }
 

@@ -151,7 +151,7 @@ record TlsCredentials(
     if (hosts.isEmpty()) {
       throw new CertificateProblemException(
           file
-              + " names no host, so no browser accepts it: ./raftoral certs --console HOST makes one for development");
+              + " names no host, so no browser accepts it: ./raftoral certs --console HOST generates one for development");
     }
     return hosts;
   }

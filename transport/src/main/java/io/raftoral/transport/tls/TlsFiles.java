@@ -86,7 +86,7 @@ public record TlsFiles(Path authority, Path certificate, Path key) {
     }
     if (certificates.isEmpty()) {
       throw new CertificateProblemException(
-          file + " has no certificate: want PEM, -----BEGIN CERTIFICATE-----");
+          file + " has no certificate: expected PEM, -----BEGIN CERTIFICATE-----");
     }
     return certificates;
   }
@@ -102,12 +102,12 @@ public record TlsFiles(Path authority, Path certificate, Path key) {
             file
                 + " has a key of the form "
                 + block.label()
-                + "; want PKCS#8 without a password: convert it with"
+                + "; expected PKCS#8 without a password: convert it with"
                 + " openssl pkcs8 -topk8 -nocrypt -in OLD -out NEW");
       }
     }
     throw new CertificateProblemException(
-        file + " has no private key: want PEM, -----BEGIN PRIVATE KEY-----");
+        file + " has no private key: expected PEM, -----BEGIN PRIVATE KEY-----");
   }
 
   private static PrivateKey privateKey(Path file, PKCS8EncodedKeySpec encoded)
@@ -153,7 +153,7 @@ public record TlsFiles(Path authority, Path certificate, Path key) {
       return Files.readAllBytes(file);
     } catch (NoSuchFileException e) {
       throw new CertificateProblemException(
-          file + " does not exist: ./raftoral certs makes certificates for development", e);
+          file + " does not exist: ./raftoral certs generates certificates for development", e);
     } catch (IOException e) {
       throw new CertificateProblemException(file + " cannot be read: " + e, e);
     }

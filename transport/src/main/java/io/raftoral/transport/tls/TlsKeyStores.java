@@ -91,7 +91,7 @@ public record TlsKeyStores(
     for (Certificate each : certificates) {
       if (!(each instanceof X509Certificate certificate)) {
         throw new CertificateProblemException(
-            "the key stores have a certificate of type " + each.getType() + "; want X.509");
+            "the key stores have a certificate of type " + each.getType() + "; expected X.509");
       }
       all.add(certificate);
     }

@@ -68,10 +68,11 @@ class CertificatesTest {
         "n1.pem is not trusted by ");
     assertUnusable(TlsFiles.in(directory, "n3"), "n3.pem does not exist: ./raftoral certs");
     assertUnusable(
-        new TlsFiles(one.authority(), one.key(), one.key()), "n1.key has no certificate: want PEM");
+        new TlsFiles(one.authority(), one.key(), one.key()),
+        "n1.key has no certificate: expected PEM");
     assertUnusable(
         new TlsFiles(one.authority(), one.certificate(), one.certificate()),
-        "n1.pem has no private key: want PEM");
+        "n1.pem has no private key: expected PEM");
     // An authority's certificate names no node or client.
     assertUnusable(
         new TlsFiles(one.authority(), one.authority(), directory.resolve("ca.key")),

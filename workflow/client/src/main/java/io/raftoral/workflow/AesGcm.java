@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
  * ValueCodec codec = AesGcm.withKeysIn(Path.of("/run/secrets/raftoral-keys"));      // encrypt k2 BASE64, decrypt k1 BASE64
  * }</pre>
  *
- * <p>Each value is encrypted with its own key, derived from the named key and 128 random bits. One named key can
- * therefore encrypt any number of values.
+ * <p>Each value is encrypted with its own key, derived from the named key and 128 random bits. One
+ * named key can therefore encrypt any number of values.
  */
 public final class AesGcm implements ValueCodec {
   /** The maximum size of a decompressed value, in bytes: twice the largest allowed payload. */
@@ -65,23 +65,27 @@ public final class AesGcm implements ValueCodec {
   }
 
   /**
-   * Encrypts with the keys that a supplier provides. The supplier is called for every value, by many threads, so it should cache.
+   * Encrypts with the keys that a supplier provides. The supplier is called for every value, by
+   * many threads, so it should cache.
    *
-   * <p>If the supplier throws, returns null or no keys, stops naming a key that encrypts, or changes the bytes of that key, the codec logs
-   * a warning and uses the last valid keys. Until the supplier has provided valid keys once, the codec throws.
+   * <p>If the supplier throws, returns null or no keys, stops naming a key that encrypts, or
+   * changes the bytes of that key, the codec logs a warning and uses the last valid keys. Until the
+   * supplier has provided valid keys once, the codec throws.
    */
   public static AesGcm of(Supplier<EncryptionKeys> keys) {
     return new AesGcm(new LastValidKeys("the key supplier", keys::get), false);
   }
 
   /**
-   * Encrypts with the keys in a file, which is reloaded when it changes; see {@link EncryptionKeys#read}. If the file later becomes
-   * missing or invalid, the codec logs a warning and uses the last valid keys, as {@link #of(Supplier)} does.
+   * Encrypts with the keys in a file, which is reloaded when it changes; see {@link
+   * EncryptionKeys#read}. If the file later becomes missing or invalid, the codec logs a warning
+   * and uses the last valid keys, as {@link #of(Supplier)} does.
    *
    * @throws ConfigurationException if the file cannot be read now, or contains no keys
    */
   public static AesGcm withKeysIn(Path file) {
-    return loadedNow(new LastValidKeys(file.toString(), new ChangingFile<>(file, EncryptionKeys::read)));
+    return loadedNow(
+        new LastValidKeys(file.toString(), new ChangingFile<>(file, EncryptionKeys::read)));
   }
 
   private static AesGcm loadedNow(LastValidKeys keys) {
@@ -90,8 +94,9 @@ public final class AesGcm implements ValueCodec {
   }
 
   /**
-   * Returns a copy that compresses values before encrypting them, if that makes them smaller. The encrypted length then
-   * leaks information about the content, so do not use this for values that mix untrusted input with secrets.
+   * Returns a copy that compresses values before encrypting them, if that makes them smaller. The
+   * encrypted length then leaks information about the content, so do not use this for values that
+   * mix untrusted input with secrets.
    */
   public AesGcm withCompression() {
     return new AesGcm(keys, true);
@@ -108,7 +113,7 @@ public final class AesGcm implements ValueCodec {
     String id = present.encrypting();
     byte[] key = id == null ? null : present.key(id);
     if (id == null || key == null) {
-      throw new PayloadException("no key encrypts: there are " + present);
+      throw new PayloadException("there is no key to encrypt with, only " + present);
     }
     byte[] deflated = compresses && value.length >= MIN_TO_COMPRESS ? deflate(value) : null;
     byte[] content = deflated == null ? value : deflated;
@@ -131,28 +136,41 @@ public final class AesGcm implements ValueCodec {
     EncryptionKeys present = keys.get();
     byte[] key = present.key(id);
     if (key == null) {
-      throw new PayloadException("encryption key " + id + " is missing: add it to " + present.ids());
+      throw new PayloadException(
+          "encryption key " + id + " is missing: add it to " + present.ids());
     }
     byte[] bytes = value.bytes();
     if (bytes.length < HEAD_BYTES + TAG_BYTES || bytes[0] != PLAIN && bytes[0] != DEFLATED) {
-      throw new PayloadException("the value was not encrypted by this codec, or by a later release of it");
+      throw new PayloadException(
+          "the value was encrypted by another codec, or by a newer release of this one");
     }
     byte[] content;
     try {
       content =
-          cipher(Cipher.DECRYPT_MODE, id, key, Arrays.copyOf(bytes, HEAD_BYTES)).doFinal(bytes, HEAD_BYTES, bytes.length - HEAD_BYTES);
+          cipher(Cipher.DECRYPT_MODE, id, key, Arrays.copyOf(bytes, HEAD_BYTES))
+              .doFinal(bytes, HEAD_BYTES, bytes.length - HEAD_BYTES);
     } catch (AEADBadTagException changed) {
       throw new PayloadException(
-          "encryption key " + id + " is another one here than where the value was encrypted, or the value was changed", changed);
+          "encryption key "
+              + id
+              + " differs from the key that encrypted the value, or the value was modified",
+          changed);
     } catch (GeneralSecurityException unavailable) {
       throw new PayloadException("key " + id + " cannot decrypt: " + unavailable, unavailable);
     }
     return bytes[0] == DEFLATED ? inflate(content) : content;
   }
 
-  /** A cipher with the value's own key; what is not encrypted, the key's id and the head, is authenticated as well. */
-  private static Cipher cipher(int mode, String id, byte[] key, byte[] head) throws GeneralSecurityException {
-    byte[] own = mac(key, ByteBuffer.allocate(1 + SALT_BYTES).put((byte) 'e').put(head, 1, SALT_BYTES).array());
+  /**
+   * A cipher with the value's own key; what is not encrypted, the key's id and the head, is
+   * authenticated as well.
+   */
+  private static Cipher cipher(int mode, String id, byte[] key, byte[] head)
+      throws GeneralSecurityException {
+    byte[] own =
+        mac(
+            key,
+            ByteBuffer.allocate(1 + SALT_BYTES).put((byte) 'e').put(head, 1, SALT_BYTES).array());
     Cipher cipher = Cipher.getInstance("AES/GCM/NoPadding");
     cipher.init(
         mode,
@@ -180,7 +198,8 @@ public final class AesGcm implements ValueCodec {
     try {
       return Arrays.copyOf(mac(mac(key, new byte[] {'d'}), value), DIGEST_BYTES);
     } catch (GeneralSecurityException unavailable) {
-      throw new PayloadException("key " + id + " cannot make a digest: " + unavailable, unavailable);
+      throw new PayloadException(
+          "key " + id + " cannot compute a digest: " + unavailable, unavailable);
     }
   }
 
@@ -207,11 +226,12 @@ public final class AesGcm implements ValueCodec {
       while (!inflater.finished()) {
         int length = inflater.inflate(part);
         if (length == 0 && !inflater.finished()) {
-          throw new PayloadException("a compressed value ends too early");
+          throw new PayloadException("a compressed value is truncated");
         }
         value.write(part, 0, length);
         if (value.size() > MAX_VALUE_BYTES) {
-          throw new PayloadException("a compressed value has more than " + MAX_VALUE_BYTES + " bytes, which none may have");
+          throw new PayloadException(
+              "a compressed value exceeds the limit of " + MAX_VALUE_BYTES + " bytes");
         }
       }
       return value.toByteArray();

@@ -6,21 +6,31 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Connection settings for a remote client; see {@link RaftoralClient#connect(ClientOptions)}. The {@code with…} methods
- * return a modified copy.
+ * Connection settings for a remote client; see {@link RaftoralClient#connect(ClientOptions)}. The
+ * {@code with…} methods return a modified copy.
  *
- * @param addresses the {@code host:port} addresses of one or more nodes; one reachable node is enough
+ * @param addresses the {@code host:port} addresses of one or more nodes; one reachable node is
+ *     enough
  * @param timeout the default total timeout of a request; must be positive
- * @param cluster the expected cluster name, which guards against connecting to the wrong cluster; empty to accept any
- * @param tls the certificate files; null for plaintext, or if {@code certificates} comes from another source
+ * @param cluster the expected cluster name, which guards against connecting to the wrong cluster;
+ *     empty to accept any
+ * @param tls the certificate files; null for plaintext, or if {@code certificates} comes from
+ *     another source
  * @param insecure whether to allow unencrypted connections to other hosts; not needed on loopback
  * @param interceptors the interceptors for the client's calls; the first is outermost
- * @param certificates the source of certificates, whether files or another source; null for plaintext
+ * @param certificates the source of certificates, whether files or another source; null for
+ *     plaintext
  * @param valueCodec the codec that the cluster's nodes use, or null if they use none
  */
 public record ClientOptions(
-    List<String> addresses, Duration timeout, String cluster, @Nullable Tls tls, boolean insecure,
-    List<ClientInterceptor> interceptors, @Nullable TlsSource certificates, @Nullable ValueCodec valueCodec) {
+    List<String> addresses,
+    Duration timeout,
+    String cluster,
+    @Nullable Tls tls,
+    boolean insecure,
+    List<ClientInterceptor> interceptors,
+    @Nullable TlsSource certificates,
+    @Nullable ValueCodec valueCodec) {
   /** The default request timeout: 30 seconds. */
   public static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(30);
 
@@ -30,13 +40,15 @@ public record ClientOptions(
     interceptors = List.copyOf(interceptors);
     certificates = certificates == null ? tls : certificates;
     if (addresses.isEmpty()) {
-      throw new ConfigurationException("no address of a node was given: name at least one, such as 127.0.0.1:7101");
+      throw new ConfigurationException(
+          "no node address was given: specify at least one, such as 127.0.0.1:7101");
     }
     if (timeout.isNegative() || timeout.isZero()) {
       throw new ConfigurationException("the client's timeout must be positive, but is " + timeout);
     }
     if (certificates != null && insecure) {
-      throw new ConfigurationException("both certificates (--tls) and insecure are given: choose one");
+      throw new ConfigurationException(
+          "both certificates (--tls) and insecure are given: choose one");
     }
     if (!cluster.isEmpty()) {
       Names.check("cluster", cluster);
@@ -45,35 +57,50 @@ public record ClientOptions(
 
   /** Creates options without interceptors. */
   public ClientOptions(
-      List<String> addresses, Duration timeout, String cluster, @Nullable Tls tls, boolean insecure) {
+      List<String> addresses,
+      Duration timeout,
+      String cluster,
+      @Nullable Tls tls,
+      boolean insecure) {
     this(addresses, timeout, cluster, tls, insecure, List.of(), tls);
   }
 
   /** Creates options without a value codec. */
   public ClientOptions(
-      List<String> addresses, Duration timeout, String cluster, @Nullable Tls tls, boolean insecure,
-      List<ClientInterceptor> interceptors, @Nullable TlsSource certificates) {
+      List<String> addresses,
+      Duration timeout,
+      String cluster,
+      @Nullable Tls tls,
+      boolean insecure,
+      List<ClientInterceptor> interceptors,
+      @Nullable TlsSource certificates) {
     this(addresses, timeout, cluster, tls, insecure, interceptors, certificates, null);
   }
 
-  /** Returns options for connecting to the given nodes, with the default timeout and no cluster name check. */
+  /**
+   * Returns options for connecting to the given nodes, with the default timeout and no cluster name
+   * check.
+   */
   public static ClientOptions of(List<String> addresses) {
     return new ClientOptions(addresses, DEFAULT_TIMEOUT, "", null, false);
   }
 
   /** Returns a copy with the given request timeout. */
   public ClientOptions withTimeout(Duration newTimeout) {
-    return new ClientOptions(addresses, newTimeout, cluster, tls, insecure, interceptors, certificates, valueCodec);
+    return new ClientOptions(
+        addresses, newTimeout, cluster, tls, insecure, interceptors, certificates, valueCodec);
   }
 
   /** Returns a copy that connects only to the cluster with the given name. */
   public ClientOptions withCluster(String newCluster) {
-    return new ClientOptions(addresses, timeout, newCluster, tls, insecure, interceptors, certificates, valueCodec);
+    return new ClientOptions(
+        addresses, timeout, newCluster, tls, insecure, interceptors, certificates, valueCodec);
   }
 
   /** Returns a copy that allows or forbids unencrypted connections to other hosts. */
   public ClientOptions withInsecure(boolean newInsecure) {
-    return new ClientOptions(addresses, timeout, cluster, tls, newInsecure, interceptors, certificates, valueCodec);
+    return new ClientOptions(
+        addresses, timeout, cluster, tls, newInsecure, interceptors, certificates, valueCodec);
   }
 
   /** Returns a copy that uses mutual TLS with the given certificate files, or plaintext if null. */
@@ -82,12 +109,13 @@ public record ClientOptions(
   }
 
   /**
-   * Returns a copy that uses mutual TLS with certificates from a key store, an {@code SSLContext} or files, or
-   * plaintext if null.
+   * Returns a copy that uses mutual TLS with certificates from a key store, an {@code SSLContext}
+   * or files, or plaintext if null.
    */
   public ClientOptions withTls(@Nullable TlsSource source) {
     Tls files = source instanceof Tls given ? given : null;
-    return new ClientOptions(addresses, timeout, cluster, files, insecure, interceptors, source, valueCodec);
+    return new ClientOptions(
+        addresses, timeout, cluster, files, insecure, interceptors, source, valueCodec);
   }
 
   /** Returns a copy with an additional interceptor. The first one added is outermost. */
@@ -103,8 +131,12 @@ public record ClientOptions(
         valueCodec);
   }
 
-  /** Returns a copy with the given value codec, which must match the cluster's, or with none if null. */
+  /**
+   * Returns a copy with the given value codec, which must match the cluster's, or with none if
+   * null.
+   */
   public ClientOptions withValueCodec(@Nullable ValueCodec codec) {
-    return new ClientOptions(addresses, timeout, cluster, tls, insecure, interceptors, certificates, codec);
+    return new ClientOptions(
+        addresses, timeout, cluster, tls, insecure, interceptors, certificates, codec);
   }
 }

@@ -36,8 +36,7 @@ public record ConsoleOptions(
       throw new ConfigurationException(
           "console: "
               + listen
-              + " can be reached from other machines: give it certificates (--console-tls), or use an address on"
-              + " loopback");
+              + " can be reached from other machines: configure certificates (--console-tls), or use a loopback address");
     }
     readers = Set.copyOf(readers);
     hosts = List.copyOf(hosts);

@@ -19,13 +19,15 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cron expression as crontab(5) has them: minute, hour, day of month, month and day of week, each a list of values,
- * ranges and steps, with names for months and days; or a nickname such as {@code @daily}. Days match if the day of month
- * or the day of week does, where both are restricted.
+ * A cron expression as crontab(5) has them: minute, hour, day of month, month and day of week, each
+ * a list of values, ranges and steps, with names for months and days; or a nickname such as
+ * {@code @daily}. Days match if the day of month or the day of week does, where both are
+ * restricted.
  *
- * <p>When clocks change, it does as Vixie cron. All times that one change leaves out come once, at the end of the gap; a time
- * that is repeated comes once. Expressions for what runs all the time are different: with a star or a step in the minute or
- * the hour, what is left out does not come, and with a star in the hour what is repeated comes twice.
+ * <p>When clocks change, it does as Vixie cron. All times that one change leaves out come once, at
+ * the end of the gap; a time that is repeated comes once. Expressions for what runs all the time
+ * are different: with a star or a step in the minute or the hour, what is left out does not come,
+ * and with a star in the hour what is repeated comes twice.
  */
 final class CronExpression {
   private static final Map<String, String> NICKNAMES =
@@ -76,7 +78,9 @@ final class CronExpression {
     } catch (IllegalArgumentException malformed) {
       throw new RefusedException(
           RefusedException.Code.BAD_REQUEST,
-          "\"" + cron.expression() + "\" is not a cron expression of minute, hour, day of month, month and day of week: "
+          "\""
+              + cron.expression()
+              + "\" is not a valid cron expression (minute, hour, day of month, month, day of week): "
               + malformed.getMessage());
     }
   }
@@ -92,9 +96,12 @@ final class CronExpression {
     if (parts.length != 5) {
       throw new IllegalArgumentException("it has " + parts.length + " fields, not 5");
     }
-    List<String> monthNames = Stream.of(Month.values()).map(m -> m.getDisplayName(TextStyle.SHORT, Locale.ROOT)).toList();
+    List<String> monthNames =
+        Stream.of(Month.values()).map(m -> m.getDisplayName(TextStyle.SHORT, Locale.ROOT)).toList();
     List<String> dayNames =
-        Stream.of(DayOfWeek.values()).map(d -> d.minus(1).getDisplayName(TextStyle.SHORT, Locale.ROOT)).toList();
+        Stream.of(DayOfWeek.values())
+            .map(d -> d.minus(1).getDisplayName(TextStyle.SHORT, Locale.ROOT))
+            .toList();
     Field days = field("day of week", parts[4], 0, SUNDAY_TOO, dayNames);
     long sunday = days.bits() >>> SUNDAY_TOO & 1;
     return new CronExpression(
@@ -114,11 +121,17 @@ final class CronExpression {
       int step = slash < 0 ? 1 : number(what, item.substring(slash + 1), 1, most, least, List.of());
       int dash = range.indexOf('-');
       boolean all = range.equals("*");
-      int from = all ? least : number(what, dash < 0 ? range : range.substring(0, dash), least, most, least, names);
+      int from =
+          all
+              ? least
+              : number(
+                  what, dash < 0 ? range : range.substring(0, dash), least, most, least, names);
       int to =
           all || dash < 0 && slash >= 0
               ? most
-              : dash < 0 ? from : number(what, range.substring(dash + 1), least, most, least, names);
+              : dash < 0
+                  ? from
+                  : number(what, range.substring(dash + 1), least, most, least, names);
       if (to < from) {
         throw new IllegalArgumentException(what + " \"" + item + "\" runs backwards");
       }
@@ -129,14 +142,18 @@ final class CronExpression {
     return new Field(bits, text.startsWith("*"), text.contains("*") || text.contains("/"));
   }
 
-  private static int number(String what, String text, int least, int most, int first, List<String> names) {
+  private static int number(
+      String what, String text, int least, int most, int first, List<String> names) {
     for (int i = 0; i < names.size(); i++) {
       if (names.get(i).equalsIgnoreCase(text)) {
         return first + i;
       }
     }
-    if (!text.matches("[0-9]{1,2}") || Integer.parseInt(text) < least || Integer.parseInt(text) > most) {
-      throw new IllegalArgumentException(what + " \"" + text + "\" is not one of " + least + " to " + most);
+    if (!text.matches("[0-9]{1,2}")
+        || Integer.parseInt(text) < least
+        || Integer.parseInt(text) > most) {
+      throw new IllegalArgumentException(
+          what + " \"" + text + "\" is not in the range " + least + " to " + most);
     }
     return Integer.parseInt(text);
   }
@@ -147,7 +164,10 @@ final class CronExpression {
     return minutes.regular() || hours.regular() ? shown : endOfGap(after, shown);
   }
 
-  /** The end of the first gap with a time that clocks leave out, if it comes before {@code shown}; otherwise that. */
+  /**
+   * The end of the first gap with a time that clocks leave out, if it comes before {@code shown};
+   * otherwise that.
+   */
   private @Nullable ZonedDateTime endOfGap(ZonedDateTime after, @Nullable ZonedDateTime shown) {
     ZoneRules rules = after.getZone().getRules();
     Instant last = (shown == null ? after.plusYears(MAX_YEARS) : shown).toInstant();

@@ -5,8 +5,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A side effect: a call from a workflow to an external system. The run's owner executes it and records its return value
- * or exception. Other replicas read that outcome from the journal.
+ * A side effect: a call from a workflow to an external system. The run's owner executes it and
+ * records its return value or exception. Other replicas read that outcome from the journal.
  *
  * <p>The {@code with…} methods return a modified copy.
  */
@@ -16,8 +16,8 @@ public interface Effect<T extends @Nullable Object> {
   String name();
 
   /**
-   * Sets the delivery guarantee, which determines whether the side effect may be executed again after a node failure.
-   * The default is {@link Delivery#AT_LEAST_ONCE}.
+   * Sets the delivery guarantee, which determines whether the side effect may be executed again
+   * after a node failure. The default is {@link Delivery#AT_LEAST_ONCE}.
    */
   Effect<T> withDelivery(Delivery delivery);
 
@@ -26,42 +26,46 @@ public interface Effect<T extends @Nullable Object> {
 
   /**
    * Sets the timeout of each attempt. An attempt that exceeds it is interrupted and fails with
-   * {@link java.util.concurrent.TimeoutException}. If the body ignores the interrupt, the workflow continues without
-   * it, and its later result and progress reports are discarded. The next attempt may then run concurrently with it,
-   * using the same {@link EffectContext#operationKey}.
+   * {@link java.util.concurrent.TimeoutException}. If the body ignores the interrupt, the workflow
+   * continues without it, and its later result and progress reports are discarded. The next attempt
+   * may then run concurrently with it, using the same {@link EffectContext#operationKey}.
    */
   Effect<T> withTimeout(Duration timeout);
 
   /**
-   * Sets a timeout for all attempts together, including backoff. When it expires, the current attempt is interrupted
-   * and no further attempt starts. It uses two additional journal positions to read the clock.
+   * Sets a timeout for all attempts together, including backoff. When it expires, the current
+   * attempt is interrupted and no further attempt starts. It uses two additional journal positions
+   * to read the clock.
    */
   Effect<T> withTotalTimeout(Duration timeout);
 
   /**
-   * Sets the time after which an attempt that reports no {@linkplain EffectContext#progress() progress} is interrupted.
-   * The attempt then fails with {@link java.util.concurrent.TimeoutException}.
+   * Sets the time after which an attempt that reports no {@linkplain EffectContext#progress()
+   * progress} is interrupted. The attempt then fails with {@link
+   * java.util.concurrent.TimeoutException}.
    */
   Effect<T> withHeartbeatTimeout(Duration timeout);
 
   /**
-   * Sets a verifier that determines the outcome of an {@link Delivery#AT_MOST_ONCE} side effect after a node failure or
-   * timeout. Without a verifier, the workflow receives an {@link OutcomeUnknownException}.
+   * Sets a verifier that determines the outcome of an {@link Delivery#AT_MOST_ONCE} side effect
+   * after a node failure or timeout. Without a verifier, the workflow receives an {@link
+   * OutcomeUnknownException}.
    */
   Effect<T> withVerify(EffectVerifier<T> verifier);
 
   /**
-   * Sets a callback that a replica invokes when it reads the outcome from the journal instead of executing the side
-   * effect. There is none by default. Use it for local bookkeeping, such as warming a cache. It must not interact with
-   * external systems and cannot change the outcome.
+   * Sets a callback that a replica invokes when it reads the outcome from the journal instead of
+   * executing the side effect. There is none by default. Use it for local bookkeeping, such as
+   * warming a cache. It must not interact with external systems and cannot change the outcome.
    */
   Effect<T> withNoOp(Consumer<T> noOp);
 
   /**
-   * Records the side effect's input, so that operators can see what was sent. The input is serialized as JSON before
-   * the side effect starts, truncated to 4 KiB, and stored with the outcome for as long as the run is retained. Omit
-   * data that operators must not read. The recorded input does not affect the run and may differ between nodes and
-   * releases. Nothing is recorded while a member runs release 0.2.0 or older.
+   * Records the side effect's input, so that operators can see what was sent. The input is
+   * serialized as JSON before the side effect starts, truncated to 4 KiB, and stored with the
+   * outcome for as long as the run is retained. Omit data that operators must not read. The
+   * recorded input does not affect the run and may differ between nodes and releases. Nothing is
+   * recorded while a member runs release 0.2.0 or older.
    *
    * @param input any value that Jackson can serialize
    */
@@ -70,42 +74,52 @@ public interface Effect<T extends @Nullable Object> {
   }
 
   /**
-   * Requires a permit from the named queue before the side effect executes; see {@link Queues}. All side effects that
-   * name the same queue share its limits, across workflows and nodes. Timeouts count from when the body starts. Any
-   * release of your service may add, change or remove the limit.
+   * Requires a permit from the named queue before the side effect executes; see {@link Queues}. All
+   * side effects that name the same queue share its limits, across workflows and nodes. Timeouts
+   * count from when the body starts. Any release of your service may add, change or remove the
+   * limit.
    *
-   * <p>The side effect acquires a permit before each attempt and holds it until the body returns, even if the body
-   * ignores an interrupt. If the body throws after an interrupt, or its node fails or is partitioned, the remote
-   * service may still be processing the call. The permit is then retained until at least {@link QueueLimits#keptFor}
-   * after the body started. A body that catches the interrupt and returns releases its permit immediately.
+   * <p>The side effect acquires a permit before each attempt and holds it until the body returns,
+   * even if the body ignores an interrupt. If the body throws after an interrupt, or its node fails
+   * or is partitioned, the remote service may still be processing the call. The permit is then
+   * retained until at least {@link QueueLimits#keptFor} after the body started. A body that catches
+   * the interrupt and returns releases its permit immediately.
    *
-   * @param queue the queue name; if the queue does not exist, the side effect waits until it is created
+   * @param queue the queue name; if the queue does not exist, the side effect waits until it is
+   *     created
    */
   default Effect<T> withLimit(String queue) {
     return withLimit(QueueEntry.in(queue));
   }
 
-  /** Requires a permit from a queue, requested with a concurrency key or priority; see {@link #withLimit(String)}. */
+  /**
+   * Requires a permit from a queue, requested with a concurrency key or priority; see {@link
+   * #withLimit(String)}.
+   */
   default Effect<T> withLimit(QueueEntry entry) {
-    throw new UnsupportedOperationException("effects cannot wait in queue " + entry.queue() + " here");
+    throw new UnsupportedOperationException(
+        "this effect does not support waiting in queue " + entry.queue());
   }
 
   /**
-   * Runs the body on a platform thread instead of a virtual thread. Use this for CPU-bound work and blocking native calls, which hold the
-   * carrier of a virtual thread and so delay other workflows.
+   * Runs the body on a platform thread instead of a virtual thread. Use this for CPU-bound work and
+   * blocking native calls, which hold the carrier of a virtual thread and so delay other workflows.
    *
-   * <p>A node runs at most four such bodies per processor at once, but at least eight; further ones wait in order. Timeouts start when the
-   * body does. The setting is not recorded in the journal, so any release may add or remove it.
+   * <p>A node runs at most four such bodies per processor at once, but at least eight; further ones
+   * wait in order. Timeouts start when the body does. The setting is not recorded in the journal,
+   * so any release may add or remove it.
    */
   default Effect<T> withPlatformThread() {
     return this;
   }
 
   /**
-   * Executes the side effect and returns its result, or replays the outcome recorded in the journal.
+   * Executes the side effect and returns its result, or replays the outcome recorded in the
+   * journal.
    *
    * @throws SideEffectFailedException on every replica, if the last attempt threw an exception
-   * @throws OutcomeUnknownException if an {@link Delivery#AT_MOST_ONCE} side effect started and its outcome was lost
+   * @throws OutcomeUnknownException if an {@link Delivery#AT_MOST_ONCE} side effect started and its
+   *     outcome was lost
    * @throws LimitExceededException if the encoded outcome exceeds the maximum payload size
    */
   T call();

@@ -12,12 +12,12 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A set of keys for {@link AesGcm}, identified by ID. At most one key encrypts. The others decrypt values that were
- * encrypted earlier or by other nodes.
+ * A set of keys for {@link AesGcm}, identified by ID. At most one key encrypts. The others decrypt
+ * values that were encrypted earlier or by other nodes.
  *
- * <p>To rotate keys, first distribute the new key to all nodes and clients with {@link #withDecrypting}, then activate
- * it with {@link #withEncrypting}. Keep the old key for as long as any stored value needs it, including values in
- * backups.
+ * <p>To rotate keys, first distribute the new key to all nodes and clients with {@link
+ * #withDecrypting}, then activate it with {@link #withEncrypting}. Keep the old key for as long as
+ * any stored value needs it, including values in backups.
  */
 public final class EncryptionKeys {
   /** The empty key set. */
@@ -27,7 +27,10 @@ public final class EncryptionKeys {
   private static final String ENCRYPT = "encrypt";
   private static final String DECRYPT = "decrypt";
 
-  /** A 256-bit key that is cut off after this many Base64 characters decodes as a valid, but different, 128-bit key. */
+  /**
+   * A 256-bit key that is cut off after this many Base64 characters decodes as a valid, but
+   * different, 128-bit key.
+   */
   private static final int UNPADDED_128_BIT_CHARS = 22;
 
   private final @Nullable String encrypting;
@@ -38,7 +41,10 @@ public final class EncryptionKeys {
     this.keys = Collections.unmodifiableMap(keys);
   }
 
-  /** Returns a copy that encrypts with the given key. The previous encryption key is kept for decryption. */
+  /**
+   * Returns a copy that encrypts with the given key. The previous encryption key is kept for
+   * decryption.
+   */
   public EncryptionKeys withEncrypting(String id, byte[] key) {
     return new EncryptionKeys(id, with(id, key));
   }
@@ -50,24 +56,32 @@ public final class EncryptionKeys {
 
   private Map<String, byte[]> with(String id, byte[] key) {
     if (!SIZES.contains(key.length)) {
-      throw new ConfigurationException("encryption key " + id + " has " + key.length * Byte.SIZE + " bits, and needs 128 or 256");
+      throw new ConfigurationException(
+          "encryption key "
+              + id
+              + " has "
+              + key.length * Byte.SIZE
+              + " bits, but must have 128 or 256");
     }
     // Checks the id.
     String checked = new ValueCodec.Encoded(id, key).key();
     Map<String, byte[]> more = new LinkedHashMap<>(keys);
     byte[] known = more.put(checked, key.clone());
     if (known != null && !Arrays.equals(known, key)) {
-      throw new ConfigurationException("encryption key " + id + " is there twice, with different bytes: a new key needs an id of its own");
+      throw new ConfigurationException(
+          "encryption key "
+              + id
+              + " is defined twice with different bytes: give the new key a new ID");
     }
     return more;
   }
 
   /**
-   * Reads a key file with one key per line, as {@code encrypt ID BASE64} or {@code decrypt ID BASE64}. Blank lines and
-   * lines starting with {@code #} are ignored.
+   * Reads a key file with one key per line, as {@code encrypt ID BASE64} or {@code decrypt ID
+   * BASE64}. Blank lines and lines starting with {@code #} are ignored.
    *
-   * @throws ConfigurationException if the file cannot be read or contains two encryption keys; the message never
-   *     includes key material
+   * @throws ConfigurationException if the file cannot be read or contains two encryption keys; the
+   *     message never includes key material
    */
   public static EncryptionKeys read(Path file) {
     String content;
@@ -76,7 +90,8 @@ public final class EncryptionKeys {
     } catch (TextInput.NotTextException wrong) {
       throw new ConfigurationException("encryption keys: " + wrong.in(file.toString()), wrong);
     } catch (IOException failed) {
-      throw new ConfigurationException("encryption keys: " + file + " cannot be read: " + failed, failed);
+      throw new ConfigurationException(
+          "encryption keys: " + file + " cannot be read: " + failed, failed);
     }
     List<String> lines = content.lines().toList();
     EncryptionKeys read = NONE;
@@ -86,9 +101,13 @@ public final class EncryptionKeys {
         String place = file + ", line " + (i + 1);
         String[] words = line.split("\\s+");
         read = read.with(place, words);
-        if (i == lines.size() - 1 && words[2].length() == UNPADDED_128_BIT_CHARS && content.endsWith(words[2])) {
+        if (i == lines.size() - 1
+            && words[2].length() == UNPADDED_128_BIT_CHARS
+            && content.endsWith(words[2])) {
           throw new ConfigurationException(
-              "encryption keys: " + place + " ends in the middle of a key; if this is a complete 128-bit key, append \"==\"");
+              "encryption keys: "
+                  + place
+                  + " ends in the middle of a key; if this is a complete 128-bit key, append \"==\"");
         }
       }
     }
@@ -97,24 +116,35 @@ public final class EncryptionKeys {
 
   private EncryptionKeys with(String place, String[] words) {
     if (words.length != 3 || !words[0].equals(ENCRYPT) && !words[0].equals(DECRYPT)) {
-      throw new ConfigurationException("encryption keys: " + place + " has to be \"encrypt ID BASE64\" or \"decrypt ID BASE64\"");
+      throw new ConfigurationException(
+          "encryption keys: " + place + " must be \"encrypt ID BASE64\" or \"decrypt ID BASE64\"");
     }
     byte[] key;
     try {
       key = Base64.getDecoder().decode(words[2]);
     } catch (IllegalArgumentException malformed) {
-      throw new ConfigurationException("encryption keys: " + place + ": the key is not valid Base64");
+      throw new ConfigurationException(
+          "encryption keys: " + place + ": the key is not valid Base64");
     }
     // These messages do not quote the ID: if the columns are swapped, it is the key.
     if (!SIZES.contains(key.length)) {
       throw new ConfigurationException(
-          "encryption keys: " + place + ": the key has " + key.length * Byte.SIZE + " bits, and needs 128 or 256");
+          "encryption keys: "
+              + place
+              + ": the key has "
+              + key.length * Byte.SIZE
+              + " bits, but must have 128 or 256");
     }
     if (words[0].equals(DECRYPT)) {
       return withDecrypting(words[1], key);
     }
     if (encrypting != null) {
-      throw new ConfigurationException("encryption keys: " + place + ": " + encrypting + " encrypts already; one key can");
+      throw new ConfigurationException(
+          "encryption keys: "
+              + place
+              + ": "
+              + encrypting
+              + " is already the encrypt key; mark all other keys as decrypt");
     }
     return withEncrypting(words[1], key);
   }
@@ -141,6 +171,10 @@ public final class EncryptionKeys {
   /** Returns a description that contains the key IDs but no key material. */
   @Override
   public String toString() {
-    return "encryption keys " + ids() + (encrypting == null ? ", none of which encrypts" : ", of which " + encrypting + " encrypts");
+    return "encryption keys "
+        + ids()
+        + (encrypting == null
+            ? ", none of which encrypts"
+            : ", of which " + encrypting + " encrypts");
   }
 }

@@ -5,7 +5,9 @@ import java.util.Collections;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** What headers may be. They are kept with every run that inherits them, so they are few and short. */
+/**
+ * What headers may be. They are kept with every run that inherits them, so they are few and short.
+ */
 final class Headers {
   private Headers() {}
 
@@ -20,26 +22,35 @@ final class Headers {
     }
     if (headers.size() > StartOptions.MAX_HEADERS) {
       throw new ConfigurationException(
-          "a run has at most " + StartOptions.MAX_HEADERS + " headers, and not " + headers.size());
+          "a run can have at most "
+              + StartOptions.MAX_HEADERS
+              + " headers, but has "
+              + headers.size());
     }
     int bytes = 0;
     for (Map.Entry<String, String> header : headers.entrySet()) {
       if (header.getKey().isEmpty()) {
-        throw new ConfigurationException("a header needs a name; its value is \"" + header.getValue() + "\"");
+        throw new ConfigurationException(
+            "a header needs a name; its value is \"" + header.getValue() + "\"");
       }
       bytes += bytes(header.getKey(), header.getKey()) + bytes(header.getKey(), header.getValue());
     }
     if (bytes > StartOptions.MAX_HEADER_BYTES) {
       throw new ConfigurationException(
-          "the headers of a run have at most " + StartOptions.MAX_HEADER_BYTES + " bytes of UTF-8 together, and these "
-              + headers.keySet() + " have " + bytes + "; put what is longer into the run's input");
+          "the headers of a run can have at most "
+              + StartOptions.MAX_HEADER_BYTES
+              + " bytes of UTF-8 in total, but "
+              + headers.keySet()
+              + " have "
+              + bytes
+              + "; move large values into the run's input");
     }
     return Collections.unmodifiableMap(new TreeMap<>(headers));
   }
 
   private static int bytes(String name, String text) {
     if (!StandardCharsets.UTF_8.newEncoder().canEncode(text)) {
-      throw new ConfigurationException("header \"" + name + "\" holds half of a surrogate pair");
+      throw new ConfigurationException("header \"" + name + "\" contains an unpaired surrogate");
     }
     return text.getBytes(StandardCharsets.UTF_8).length;
   }

@@ -5,21 +5,22 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * The storage format of a node's Raft log, which holds its entries, votes and commit index. Both formats give the same
- * guarantees and batch pending writes into one fsync. Each can migrate a directory written by the other, and the nodes
- * of a cluster may use different formats.
+ * The storage format of a node's Raft log, which holds its entries, votes and commit index. Both
+ * formats give the same guarantees and batch pending writes into one fsync. Each can migrate a
+ * directory written by the other, and the nodes of a cluster may use different formats.
  */
 public enum LogStoreType {
   /**
-   * Stores entries in fixed-size segment files that are reused in rotation; this is the default. Entries that must be
-   * retained longer are moved to RocksDB. Most entries are written only once, and an fsync does not wait for the file
-   * system's journal.
+   * Stores entries in fixed-size segment files that are reused in rotation; this is the default.
+   * Entries that must be retained longer are moved to RocksDB. Most entries are written only once,
+   * and an fsync does not wait for the file system's journal.
    */
   SEGMENTS,
 
   /**
-   * Stores everything in one RocksDB database with its own write-ahead log. Entries are written again when its memtable
-   * is flushed, and every fsync changes a file's size. Release 0.1.0 cannot open such a directory.
+   * Stores everything in one RocksDB database with its own write-ahead log. Entries are written
+   * again when its memtable is flushed, and every fsync changes a file's size. Release 0.1.0 cannot
+   * open such a directory.
    */
   ROCKSDB;
 
@@ -36,7 +37,10 @@ public enum LogStoreType {
             () -> {
               List<String> names = Arrays.stream(values()).map(LogStoreType::toString).toList();
               return new IllegalArgumentException(
-                  "there is no log store \"" + name + "\"; there are " + String.join(" and ", names));
+                  "unknown log store \""
+                      + name
+                      + "\"; valid values are "
+                      + String.join(" and ", names));
             });
   }
 

@@ -118,7 +118,7 @@ public final class NodeBuilder {
           what
               + ": \""
               + list
-              + "\" lacks a node: nothing is not name=host:port. Is a variable not set?");
+              + "\" has an empty entry: write name=host:port for each node. Is a variable unset?");
     }
     return items;
   }
@@ -568,7 +568,7 @@ public final class NodeBuilder {
             ? required(peers, "peers", "all nodes of the cluster, such as n1=127.0.0.1:7101,n2=…")
             : new TreeMap<>();
     HostPort address =
-        required(listen, "listen", "where to accept connections, such as 127.0.0.1:7101");
+        required(listen, "listen", "the address to listen on, such as 127.0.0.1:7101");
     HostPort own = members.get(name);
     if (advertise != null && own != null && !advertise.equals(own)) {
       throw new ConfigurationException(
@@ -578,7 +578,7 @@ public final class NodeBuilder {
               + name
               + ", "
               + own
-              + ": all nodes must find it in the same place; leave advertise out, or make them equal");
+              + ": remove advertise, or make the two addresses equal");
     }
     HostPort reachedAt = advertise != null ? advertise : own != null ? own : address;
     RaftoralNode node =
@@ -672,16 +672,16 @@ public final class NodeBuilder {
                 .keySet());
     if (!ids.containsKey(name)) {
       throw new ConfigurationException(
-          "peers: this node is called \"" + name + "\", but the peers are " + ids.keySet());
+          "peers: this node is named \"" + name + "\", but the peers are " + ids.keySet());
     }
     return new NodeProvider.Restored(
-        required(dataDir, "dataDir", "the directory to fill"), cluster, name, ids);
+        required(dataDir, "dataDir", "the directory to restore into"), cluster, name, ids);
   }
 
   private static void addPeer(SortedMap<String, HostPort> peers, String peer, String address) {
     Names.check("peer", peer);
     if (peers.put(peer, HostPort.parse("peers: " + peer, address)) != null) {
-      throw new ConfigurationException("peers: " + peer + " is named twice");
+      throw new ConfigurationException("peers: " + peer + " is listed twice");
     }
   }
 

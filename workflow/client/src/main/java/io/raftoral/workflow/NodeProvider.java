@@ -17,7 +17,7 @@ public interface NodeProvider {
   /** Starts a node with a console, which is closed together with the node. */
   default RaftoralNode start(NodeSettings settings, ConsoleProvider.Console console) {
     throw new UnsupportedOperationException(
-        "this provider starts nodes alone, and does not close " + console.url());
+        "this provider only starts nodes, and cannot close " + console.url());
   }
 
   /**

@@ -128,7 +128,7 @@ public record NodeSettings(
       checkPeers(name, peers);
     } else if (!peers.isEmpty()) {
       throw new ConfigurationException(
-          "both peers and join are given: a node founds a cluster together with its peers, or joins one that exists");
+          "both peers and join are given: use peers to bootstrap a new cluster, or join to join an existing one");
     }
     checkPorts(name, listen, advertise, peers, join);
     checkPrivacy(tls, insecure, listen, advertise, peers, join);
@@ -186,15 +186,15 @@ public record NodeSettings(
   private static void checkPeers(String name, SortedMap<String, HostPort> peers) {
     if (peers.size() > MAX_PEERS) {
       throw new ConfigurationException(
-          "peers: at most " + MAX_PEERS + " nodes, but there are " + peers.size());
+          "peers: at most " + MAX_PEERS + " nodes are allowed, but there are " + peers.size());
     }
     if (!peers.containsKey(name)) {
       throw new ConfigurationException(
-          "peers: this node is called \""
+          "peers: this node is named \""
               + name
               + "\", but the peers are "
               + peers.keySet()
-              + ": name all nodes of the cluster, this one included");
+              + ": list all nodes of the cluster, including this one");
     }
     Map<HostPort, String> seen = new HashMap<>();
     for (Map.Entry<String, HostPort> peer : peers.entrySet()) {
@@ -228,13 +228,13 @@ public record NodeSettings(
                 + "="
                 + peer.getValue()
                 + ": port 0 cannot be connected to;"
-                + " it is allowed for a node that is alone");
+                + " it is allowed only in a single-node cluster");
       }
     }
     if (advertise.port() == 0 || listen.port() == 0) {
       throw new ConfigurationException(
           (listen.port() == 0 ? "listen: " + listen : "advertise: " + advertise)
-              + ": the other nodes could not find "
+              + ": the other nodes cannot connect to "
               + name
               + " on port 0; choose a port");
     }
@@ -249,7 +249,7 @@ public record NodeSettings(
       List<HostPort> join) {
     if (tls != null && insecure) {
       throw new ConfigurationException(
-          "both certificates (--tls) and insecure are given: a node speaks TLS on all its connections or on none");
+          "both certificates (--tls) and insecure are given: a node uses TLS on all its connections or on none, so choose one");
     }
     if (tls != null || insecure) {
       return;
@@ -261,8 +261,8 @@ public record NodeSettings(
       if (!address.isLoopback()) {
         throw new ConfigurationException(
             address
-                + " can be reached from other machines, and connections are not encrypted: give certificates"
-                + " with tls(...) (--tls), allow it with insecure() (--insecure), or use addresses on loopback");
+                + " can be reached from other machines, and connections are not encrypted: configure certificates"
+                + " with tls(...) (--tls), allow it with insecure() (--insecure), or use loopback addresses");
       }
     }
   }

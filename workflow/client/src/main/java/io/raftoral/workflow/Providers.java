@@ -6,10 +6,14 @@ import org.jspecify.annotations.Nullable;
 
 /** Finds the parts of the library that the API starts and does not depend on, each of them once. */
 final class Providers {
-  private static final Part<ClientProvider> CLIENTS = new Part<>(ClientProvider.class, "raftoral-client");
-  private static final Part<AnnotatedClasses> ANNOTATED = new Part<>(AnnotatedClasses.class, "raftoral-client");
-  private static final Part<NodeProvider> NODES = new Part<>(NodeProvider.class, "raftoral-workflow");
-  private static final Part<ConsoleProvider> CONSOLES = new Part<>(ConsoleProvider.class, "raftoral-console");
+  private static final Part<ClientProvider> CLIENTS =
+      new Part<>(ClientProvider.class, "raftoral-client");
+  private static final Part<AnnotatedClasses> ANNOTATED =
+      new Part<>(AnnotatedClasses.class, "raftoral-client");
+  private static final Part<NodeProvider> NODES =
+      new Part<>(NodeProvider.class, "raftoral-workflow");
+  private static final Part<ConsoleProvider> CONSOLES =
+      new Part<>(ConsoleProvider.class, "raftoral-console");
 
   private Providers() {}
 
@@ -30,8 +34,9 @@ final class Providers {
   }
 
   /**
-   * A part that is looked for when it is first needed. Not in a static initializer: what that throws reaches the caller as an
-   * {@link ExceptionInInitializerError}, and the second time without the reason.
+   * A part that is looked for when it is first needed. Not in a static initializer: what that
+   * throws reaches the caller as an {@link ExceptionInInitializerError}, and the second time
+   * without the reason.
    */
   static final class Part<T> {
     private final Class<T> type;
@@ -59,8 +64,11 @@ final class Providers {
               .orElseThrow(
                   () ->
                       new ConfigurationException(
-                          "no service " + type.getName() + " was found: add the dependency io.raftoral:" + artifact
-                              + "; in one jar with other libraries, keep the files of META-INF/services"));
+                          "no service "
+                              + type.getName()
+                              + " was found: add the dependency io.raftoral:"
+                              + artifact
+                              + "; when shading jars, keep the META-INF/services files"));
       found = part;
       return part;
     }

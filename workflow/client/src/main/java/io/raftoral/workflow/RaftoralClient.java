@@ -169,7 +169,7 @@ public interface RaftoralClient extends AutoCloseable {
    */
   default RaftoralClient with(StartOptions options) {
     throw new UnsupportedOperationException(
-        "this client cannot be given options for all starts, such as " + options);
+        "this client does not support default start options: " + options);
   }
 
   /**
@@ -178,7 +178,7 @@ public interface RaftoralClient extends AutoCloseable {
    * or other programs. The two clients share connections, so closing either closes both.
    */
   default RaftoralClient strict() {
-    throw new UnsupportedOperationException("this client cannot ask for fields to be checked");
+    throw new UnsupportedOperationException("this client does not support strict field checks");
   }
 
   /**
@@ -195,7 +195,7 @@ public interface RaftoralClient extends AutoCloseable {
    */
   default RaftoralClient forRun(long run) {
     throw new UnsupportedOperationException(
-        "this client cannot tell run " + run + " from others of its id");
+        "this client does not support targeting a specific run (" + run + ")");
   }
 
   /**
@@ -206,7 +206,8 @@ public interface RaftoralClient extends AutoCloseable {
    * @param somebody the user's name, truncated to 200 characters
    */
   default RaftoralClient actingFor(String somebody) {
-    throw new UnsupportedOperationException("this client cannot say that it acts for " + somebody);
+    throw new UnsupportedOperationException(
+        "this client does not support requests on behalf of " + somebody);
   }
 
   /**
@@ -290,7 +291,12 @@ public interface RaftoralClient extends AutoCloseable {
    */
   default void cancel(String id, String reason, String requestId) {
     throw new UnsupportedOperationException(
-        "this client cannot repeat the cancellation " + requestId + " of " + id + ": " + reason);
+        "this client does not support a request ID for the cancellation "
+            + requestId
+            + " of "
+            + id
+            + ": "
+            + reason);
   }
 
   /**
@@ -299,7 +305,12 @@ public interface RaftoralClient extends AutoCloseable {
    */
   default void terminate(String id, String reason, String requestId) {
     throw new UnsupportedOperationException(
-        "this client cannot repeat the termination " + requestId + " of " + id + ": " + reason);
+        "this client does not support a request ID for the termination "
+            + requestId
+            + " of "
+            + id
+            + ": "
+            + reason);
   }
 
   /**
@@ -321,7 +332,7 @@ public interface RaftoralClient extends AutoCloseable {
    */
   default void restart(String id, long position, String requestId) {
     throw new UnsupportedOperationException(
-        "this client cannot repeat the restart " + requestId + " of " + id);
+        "this client does not support a request ID for the restart " + requestId + " of " + id);
   }
 
   /**
@@ -389,7 +400,8 @@ public interface RaftoralClient extends AutoCloseable {
 
   /** Returns a handle to an existing run with a generic result type. */
   default <O extends @Nullable Object> WorkflowHandle<O> handle(String id, TypeRef<O> result) {
-    throw new UnsupportedOperationException("this client knows classes alone, and not " + result);
+    throw new UnsupportedOperationException(
+        "this client supports only Class arguments, not " + result);
   }
 
   /**
@@ -409,7 +421,7 @@ public interface RaftoralClient extends AutoCloseable {
    */
   default RunDescription describe(String id, long run) {
     throw new UnsupportedOperationException(
-        "this client knows only the newest run of " + id + ", and not " + run);
+        "this client supports only the latest run of " + id + ", not run " + run);
   }
 
   /**
@@ -435,7 +447,7 @@ public interface RaftoralClient extends AutoCloseable {
    * that their runs accept.
    */
   default List<TypeDescription> types() {
-    throw new UnsupportedOperationException("this client cannot ask for workflow types");
+    throw new UnsupportedOperationException("this client cannot list workflow types");
   }
 
   /**
@@ -446,7 +458,7 @@ public interface RaftoralClient extends AutoCloseable {
    */
   default RunStatistics statistics(int seconds) {
     throw new UnsupportedOperationException(
-        "this client cannot count what happened in " + seconds + " seconds");
+        "this client does not support statistics for the last " + seconds + " seconds");
   }
 
   /**
@@ -539,13 +551,13 @@ public interface RaftoralClient extends AutoCloseable {
   /** Replays a run's blocked replica on one node; see {@link #retry(String)}. */
   default List<RunReplica> retry(String id, String node) {
     throw new UnsupportedOperationException(
-        "this client cannot rebuild the replica of " + id + " on " + node + " alone");
+        "this client cannot rebuild the replica of " + id + " on " + node + " only");
   }
 
   /** Stops executing a blocked run's code on one node; see {@link #skip(String)}. */
   default List<RunReplica> skip(String id, String node) {
     throw new UnsupportedOperationException(
-        "this client cannot make " + node + " alone leave " + id + " out");
+        "this client cannot skip the replica of " + id + " on " + node + " only");
   }
 
   /** Returns the API for managing schedules, which start runs on a recurring basis. */
@@ -553,7 +565,7 @@ public interface RaftoralClient extends AutoCloseable {
 
   /** Returns the API for managing queues, which limit concurrency and start rates. */
   default Queues queues() {
-    throw new UnsupportedOperationException("this client knows no queues");
+    throw new UnsupportedOperationException("this client does not support queues");
   }
 
   /**

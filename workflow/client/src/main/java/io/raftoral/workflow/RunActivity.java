@@ -129,14 +129,14 @@ public record RunActivity(
         .append(", since ")
         .append(shown(since));
     if (until != null && !kind.equals("timer") && !kind.equals("retry")) {
-      text.append(", at most until ").append(shown(until));
+      text.append(", deadline ").append(shown(until));
     }
     if (reportedAt != null) {
       text.append(", last report at ").append(shown(reportedAt));
       text.append(reported == null ? "" : ": " + Texts.cut(reported, HistoryEntry.SHOWN_CHARS));
     }
     if (failingSince != null) {
-      text.append(", fails since ").append(shown(failingSince)).append(" with ").append(error);
+      text.append(", failing since ").append(shown(failingSince)).append(" with ").append(error);
     }
     return isBlockedWait() ? text.append(": ").append(error).toString() : text.toString();
   }
@@ -146,9 +146,8 @@ public record RunActivity(
     return switch (kind) {
       case "effect" -> "runs effect " + name + (attempt > 1 ? ", attempt " + attempt : "");
       case "retry" ->
-          "tries effect "
+          "retries effect "
               + name
-              + " again"
               + (until == null ? "" : " at " + shown(until))
               + ", attempt "
               + attempt;
@@ -164,7 +163,7 @@ public record RunActivity(
       case "code" -> "runs its code";
       case "memory" -> "waits for memory";
       case "wait" -> "waits";
-      case "blocked" -> "cannot go on" + (node.isEmpty() ? "" : " on " + node);
+      case "blocked" -> "blocked" + (node.isEmpty() ? "" : " on " + node);
       default -> (kind + " " + name).stripTrailing();
     };
   }

@@ -7,26 +7,28 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Selects the runs to list. A run must match all conditions, and a null condition matches every run. The {@code with…}
- * methods return a modified copy.
+ * Selects the runs to list. A run must match all conditions, and a null condition matches every
+ * run. The {@code with…} methods return a modified copy.
  *
  * @param type the workflow type name
  * @param status the run status
  * @param startedFrom the earliest start time, inclusive
  * @param startedBefore the latest start time, exclusive
- * @param variables up to {@value #MAX_VARIABLES} conditions on replicated variables. To make a value filterable, assign
- *     it to a variable
+ * @param variables up to {@value #MAX_VARIABLES} conditions on replicated variables. To make a
+ *     value filterable, assign it to a variable
  * @param pageSize the maximum number of runs per page, 1 to 1000
  * @param pageToken the previous page's {@link RunPage#nextPageToken}; empty for the first page
- * @param stuckFor the minimum time for which a run has been {@linkplain RunActivity#stuckSince stuck}
+ * @param stuckFor the minimum time for which a run has been {@linkplain RunActivity#stuckSince
+ *     stuck}
  * @param workflowId the workflow ID, whose runs are listed oldest first
- * @param diverged whether to list only runs whose code {@linkplain RunDescription#divergences diverged} from the
- *     journal on a node
- * @param newest whether to list only the latest run of each workflow ID, omitting runs that were restarted or continued
- *     as new
- * @param changed a {@linkplain WorkflowContext#changed change ID}; selects open runs that execute the new code of that
- *     change
- * @param unchanged a change ID; selects open runs that passed that point before the change and execute the old code
+ * @param diverged whether to list only runs whose code {@linkplain RunDescription#divergences
+ *     diverged} from the journal on a node
+ * @param newest whether to list only the latest run of each workflow ID, omitting runs that were
+ *     restarted or continued as new
+ * @param changed a {@linkplain WorkflowContext#changed change ID}; selects open runs that execute
+ *     the new code of that change
+ * @param unchanged a change ID; selects open runs that passed that point before the change and
+ *     execute the old code
  */
 public record RunFilter(
     @Nullable String type,
@@ -55,21 +57,27 @@ public record RunFilter(
   public RunFilter {
     variables = List.copyOf(variables);
     if (pageSize < 1 || pageSize > MAX_PAGE_SIZE) {
-      throw new ConfigurationException("pageSize must be 1 to " + MAX_PAGE_SIZE + ", but is " + pageSize);
+      throw new ConfigurationException(
+          "pageSize must be 1 to " + MAX_PAGE_SIZE + ", but is " + pageSize);
     }
     if (variables.size() > MAX_VARIABLES) {
       throw new ConfigurationException(
-          "a filter may have " + MAX_VARIABLES + " conditions on variables, but this one has " + variables.size());
+          "a filter may have "
+              + MAX_VARIABLES
+              + " conditions on variables, but this one has "
+              + variables.size());
     }
     if (stuckFor != null && stuckFor.isNegative()) {
       throw new ConfigurationException("stuckFor must not be negative, but is " + stuckFor);
     }
     if (changed != null && changed.isEmpty() || unchanged != null && unchanged.isEmpty()) {
-      throw new ConfigurationException("the id of a changed place must not be empty");
+      throw new ConfigurationException("the change ID must not be empty");
     }
   }
 
-  /** Creates a filter without the {@code newest}, {@code changed} and {@code unchanged} conditions. */
+  /**
+   * Creates a filter without the {@code newest}, {@code changed} and {@code unchanged} conditions.
+   */
   public RunFilter(
       @Nullable String type,
       @Nullable RunStatus status,
@@ -81,7 +89,20 @@ public record RunFilter(
       @Nullable Duration stuckFor,
       @Nullable String workflowId,
       boolean diverged) {
-    this(type, status, startedFrom, startedBefore, variables, pageSize, pageToken, stuckFor, workflowId, diverged, false, null, null);
+    this(
+        type,
+        status,
+        startedFrom,
+        startedBefore,
+        variables,
+        pageSize,
+        pageToken,
+        stuckFor,
+        workflowId,
+        diverged,
+        false,
+        null,
+        null);
   }
 
   /** Creates a filter by type, status, start time and variables. */
@@ -93,39 +114,105 @@ public record RunFilter(
       List<VariableCondition> variables,
       int pageSize,
       String pageToken) {
-    this(type, status, startedFrom, startedBefore, variables, pageSize, pageToken, null, null, false);
+    this(
+        type,
+        status,
+        startedFrom,
+        startedBefore,
+        variables,
+        pageSize,
+        pageToken,
+        null,
+        null,
+        false);
   }
 
   /** Creates a filter by type and status. */
-  public RunFilter(@Nullable String type, @Nullable RunStatus status, int pageSize, String pageToken) {
+  public RunFilter(
+      @Nullable String type, @Nullable RunStatus status, int pageSize, String pageToken) {
     this(type, status, null, null, List.of(), pageSize, pageToken);
   }
 
   /**
-   * Returns a copy that selects runs of the named workflow type. For a workflow class, the name defaults to its simple
-   * name.
+   * Returns a copy that selects runs of the named workflow type. For a workflow class, the name
+   * defaults to its simple name.
    */
   public RunFilter withType(String name) {
-    return new RunFilter(name, status, startedFrom, startedBefore, variables, pageSize, pageToken, stuckFor, workflowId, diverged, newest, changed, unchanged);
+    return new RunFilter(
+        name,
+        status,
+        startedFrom,
+        startedBefore,
+        variables,
+        pageSize,
+        pageToken,
+        stuckFor,
+        workflowId,
+        diverged,
+        newest,
+        changed,
+        unchanged);
   }
 
   /** Returns a copy that selects runs with the given status. */
   public RunFilter withStatus(RunStatus wanted) {
-    return new RunFilter(type, wanted, startedFrom, startedBefore, variables, pageSize, pageToken, stuckFor, workflowId, diverged, newest, changed, unchanged);
+    return new RunFilter(
+        type,
+        wanted,
+        startedFrom,
+        startedBefore,
+        variables,
+        pageSize,
+        pageToken,
+        stuckFor,
+        workflowId,
+        diverged,
+        newest,
+        changed,
+        unchanged);
   }
 
-  /** Returns a copy that selects runs started in {@code [from, before)}. A null bound is unlimited. */
+  /**
+   * Returns a copy that selects runs started in {@code [from, before)}. A null bound is unlimited.
+   */
   public RunFilter withStarted(@Nullable Instant from, @Nullable Instant before) {
-    return new RunFilter(type, status, from, before, variables, pageSize, pageToken, stuckFor, workflowId, diverged, newest, changed, unchanged);
+    return new RunFilter(
+        type,
+        status,
+        from,
+        before,
+        variables,
+        pageSize,
+        pageToken,
+        stuckFor,
+        workflowId,
+        diverged,
+        newest,
+        changed,
+        unchanged);
   }
 
   /** Returns a copy with all variable conditions replaced by the given ones. */
   public RunFilter withVariables(List<VariableCondition> conditions) {
-    return new RunFilter(type, status, startedFrom, startedBefore, conditions, pageSize, pageToken, stuckFor, workflowId, diverged, newest, changed, unchanged);
+    return new RunFilter(
+        type,
+        status,
+        startedFrom,
+        startedBefore,
+        conditions,
+        pageSize,
+        pageToken,
+        stuckFor,
+        workflowId,
+        diverged,
+        newest,
+        changed,
+        unchanged);
   }
 
   /**
-   * Returns a copy with an additional variable condition, such as {@code where("cents", Comparison.AT_LEAST, "10000")}.
+   * Returns a copy with an additional variable condition, such as {@code where("cents",
+   * Comparison.AT_LEAST, "10000")}.
    *
    * @param json the value to compare with, as JSON; strings must be quoted
    */
@@ -140,14 +227,42 @@ public record RunFilter(
     return withPageToken(page.nextPageToken());
   }
 
-  /** Returns a copy that requests the page with the given token, or the first page if it is empty. */
+  /**
+   * Returns a copy that requests the page with the given token, or the first page if it is empty.
+   */
   public RunFilter withPageToken(String token) {
-    return new RunFilter(type, status, startedFrom, startedBefore, variables, pageSize, token, stuckFor, workflowId, diverged, newest, changed, unchanged);
+    return new RunFilter(
+        type,
+        status,
+        startedFrom,
+        startedBefore,
+        variables,
+        pageSize,
+        token,
+        stuckFor,
+        workflowId,
+        diverged,
+        newest,
+        changed,
+        unchanged);
   }
 
   /** Returns a copy with the given page size. */
   public RunFilter withPageSize(int size) {
-    return new RunFilter(type, status, startedFrom, startedBefore, variables, size, pageToken, stuckFor, workflowId, diverged, newest, changed, unchanged);
+    return new RunFilter(
+        type,
+        status,
+        startedFrom,
+        startedBefore,
+        variables,
+        size,
+        pageToken,
+        stuckFor,
+        workflowId,
+        diverged,
+        newest,
+        changed,
+        unchanged);
   }
 
   /**
@@ -155,50 +270,130 @@ public record RunFilter(
    * {@link RunActivity#stuckSince}.
    */
   public RunFilter withStuckFor(Duration time) {
-    return new RunFilter(type, status, startedFrom, startedBefore, variables, pageSize, pageToken, time, workflowId, diverged, newest, changed, unchanged);
+    return new RunFilter(
+        type,
+        status,
+        startedFrom,
+        startedBefore,
+        variables,
+        pageSize,
+        pageToken,
+        time,
+        workflowId,
+        diverged,
+        newest,
+        changed,
+        unchanged);
   }
 
   /**
-   * Returns a copy that selects all runs of one workflow ID, including those created by continue-as-new, restarts and
-   * ID reuse.
+   * Returns a copy that selects all runs of one workflow ID, including those created by
+   * continue-as-new, restarts and ID reuse.
    */
   public RunFilter withWorkflowId(String id) {
-    return new RunFilter(type, status, startedFrom, startedBefore, variables, pageSize, pageToken, stuckFor, id, diverged, newest, changed, unchanged);
+    return new RunFilter(
+        type,
+        status,
+        startedFrom,
+        startedBefore,
+        variables,
+        pageSize,
+        pageToken,
+        stuckFor,
+        id,
+        diverged,
+        newest,
+        changed,
+        unchanged);
   }
 
   /**
-   * Returns a copy that selects runs whose code diverged from the journal on a node; see
-   * {@link RunDescription#divergences}.
+   * Returns a copy that selects runs whose code diverged from the journal on a node; see {@link
+   * RunDescription#divergences}.
    */
   public RunFilter withDiverged() {
-    return new RunFilter(type, status, startedFrom, startedBefore, variables, pageSize, pageToken, stuckFor, workflowId, true, newest, changed, unchanged);
+    return new RunFilter(
+        type,
+        status,
+        startedFrom,
+        startedBefore,
+        variables,
+        pageSize,
+        pageToken,
+        stuckFor,
+        workflowId,
+        true,
+        newest,
+        changed,
+        unchanged);
   }
 
   /** Returns a copy that selects only the latest run of each workflow ID. */
   public RunFilter withNewest() {
-    return new RunFilter(type, status, startedFrom, startedBefore, variables, pageSize, pageToken, stuckFor, workflowId, diverged, true, changed, unchanged);
+    return new RunFilter(
+        type,
+        status,
+        startedFrom,
+        startedBefore,
+        variables,
+        pageSize,
+        pageToken,
+        stuckFor,
+        workflowId,
+        diverged,
+        true,
+        changed,
+        unchanged);
   }
 
   /**
-   * Returns a copy that selects open runs executing the new code of a {@linkplain WorkflowContext#changed code change}.
-   * While any exist, the version check must stay in the code.
+   * Returns a copy that selects open runs executing the new code of a {@linkplain
+   * WorkflowContext#changed code change}. While any exist, the version check must stay in the code.
    */
   public RunFilter withChanged(String changeId) {
-    return new RunFilter(type, status, startedFrom, startedBefore, variables, pageSize, pageToken, stuckFor, workflowId, diverged, newest, changeId, unchanged);
+    return new RunFilter(
+        type,
+        status,
+        startedFrom,
+        startedBefore,
+        variables,
+        pageSize,
+        pageToken,
+        stuckFor,
+        workflowId,
+        diverged,
+        newest,
+        changeId,
+        unchanged);
   }
 
   /**
-   * Returns a copy that selects open runs executing the old code of a {@linkplain WorkflowContext#changed code change}.
-   * While any exist, the old code must stay. Runs that the node cannot classify, because their code is missing or has
-   * diverged, are included.
+   * Returns a copy that selects open runs executing the old code of a {@linkplain
+   * WorkflowContext#changed code change}. While any exist, the old code must stay. Runs that the
+   * node cannot classify, because their code is missing or has diverged, are included.
    *
-   * <p>The node replays every open run to evaluate this filter, which is slow if there are many. Conclude that no run
-   * is left only after reading all pages, as {@link RaftoralClient#stream} does.
+   * <p>The node replays every open run to evaluate this filter, which is slow if there are many.
+   * Conclude that no run is left only after reading all pages, as {@link RaftoralClient#stream}
+   * does.
    *
-   * <p>The request is refused with code {@code BAD_REQUEST} if a node has not encountered this change ID since it
-   * started. In that case the ID is wrong, the node has older code, or no run has reached the change yet.
+   * <p>The request is refused with code {@code BAD_REQUEST} if a node has not encountered this
+   * change ID since it started. In that case the ID is wrong, the node has older code, or no run
+   * has reached the change yet.
    */
   public RunFilter withUnchanged(String changeId) {
-    return new RunFilter(type, status, startedFrom, startedBefore, variables, pageSize, pageToken, stuckFor, workflowId, diverged, newest, changed, changeId);
+    return new RunFilter(
+        type,
+        status,
+        startedFrom,
+        startedBefore,
+        variables,
+        pageSize,
+        pageToken,
+        stuckFor,
+        workflowId,
+        diverged,
+        newest,
+        changed,
+        changeId);
   }
 }

@@ -18,7 +18,10 @@ public interface RunState {
     return Map.of();
   }
 
-  /** Returns the scheduled time of the run, if a schedule started it; see {@link WorkflowContext#dueTime}. */
+  /**
+   * Returns the scheduled time of the run, if a schedule started it; see {@link
+   * WorkflowContext#dueTime}.
+   */
   default Optional<Instant> dueTime() {
     return Optional.empty();
   }
@@ -31,11 +34,14 @@ public interface RunState {
 
   /** Returns the run's input as a generic type. */
   default <I extends @Nullable Object> I input(TypeRef<I> type) {
-    throw new UnsupportedOperationException("this run knows classes alone, and not " + type);
+    throw new UnsupportedOperationException("this run supports only Class arguments, not " + type);
   }
 
-  /** Returns the value of a replicated variable of a generic type, or {@code initial} if it was never assigned. */
+  /**
+   * Returns the value of a replicated variable of a generic type, or {@code initial} if it was
+   * never assigned.
+   */
   default <T extends @Nullable Object> T variable(String name, TypeRef<T> type, T initial) {
-    throw new UnsupportedOperationException("this run knows classes alone, and not " + type);
+    throw new UnsupportedOperationException("this run supports only Class arguments, not " + type);
   }
 }

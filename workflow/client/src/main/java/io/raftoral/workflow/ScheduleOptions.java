@@ -9,19 +9,31 @@ import org.jspecify.annotations.Nullable;
  * Options that determine how a schedule handles overlapping runs and missed times.
  *
  * @param overlap what to do at a due time if the previous run is still open
- * @param catchUp the catch-up window: how late a run may start if no majority of nodes was available at its due time.
- *     Times missed by more than this are skipped
+ * @param catchUp the catch-up window: how late a run may start if no majority of nodes was
+ *     available at its due time. Times missed by more than this are skipped
  * @param headers the headers of each run, by name; see {@link StartOptions#withHeader}
  * @param queue the queue in which each run waits for a permit, or null for none
  */
-public record ScheduleOptions(OverlapPolicy overlap, Duration catchUp, Map<String, String> headers, @Nullable QueueEntry queue) {
-  /** The default options: skip due times while the previous run is open, with a catch-up window of one hour. */
-  public static final ScheduleOptions DEFAULT = new ScheduleOptions(OverlapPolicy.SKIP, Duration.ofHours(1));
+public record ScheduleOptions(
+    OverlapPolicy overlap,
+    Duration catchUp,
+    Map<String, String> headers,
+    @Nullable QueueEntry queue) {
+  /**
+   * The default options: skip due times while the previous run is open, with a catch-up window of
+   * one hour.
+   */
+  public static final ScheduleOptions DEFAULT =
+      new ScheduleOptions(OverlapPolicy.SKIP, Duration.ofHours(1));
 
-  /** Validates that {@code catchUp} is at least one second and that the headers are within their limits. */
+  /**
+   * Validates that {@code catchUp} is at least one second and that the headers are within their
+   * limits.
+   */
   public ScheduleOptions {
     if (catchUp.compareTo(Duration.ofSeconds(1)) < 0) {
-      throw new ConfigurationException("a schedule has to make up for at least a second, not " + catchUp);
+      throw new ConfigurationException(
+          "a schedule's catch-up window must be at least 1 second, but is " + catchUp);
     }
     headers = Headers.checked(headers);
   }
@@ -47,7 +59,8 @@ public record ScheduleOptions(OverlapPolicy overlap, Duration catchUp, Map<Strin
   }
 
   /**
-   * Returns a copy with the given header added or replaced for each run; see {@link StartOptions#withHeader}.
+   * Returns a copy with the given header added or replaced for each run; see {@link
+   * StartOptions#withHeader}.
    *
    * @throws ConfigurationException if the headers exceed their limits
    */
@@ -63,19 +76,21 @@ public record ScheduleOptions(OverlapPolicy overlap, Duration catchUp, Map<Strin
   }
 
   /**
-   * Returns a copy that makes each run wait in a queue for a permit. A queued run counts as open for the overlap
-   * policy. A due time is skipped if the queue is full, is draining or has been deleted.
+   * Returns a copy that makes each run wait in a queue for a permit. A queued run counts as open
+   * for the overlap policy. A due time is skipped if the queue is full, is draining or has been
+   * deleted.
    *
-   * @throws RefusedException from the call that uses these options: with code {@code UNAVAILABLE} while a cluster
-   *     member runs an older release, or {@code UNKNOWN_WORKFLOW} if the queue does not exist
+   * @throws RefusedException from the call that uses these options: with code {@code UNAVAILABLE}
+   *     while a cluster member runs an older release, or {@code UNKNOWN_WORKFLOW} if the queue does
+   *     not exist
    */
   public ScheduleOptions withQueue(QueueEntry changed) {
     return new ScheduleOptions(overlap, catchUp, headers, changed);
   }
 
   /**
-   * Returns a string that omits unset headers and queue, to match the format of release 0.1.0 that programs may have
-   * stored.
+   * Returns a string that omits unset headers and queue, to match the format of release 0.1.0 that
+   * programs may have stored.
    */
   @Override
   public String toString() {

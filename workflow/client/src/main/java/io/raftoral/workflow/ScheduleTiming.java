@@ -11,11 +11,13 @@ import org.jspecify.annotations.Nullable;
 public sealed interface ScheduleTiming {
 
   /**
-   * A timing defined by a five-field cron expression (minute, hour, day of month, month, day of week) in a time zone.
+   * A timing defined by a five-field cron expression (minute, hour, day of month, month, day of
+   * week) in a time zone.
    *
-   * <p>A daily schedule still runs once a day across daylight saving changes: all skipped times produce a single run at
-   * the end of the gap, and repeated times count once. Expressions with {@code *} or a step in the minute or hour field
-   * do not make up for skipped times. Those with {@code *} in the hour field run in every elapsed hour.
+   * <p>A daily schedule still runs once a day across daylight saving changes: all skipped times
+   * produce a single run at the end of the gap, and repeated times count once. Expressions with
+   * {@code *} or a step in the minute or hour field do not make up for skipped times. Those with
+   * {@code *} in the hour field run in every elapsed hour.
    *
    * @param expression the cron expression, such as {@code 30 6 * * MON-FRI}
    * @param zone a time zone ID that the leader's JVM knows, such as {@code Europe/Paris}
@@ -27,8 +29,11 @@ public sealed interface ScheduleTiming {
       } catch (DateTimeException unknown) {
         throw new RefusedException(
             RefusedException.Code.BAD_REQUEST,
-            "Java " + Runtime.version().feature() + " knows no time zone \"" + zone
-                + "\": take a name such as UTC or Europe/Paris");
+            "Java "
+                + Runtime.version().feature()
+                + " does not know the time zone \""
+                + zone
+                + "\": use a name such as UTC or Europe/Paris");
       }
     }
 
@@ -50,7 +55,8 @@ public sealed interface ScheduleTiming {
     /** Checks that {@code period} is not shorter than {@link #MIN}. */
     public Every {
       if (period.compareTo(MIN) < 0) {
-        throw new ConfigurationException("the period of a schedule must be at least " + MIN + ", but is " + period);
+        throw new ConfigurationException(
+            "the period of a schedule must be at least " + MIN + ", but is " + period);
       }
     }
 
@@ -61,15 +67,18 @@ public sealed interface ScheduleTiming {
   }
 
   /**
-   * Returns the first due time after the given instant, or null if there is none. Uses this JVM's time zone rules.
+   * Returns the first due time after the given instant, or null if there is none. Uses this JVM's
+   * time zone rules.
    *
-   * @throws RefusedException with code {@code BAD_REQUEST} if the cron expression or time zone is invalid
+   * @throws RefusedException with code {@code BAD_REQUEST} if the cron expression or time zone is
+   *     invalid
    */
   default @Nullable Instant next(Instant after) {
     return switch (this) {
       case Every every -> {
         long periodMs = every.period().toMillis();
-        yield Instant.ofEpochMilli(Math.floorDiv(after.toEpochMilli(), periodMs) * periodMs + periodMs);
+        yield Instant.ofEpochMilli(
+            Math.floorDiv(after.toEpochMilli(), periodMs) * periodMs + periodMs);
       }
       case Cron cron -> {
         ZonedDateTime next = CronExpression.of(cron).next(after.atZone(cron.knownZone()));
@@ -83,7 +92,9 @@ public sealed interface ScheduleTiming {
     return new Cron(expression, zone.getId());
   }
 
-  /** Returns a timing with a fixed interval of at least one second, aligned to the Unix epoch (UTC). */
+  /**
+   * Returns a timing with a fixed interval of at least one second, aligned to the Unix epoch (UTC).
+   */
   static ScheduleTiming every(Duration period) {
     return new Every(period);
   }

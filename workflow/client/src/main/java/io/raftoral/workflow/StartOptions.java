@@ -8,15 +8,19 @@ import org.jspecify.annotations.Nullable;
 /**
  * Options for starting a run.
  *
- * @param timeout the maximum duration of the run, including its continue-as-new successors, or null for no limit. When
- *     it expires, the run ends as {@link RunStatus#TIMED_OUT}. A run that is in a {@linkplain WorkflowContext#saga
- *     saga} at that point is cancelled and has one more hour to compensate
+ * @param timeout the maximum duration of the run, including its continue-as-new successors, or null
+ *     for no limit. When it expires, the run ends as {@link RunStatus#TIMED_OUT}. A run that is in
+ *     a {@linkplain WorkflowContext#saga saga} at that point is cancelled and has one more hour to
+ *     compensate
  * @param idReuse whether a new run starts if the previous run with this ID has ended
- * @param signal a signal delivered atomically with the start, whether or not the run already exists; null for none
- * @param requestId the deduplication ID, 1 to 256 bytes. Repeating a start with the same request ID returns the
- *     original run, even if it has ended, and does not deliver the signal again. If null, each call generates an ID,
- *     which is sufficient unless the caller may restart and repeat the call
- * @param headers named metadata attached to the run, such as a tenant or trace context; see {@link #withHeader}
+ * @param signal a signal delivered atomically with the start, whether or not the run already
+ *     exists; null for none
+ * @param requestId the deduplication ID, 1 to 256 bytes. Repeating a start with the same request ID
+ *     returns the original run, even if it has ended, and does not deliver the signal again. If
+ *     null, each call generates an ID, which is sufficient unless the caller may restart and repeat
+ *     the call
+ * @param headers named metadata attached to the run, such as a tenant or trace context; see {@link
+ *     #withHeader}
  * @param delay how long the run waits before its code starts; see {@link #withDelay}
  * @param queue the queue in which the run waits for a permit, or null for none
  */
@@ -41,19 +45,21 @@ public record StartOptions(
   public static final StartOptions DEFAULT = new StartOptions(null);
 
   /**
-   * Validates that {@code timeout} is positive, that {@code delay} is in range and not combined with a queue, and that
-   * the headers are within their limits.
+   * Validates that {@code timeout} is positive, that {@code delay} is in range and not combined
+   * with a queue, and that the headers are within their limits.
    */
   public StartOptions {
     if (timeout != null && (timeout.isNegative() || timeout.isZero())) {
       throw new ConfigurationException("the timeout of a run must be positive, but is " + timeout);
     }
     if (delay.isNegative() || delay.compareTo(MAX_DELAY) > 0) {
-      throw new ConfigurationException("the delay of a run must be 0 to " + MAX_DELAY.toDays() + " days, but is " + delay);
+      throw new ConfigurationException(
+          "the delay of a run must be 0 to " + MAX_DELAY.toDays() + " days, but is " + delay);
     }
     if (queue != null && !delay.isZero()) {
       throw new ConfigurationException(
-          "a run waits in a queue, or for a time, but not for both: start one with a delay that starts the other into queue " + queue.queue());
+          "a run cannot have both a start delay and a queue: start a delayed workflow that starts a child in queue "
+              + queue.queue());
     }
     headers = Headers.checked(headers);
   }
@@ -90,10 +96,11 @@ public record StartOptions(
   }
 
   /**
-   * Returns a copy that delays the start of the workflow code, for example to send a reminder next week. The run exists
-   * immediately: it can be found by ID and cancelled, and signals sent during the delay are buffered. The timeout
-   * counts from the end of the delay. Continue-as-new successors are not delayed. The start is refused while a cluster
-   * member runs a release that does not support delays.
+   * Returns a copy that delays the start of the workflow code, for example to send a reminder next
+   * week. The run exists immediately: it can be found by ID and cancelled, and signals sent during
+   * the delay are buffered. The timeout counts from the end of the delay. Continue-as-new
+   * successors are not delayed. The start is refused while a cluster member runs a release that
+   * does not support delays.
    *
    * @param changed the delay, at most {@link #MAX_DELAY}
    */
@@ -107,19 +114,24 @@ public record StartOptions(
   }
 
   /**
-   * Returns a copy for signal-with-start, which atomically starts the run if it does not exist and signals it in either
-   * case. If the run has ended and its ID cannot be reused, the start is refused with
-   * {@link RefusedException.Code#RUN_ENDED}.
+   * Returns a copy for signal-with-start, which atomically starts the run if it does not exist and
+   * signals it in either case. If the run has ended and its ID cannot be reused, the start is
+   * refused with {@link RefusedException.Code#RUN_ENDED}.
    *
    * @param value the signal's value, of the type that the workflow expects
    */
   public StartOptions withSignal(String name, @Nullable Object value) {
-    return new StartOptions(timeout, idReuse, new StartSignal(name, value, false), requestId, headers, delay, queue);
+    return new StartOptions(
+        timeout, idReuse, new StartSignal(name, value, false), requestId, headers, delay, queue);
   }
 
-  /** Returns a copy for signal-with-start, with the signal's value given as JSON; see {@link #withSignal}. */
+  /**
+   * Returns a copy for signal-with-start, with the signal's value given as JSON; see {@link
+   * #withSignal}.
+   */
   public StartOptions withSignalJson(String name, String json) {
-    return new StartOptions(timeout, idReuse, new StartSignal(name, json, true), requestId, headers, delay, queue);
+    return new StartOptions(
+        timeout, idReuse, new StartSignal(name, json, true), requestId, headers, delay, queue);
   }
 
   /** Returns a copy with the given request ID, which makes the start idempotent. */
@@ -128,9 +140,9 @@ public record StartOptions(
   }
 
   /**
-   * Returns a copy with the given header added or replaced. Headers are retained as long as the run, and are inherited
-   * by its children and continue-as-new successors. Workflow code and side effects read them with
-   * {@link Workflow#headers()}.
+   * Returns a copy with the given header added or replaced. Headers are retained as long as the
+   * run, and are inherited by its children and continue-as-new successors. Workflow code and side
+   * effects read them with {@link Workflow#headers()}.
    *
    * @throws ConfigurationException if there would be more than {@value #MAX_HEADERS} headers or
    *     {@value #MAX_HEADER_BYTES} bytes in total
@@ -147,7 +159,8 @@ public record StartOptions(
   }
 
   /**
-   * Returns a copy that makes the run wait in the named queue for a permit; see {@link #withQueue(QueueEntry)}.
+   * Returns a copy that makes the run wait in the named queue for a permit; see {@link
+   * #withQueue(QueueEntry)}.
    *
    * @param name the name of an existing queue; see {@link Queues#put}
    */
@@ -156,22 +169,36 @@ public record StartOptions(
   }
 
   /**
-   * Returns a copy that makes the run wait in a queue for a permit. The run exists immediately: it can be found by ID
-   * and cancelled, and signals sent while it is queued are buffered. The timeout counts from when its code starts. The
-   * run and its continue-as-new successors hold the permit until the last one ends, unless it is released for a
-   * {@linkplain QueueLimits#longSleep long sleep}. The start is refused while a cluster member runs a release that does
-   * not support queues.
+   * Returns a copy that makes the run wait in a queue for a permit. The run exists immediately: it
+   * can be found by ID and cancelled, and signals sent while it is queued are buffered. The timeout
+   * counts from when its code starts. The run and its continue-as-new successors hold the permit
+   * until the last one ends, unless it is released for a {@linkplain QueueLimits#longSleep long
+   * sleep}. The start is refused while a cluster member runs a release that does not support
+   * queues.
    */
   public StartOptions withQueue(QueueEntry entry) {
     return new StartOptions(timeout, idReuse, signal, requestId, headers, delay, entry);
   }
 
   /**
-   * Returns a string that omits an unset queue, to match the format of earlier releases that programs may have stored.
+   * Returns a string that omits an unset queue, to match the format of earlier releases that
+   * programs may have stored.
    */
   @Override
   public String toString() {
-    return "StartOptions[timeout=" + timeout + ", idReuse=" + idReuse + ", signal=" + signal + ", requestId=" + requestId + ", headers="
-        + headers + ", delay=" + delay + (queue == null ? "" : ", queue=" + queue) + "]";
+    return "StartOptions[timeout="
+        + timeout
+        + ", idReuse="
+        + idReuse
+        + ", signal="
+        + signal
+        + ", requestId="
+        + requestId
+        + ", headers="
+        + headers
+        + ", delay="
+        + delay
+        + (queue == null ? "" : ", queue=" + queue)
+        + "]";
   }
 }

@@ -16,7 +16,8 @@ public record StartSignal(String name, @Nullable Object value, boolean json) {
       throw new ConfigurationException("the signal that is sent with a start needs a name");
     }
     if (json && !(value instanceof String)) {
-      throw new ConfigurationException("the value of signal " + name + " is to be JSON as text, and is " + value);
+      throw new ConfigurationException(
+          "the value of signal " + name + " must be a JSON string, but is " + value);
     }
   }
 }

@@ -7,8 +7,9 @@ import java.lang.reflect.TypeVariable;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Captures a generic type that a class literal cannot express, as in {@code new TypeRef<List<Item>>() {}}. With just
- * {@code List.class}, elements read from the journal or the network are deserialized as maps instead of items.
+ * Captures a generic type that a class literal cannot express, as in {@code new
+ * TypeRef<List<Item>>() {}}. With just {@code List.class}, elements read from the journal or the
+ * network are deserialized as maps instead of items.
  *
  * @param <T> the captured type
  */
@@ -23,7 +24,8 @@ public abstract class TypeRef<T extends @Nullable Object> {
   protected TypeRef() {
     if (!(getClass().getGenericSuperclass() instanceof ParameterizedType generic)
         || generic.getRawType() != TypeRef.class) {
-      throw new ConfigurationException("name the type in the class that is made, as in new TypeRef<List<String>>() {}");
+      throw new ConfigurationException(
+          "TypeRef needs a type argument, as in new TypeRef<List<String>>() {}");
     }
     type = generic.getActualTypeArguments()[0];
     checkKnown(type);
@@ -37,7 +39,9 @@ public abstract class TypeRef<T extends @Nullable Object> {
     switch (type) {
       case TypeVariable<?> variable ->
           throw new ConfigurationException(
-              "TypeRef of " + variable + ", which is not known here: name the type itself, or use TypeRef.of");
+              "TypeRef of "
+                  + variable
+                  + ", which is erased at run time: use a concrete type, or TypeRef.of");
       case ParameterizedType generic -> {
         for (Type argument : generic.getActualTypeArguments()) {
           checkKnown(argument);
@@ -48,7 +52,10 @@ public abstract class TypeRef<T extends @Nullable Object> {
     }
   }
 
-  /** Returns a reference to a type that is known only at runtime. The caller must ensure that it matches {@code T}. */
+  /**
+   * Returns a reference to a type that is known only at runtime. The caller must ensure that it
+   * matches {@code T}.
+   */
   @SuppressWarnings("TypeParameterUnusedInFormals") // says what the caller knows
   public static <T extends @Nullable Object> TypeRef<T> of(Type type) {
     return new Known<>(type);

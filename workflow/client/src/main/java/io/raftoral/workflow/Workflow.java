@@ -611,7 +611,7 @@ public final class Workflow {
       throw new IllegalStateException(
           "no side effect runs on thread "
               + Thread.currentThread().getName()
-              + "; an idempotency key belongs to a side effect: ask for it inside the @SideEffect method");
+              + "; an idempotency key belongs to a side effect: get it inside the @SideEffect method");
     }
     return Current.effect();
   }

@@ -98,7 +98,8 @@ public interface WorkflowContext {
   }
 
   private static UnsupportedOperationException unsupported(TypeRef<?> type) {
-    return new UnsupportedOperationException("this context knows classes alone, and not " + type);
+    return new UnsupportedOperationException(
+        "this context supports only Class arguments, not " + type);
   }
 
   // ---------------------------------------------------------------------------------------------
@@ -272,7 +273,8 @@ public interface WorkflowContext {
    */
   default <T extends @Nullable Object> List<T> all(
       List<? extends Callable<? extends T>> tasks, int atOnce) {
-    throw new UnsupportedOperationException("this context cannot run " + atOnce + " tasks at once");
+    throw new UnsupportedOperationException(
+        "this context does not support a branch concurrency of " + atOnce);
   }
 
   /**
@@ -332,7 +334,7 @@ public interface WorkflowContext {
    */
   default <I, O extends @Nullable Object> ChildWorkflow<O> startChild(
       WorkflowType<I, O> type, String id, I input, ParentClosePolicy onClose, QueueEntry queue) {
-    throw new UnsupportedOperationException("this context knows no queue " + queue.queue());
+    throw new UnsupportedOperationException("this context does not support queue " + queue.queue());
   }
 
   /**
@@ -396,7 +398,8 @@ public interface WorkflowContext {
       "TypeParameterUnusedInFormals") // never returns; the type lets it stand in a return statement
   default <T> T continueAsNew(@Nullable Object input, ContinueOptions options) {
     if (options.children()) {
-      throw new UnsupportedOperationException("this context hands on no children");
+      throw new UnsupportedOperationException(
+          "this context cannot transfer children to the next run");
     }
     return continueAsNew(input);
   }

@@ -3,7 +3,10 @@ package io.raftoral.workflow;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/** A client-side handle to a workflow run, which this or any other client may have started. Handles are thread-safe. */
+/**
+ * A client-side handle to a workflow run, which this or any other client may have started. Handles
+ * are thread-safe.
+ */
 public interface WorkflowHandle<O extends @Nullable Object> {
 
   /** Returns the workflow ID. */
@@ -25,30 +28,38 @@ public interface WorkflowHandle<O extends @Nullable Object> {
    * Waits without a time limit for the run to end and returns its result.
    *
    * @throws WorkflowFailedException if the run failed
-   * @throws StillRunningException if the run is blocked on every node; the exception gives the reason
-   * @throws RequestOutcomeUnknownException if no node responded for five minutes, or the thread was interrupted
+   * @throws StillRunningException if the run is blocked on every node; the exception gives the
+   *     reason
+   * @throws RequestOutcomeUnknownException if no node responded for five minutes, or the thread was
+   *     interrupted
    */
   default O awaitResult() {
     return LongWaits.untilEnd(this::result);
   }
 
   /**
-   * Sends a signal to the run; see {@link RaftoralClient#signal}. The signal is delivered once, even if the client
-   * retries internally. If your code may repeat the call, use the overload with a request ID.
+   * Sends a signal to the run; see {@link RaftoralClient#signal}. The signal is delivered once,
+   * even if the client retries internally. If your code may repeat the call, use the overload with
+   * a request ID.
    *
    * @param value the signal's value, sent as JSON, or null for none
    */
   void signal(String signal, @Nullable Object value);
 
-  /** Sends a signal to the run idempotently: calls with the same request ID deliver it only once. */
+  /**
+   * Sends a signal to the run idempotently: calls with the same request ID deliver it only once.
+   */
   void signal(String signal, String requestId, @Nullable Object value);
 
-  /** Sends an update to the run and returns the handler's result; see {@link RaftoralClient#update}. */
-  <R extends @Nullable Object> R update(String update, Class<R> resultClass, @Nullable Object value);
+  /**
+   * Sends an update to the run and returns the handler's result; see {@link RaftoralClient#update}.
+   */
+  <R extends @Nullable Object> R update(
+      String update, Class<R> resultClass, @Nullable Object value);
 
   /**
-   * Sends an update to the run idempotently and returns the handler's result. Calls with the same request ID return the
-   * same result.
+   * Sends an update to the run idempotently and returns the handler's result. Calls with the same
+   * request ID return the same result.
    */
   <R extends @Nullable Object> R update(
       String update, String requestId, Class<R> resultClass, @Nullable Object value);
@@ -60,27 +71,39 @@ public interface WorkflowHandle<O extends @Nullable Object> {
   <R extends @Nullable Object> R query(String query, Class<R> resultClass);
 
   /** Returns the result of a query that takes an argument; see {@link RaftoralClient#query}. */
-  <R extends @Nullable Object> R query(String query, Class<R> resultClass, @Nullable Object argument);
+  <R extends @Nullable Object> R query(
+      String query, Class<R> resultClass, @Nullable Object argument);
 
   /** Sends an update with a generic result type; see {@link #update(String, Class, Object)}. */
-  default <R extends @Nullable Object> R update(String update, TypeRef<R> result, @Nullable Object value) {
-    throw new UnsupportedOperationException("this handle knows classes alone, and not " + result);
-  }
-
-  /** Sends an idempotent update with a generic result type; see {@link #update(String, String, Class, Object)}. */
   default <R extends @Nullable Object> R update(
-      String update, String requestId, TypeRef<R> result, @Nullable Object value) {
-    throw new UnsupportedOperationException("this handle knows classes alone, and not " + result);
-  }
-
-  /** Returns the result of a query with a generic result type; see {@link #query(String, Class, Object)}. */
-  default <R extends @Nullable Object> R query(String query, TypeRef<R> result, @Nullable Object argument) {
-    throw new UnsupportedOperationException("this handle knows classes alone, and not " + result);
+      String update, TypeRef<R> result, @Nullable Object value) {
+    throw new UnsupportedOperationException(
+        "this handle supports only Class arguments, not " + result);
   }
 
   /**
-   * Requests cancellation of the run. The workflow code receives a {@link WorkflowCancelledException} where it is
-   * waiting, and can compensate.
+   * Sends an idempotent update with a generic result type; see {@link #update(String, String,
+   * Class, Object)}.
+   */
+  default <R extends @Nullable Object> R update(
+      String update, String requestId, TypeRef<R> result, @Nullable Object value) {
+    throw new UnsupportedOperationException(
+        "this handle supports only Class arguments, not " + result);
+  }
+
+  /**
+   * Returns the result of a query with a generic result type; see {@link #query(String, Class,
+   * Object)}.
+   */
+  default <R extends @Nullable Object> R query(
+      String query, TypeRef<R> result, @Nullable Object argument) {
+    throw new UnsupportedOperationException(
+        "this handle supports only Class arguments, not " + result);
+  }
+
+  /**
+   * Requests cancellation of the run. The workflow code receives a {@link
+   * WorkflowCancelledException} where it is waiting, and can compensate.
    */
   void cancel(String reason);
 
@@ -88,18 +111,29 @@ public interface WorkflowHandle<O extends @Nullable Object> {
   void terminate(String reason);
 
   /**
-   * Requests cancellation of the run idempotently. Repeating the call with the same request ID does not cancel a later
-   * run with the same workflow ID.
+   * Requests cancellation of the run idempotently. Repeating the call with the same request ID does
+   * not cancel a later run with the same workflow ID.
    *
    * @param requestId the deduplication ID, 1 to 256 bytes
    */
   default void cancel(String reason, String requestId) {
-    throw new UnsupportedOperationException("this handle cannot repeat the cancellation " + requestId + ": " + reason);
+    throw new UnsupportedOperationException(
+        "this handle does not support a request ID for the cancellation "
+            + requestId
+            + ": "
+            + reason);
   }
 
-  /** Terminates the run immediately, deduplicating by request ID in the same way as {@link #cancel(String, String)}. */
+  /**
+   * Terminates the run immediately, deduplicating by request ID in the same way as {@link
+   * #cancel(String, String)}.
+   */
   default void terminate(String reason, String requestId) {
-    throw new UnsupportedOperationException("this handle cannot repeat the termination " + requestId + ": " + reason);
+    throw new UnsupportedOperationException(
+        "this handle does not support a request ID for the termination "
+            + requestId
+            + ": "
+            + reason);
   }
 
   /** Returns the run's current status and details. */

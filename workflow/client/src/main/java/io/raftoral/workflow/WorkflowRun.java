@@ -13,41 +13,48 @@ public interface WorkflowRun<W> extends WorkflowCalls<W> {
   String id();
 
   /**
-   * Waits for the run to end, up to the client's default timeout, and returns the entry method's result. The result
-   * type cannot be inferred from the class, so it is checked at runtime on assignment. Use {@code start(Checkout::run,
-   * …)} for a compile-time check.
+   * Waits for the run to end, up to the client's default timeout, and returns the entry method's
+   * result. The result type cannot be inferred from the class, so it is checked at runtime on
+   * assignment. Use {@code start(Checkout::run, …)} for a compile-time check.
    *
    * @throws WorkflowFailedException if the run failed
    * @throws StillRunningException if the run did not end in time; it keeps running
    * @throws RequestOutcomeUnknownException if no node could be reached
    */
-  @SuppressWarnings("TypeParameterUnusedInFormals") // Java cannot name the result's type by the class
+  @SuppressWarnings(
+      "TypeParameterUnusedInFormals") // Java cannot name the result's type by the class
   <R extends @Nullable Object> R result();
 
   /** Waits up to {@code timeout} for the run to end and returns its result. */
-  @SuppressWarnings("TypeParameterUnusedInFormals") // Java cannot name the result's type by the class
+  @SuppressWarnings(
+      "TypeParameterUnusedInFormals") // Java cannot name the result's type by the class
   <R extends @Nullable Object> R result(Duration timeout);
 
-  /** Waits without a time limit for the run to end and returns its result; see {@link WorkflowHandle#awaitResult()}. */
-  @SuppressWarnings("TypeParameterUnusedInFormals") // Java cannot name the result's type by the class
+  /**
+   * Waits without a time limit for the run to end and returns its result; see {@link
+   * WorkflowHandle#awaitResult()}.
+   */
+  @SuppressWarnings(
+      "TypeParameterUnusedInFormals") // Java cannot name the result's type by the class
   default <R extends @Nullable Object> R awaitResult() {
     return LongWaits.<R>untilEnd(this::result);
   }
 
   /**
-   * Requests cancellation of the run. The workflow code receives a {@link WorkflowCancelledException} where it is
-   * waiting, and can compensate.
+   * Requests cancellation of the run. The workflow code receives a {@link
+   * WorkflowCancelledException} where it is waiting, and can compensate.
    */
   void cancel(String reason);
 
   /**
-   * Requests cancellation of the run idempotently. Repeating the call with the same request ID does not cancel a later
-   * run with the same workflow ID.
+   * Requests cancellation of the run idempotently. Repeating the call with the same request ID does
+   * not cancel a later run with the same workflow ID.
    *
    * @param requestId the deduplication ID, 1 to 256 bytes
    */
   default void cancel(String reason, String requestId) {
-    throw new UnsupportedOperationException("this run cannot repeat the cancellation " + requestId + ": " + reason);
+    throw new UnsupportedOperationException(
+        "this run does not support a request ID for the cancellation " + requestId + ": " + reason);
   }
 
   /** Returns the run's current status and details. */

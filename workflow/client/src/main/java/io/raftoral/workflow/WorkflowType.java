@@ -76,9 +76,9 @@ public record WorkflowType<I, O extends @Nullable Object>(
       throw new ConfigurationException(
           "workflow type "
               + name
-              + " can be searched by "
+              + " can have at most "
               + MAX_SEARCHABLE
-              + " names at most, none of them empty, and not by "
+              + " searchable names, none of them empty, but has "
               + searchable);
     }
   }
@@ -333,7 +333,7 @@ public record WorkflowType<I, O extends @Nullable Object>(
     SortedMap<String, WorkflowQuery<?, ?>> more = new TreeMap<>(queries);
     if (more.put(query.name(), query) != null) {
       throw new ConfigurationException(
-          "workflow type " + name + " has a query " + query.name() + " already");
+          "workflow type " + name + " already has a query " + query.name());
     }
     return new WorkflowType<>(
         name,

@@ -19,7 +19,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class AesGcmTest {
-  private static final byte[] VALUE = "{\"name\":\"Ada Lovelace\",\"iban\":\"GB29 NWBK 6016\"}".getBytes(StandardCharsets.UTF_8);
+  private static final byte[] VALUE =
+      "{\"name\":\"Ada Lovelace\",\"iban\":\"GB29 NWBK 6016\"}".getBytes(StandardCharsets.UTF_8);
 
   private static byte[] key(int bytes, int content) {
     byte[] key = new byte[bytes];
@@ -66,10 +67,13 @@ class AesGcmTest {
     for (int i = 0; i < good.bytes().length; i++) {
       byte[] changed = good.bytes().clone();
       changed[i] ^= 1;
-      assertThatThrownBy(() -> codec.decode(new Encoded("k1", changed))).isInstanceOf(PayloadException.class);
+      assertThatThrownBy(() -> codec.decode(new Encoded("k1", changed)))
+          .isInstanceOf(PayloadException.class);
     }
-    assertThatThrownBy(() -> codec.decode(new Encoded("k9", good.bytes()))).hasMessageContaining("another one here");
-    assertThatThrownBy(() -> codec.decode(new Encoded("k1", Arrays.copyOf(good.bytes(), 20)))).isInstanceOf(PayloadException.class);
+    assertThatThrownBy(() -> codec.decode(new Encoded("k9", good.bytes())))
+        .hasMessageContaining("differs from the key that encrypted the value");
+    assertThatThrownBy(() -> codec.decode(new Encoded("k1", Arrays.copyOf(good.bytes(), 20))))
+        .isInstanceOf(PayloadException.class);
   }
 
   @Test
@@ -77,7 +81,8 @@ class AesGcmTest {
     AesGcm codec = AesGcm.of(first);
     assertThat(codec.digest(VALUE)).isEqualTo(AesGcm.of(first).digest(VALUE.clone())).hasSize(16);
     assertThat(codec.digest(VALUE)).isNotEqualTo(codec.digest(new byte[] {1}));
-    assertThat(codec.digest(VALUE)).isNotEqualTo(AesGcm.of(first.withEncrypting("k2", key(32, 2))).digest(VALUE));
+    assertThat(codec.digest(VALUE))
+        .isNotEqualTo(AesGcm.of(first.withEncrypting("k2", key(32, 2))).digest(VALUE));
   }
 
   @Test
@@ -90,7 +95,8 @@ class AesGcmTest {
     assertThat(codec.decode(codec.encode(VALUE))).isEqualTo(VALUE);
     Encoded bomb = codec.encode(new byte[AesGcm.MAX_VALUE_BYTES + 1]);
     assertThat(bomb.bytes()).hasSizeLessThan(100_000);
-    assertThatThrownBy(() -> codec.decode(bomb)).hasMessageContaining("more than " + AesGcm.MAX_VALUE_BYTES);
+    assertThatThrownBy(() -> codec.decode(bomb))
+        .hasMessageContaining("exceeds the limit of " + AesGcm.MAX_VALUE_BYTES);
   }
 
   @Test
@@ -100,7 +106,13 @@ class AesGcmTest {
     Files.writeString(file, "# since May\n\nencrypt k1 " + old + "\n");
     AesGcm codec = AesGcm.withKeysIn(file);
     Encoded before = codec.encode(VALUE);
-    Files.writeString(file, "decrypt k1 " + old + "\nencrypt k2 " + Base64.getEncoder().encodeToString(key(16, 2)) + "\n");
+    Files.writeString(
+        file,
+        "decrypt k1 "
+            + old
+            + "\nencrypt k2 "
+            + Base64.getEncoder().encodeToString(key(16, 2))
+            + "\n");
     Files.setLastModifiedTime(file, FileTime.fromMillis(1));
     assertThat(codec.encode(VALUE).key()).isEqualTo("k2");
     assertThat(codec.decode(before)).isEqualTo(VALUE);
@@ -108,11 +120,13 @@ class AesGcmTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"UTF-8", "UTF-16LE", "UTF-16BE"})
-  void aFileOfKeysReadsAlikeHoweverWindowsSavesIt(String charset, @TempDir Path directory) throws IOException {
+  void aFileOfKeysReadsAlikeHoweverWindowsSavesIt(String charset, @TempDir Path directory)
+      throws IOException {
     String old = Base64.getEncoder().encodeToString(key(32, 1));
     String lines = "encrypt k1 " + old + "\r\n\r\n# für später\r\ndecrypt k2 " + old + "\r\n";
     for (String mark : List.of("", "\ufeff")) {
-      Path file = Files.writeString(directory.resolve("keys"), mark + lines, Charset.forName(charset));
+      Path file =
+          Files.writeString(directory.resolve("keys"), mark + lines, Charset.forName(charset));
       EncryptionKeys read = EncryptionKeys.read(file);
       assertThat(read.encrypting()).isEqualTo("k1");
       assertThat(read.ids()).containsExactly("k1", "k2");
@@ -121,11 +135,14 @@ class AesGcmTest {
   }
 
   @Test
-  void aFileOfKeysInALegacyCodePageIsRefusedWithThePlace(@TempDir Path directory) throws IOException {
-    Path file = Files.writeString(directory.resolve("keys"), "# keys\n# für später\n", StandardCharsets.ISO_8859_1);
+  void aFileOfKeysInALegacyCodePageIsRefusedWithThePlace(@TempDir Path directory)
+      throws IOException {
+    Path file =
+        Files.writeString(
+            directory.resolve("keys"), "# keys\n# für später\n", StandardCharsets.ISO_8859_1);
     assertThatThrownBy(() -> EncryptionKeys.read(file))
         .isInstanceOf(ConfigurationException.class)
-        .hasMessageContaining("keys:2:4: no UTF-8 text (byte 0xFC): save it as UTF-8");
+        .hasMessageContaining("keys:2:4: not valid UTF-8 (byte 0xFC): save it as UTF-8");
   }
 
   @ParameterizedTest
@@ -139,10 +156,12 @@ class AesGcmTest {
         "encrypt k1 AAAAAAAAAAAAAAAAAAAAAA==\nencrypt k2 AAAAAAAAAAAAAAAAAAAAAA==",
         "encrypt k1 AAAAAAAAAAAAAAAAAAAAAA==\ndecrypt k1 BAAAAAAAAAAAAAAAAAAAAA=="
       })
-  void aFileThatIsWrongIsRefusedWithoutQuotingKeys(String content, @TempDir Path directory) throws IOException {
+  void aFileThatIsWrongIsRefusedWithoutQuotingKeys(String content, @TempDir Path directory)
+      throws IOException {
     Path file = Files.writeString(directory.resolve("keys"), content);
     assertThatThrownBy(() -> AesGcm.withKeysIn(file))
         .isInstanceOf(ConfigurationException.class)
-        .satisfies(refused -> assertThat(refused.getMessage()).doesNotContain("AAAA", "c2hv", "!!!"));
+        .satisfies(
+            refused -> assertThat(refused.getMessage()).doesNotContain("AAAA", "c2hv", "!!!"));
   }
 }

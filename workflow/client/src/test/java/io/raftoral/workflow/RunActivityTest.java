@@ -19,17 +19,34 @@ class RunActivityTest {
 
   @Test
   void oneLineSaysWhatWhereSinceWhenAndWhatWentWrong() {
-    assertThat(new RunActivity("4.1.", "effect", "charge", 3, TEN, TEN.plusSeconds(30), "n2", NINE, "IOException: no", null).text())
+    assertThat(
+            new RunActivity(
+                    "4.1.",
+                    "effect",
+                    "charge",
+                    3,
+                    TEN,
+                    TEN.plusSeconds(30),
+                    "n2",
+                    NINE,
+                    "IOException: no",
+                    null)
+                .text())
         .isEqualTo(
-            "branch 4.1. runs effect charge, attempt 3 on n2, since 2026-12-20T10:00:00Z, at most until 2026-12-20T10:00:30Z, "
-                + "fails since 2026-12-20T09:00:00Z with IOException: no");
-    assertThat(new RunActivity("", "retry", "charge", 4, NINE, TEN, "n2", NINE, "IOException: no", null).text())
+            "branch 4.1. runs effect charge, attempt 3 on n2, since 2026-12-20T10:00:00Z, deadline 2026-12-20T10:00:30Z, "
+                + "failing since 2026-12-20T09:00:00Z with IOException: no");
+    assertThat(
+            new RunActivity(
+                    "", "retry", "charge", 4, NINE, TEN, "n2", NINE, "IOException: no", null)
+                .text())
         .isEqualTo(
-            "tries effect charge again at 2026-12-20T10:00:00Z, attempt 4, since 2026-12-20T09:00:00Z, "
-                + "fails since 2026-12-20T09:00:00Z with IOException: no");
+            "retries effect charge at 2026-12-20T10:00:00Z, attempt 4, since 2026-12-20T09:00:00Z, "
+                + "failing since 2026-12-20T09:00:00Z with IOException: no");
     assertThat(waiting("signal", "approve", TEN).text())
-        .isEqualTo("waits for signal approve, since 2026-12-20T09:00:00Z, at most until 2026-12-20T10:00:00Z");
-    assertThat(waiting("timer", "", TEN).text()).isEqualTo("waits until 2026-12-20T10:00:00Z, since 2026-12-20T09:00:00Z");
+        .isEqualTo(
+            "waits for signal approve, since 2026-12-20T09:00:00Z, deadline 2026-12-20T10:00:00Z");
+    assertThat(waiting("timer", "", TEN).text())
+        .isEqualTo("waits until 2026-12-20T10:00:00Z, since 2026-12-20T09:00:00Z");
   }
 
   @Test
@@ -43,17 +60,22 @@ class RunActivityTest {
 
   @Test
   void theBranchThatIsStuckForLongestSpeaksForTheRun() {
-    RunActivity late = new RunActivity("1.0.", "effect", "late", 1, TEN, null, "n2", null, "", null);
-    RunActivity early = new RunActivity("1.1.", "effect", "early", 1, NINE, null, "n2", null, "", null);
+    RunActivity late =
+        new RunActivity("1.0.", "effect", "late", 1, TEN, null, "n2", null, "", null);
+    RunActivity early =
+        new RunActivity("1.1.", "effect", "early", 1, NINE, null, "n2", null, "", null);
     RunActivity join = waiting("branches", "", null);
     assertThat(RunActivity.foremost(List.of(join, late, early))).contains(early);
-    assertThat(RunActivity.foremost(List.of(join, waiting("signal", "go", null)))).contains(waiting("signal", "go", null));
+    assertThat(RunActivity.foremost(List.of(join, waiting("signal", "go", null))))
+        .contains(waiting("signal", "go", null));
     assertThat(RunActivity.foremost(List.of())).isEmpty();
   }
 
   @Test
   void whatWasReportedIsSaid() {
-    RunActivity copies = new RunActivity("", "effect", "copy", 1, NINE, null, "n2", null, "", TEN).withReported("[7]");
+    RunActivity copies =
+        new RunActivity("", "effect", "copy", 1, NINE, null, "n2", null, "", TEN)
+            .withReported("[7]");
     assertThat(copies.text()).endsWith(": [7]");
   }
 }

@@ -10,7 +10,8 @@ import org.junit.jupiter.api.Test;
 class StartOptionsTest {
   @Test
   void headersAreInTheOrderOfTheirNamesAndEachHasOneValue() {
-    StartOptions options = StartOptions.DEFAULT.withHeader("b", "1").withHeader("a", "").withHeader("b", "2");
+    StartOptions options =
+        StartOptions.DEFAULT.withHeader("b", "1").withHeader("a", "").withHeader("b", "2");
     assertThat(options.headers()).containsExactly(Map.entry("a", ""), Map.entry("b", "2"));
     assertThat(options).isEqualTo(StartOptions.DEFAULT.withHeaders(Map.of("a", "", "b", "2")));
   }
@@ -22,18 +23,21 @@ class StartOptionsTest {
       many.put("h" + i, "");
     }
     StartOptions full = StartOptions.DEFAULT.withHeaders(many);
-    assertThatThrownBy(() -> full.withHeader("one more", "")).hasMessageContaining("at most 64 headers");
+    assertThatThrownBy(() -> full.withHeader("one more", ""))
+        .hasMessageContaining("at most 64 headers");
 
     String most = "ü".repeat(StartOptions.MAX_HEADER_BYTES / 2 - 1);
     StartOptions full2 = StartOptions.DEFAULT.withHeader("ab", most);
     assertThatThrownBy(() -> full2.withHeader("c", ""))
         .isInstanceOf(ConfigurationException.class)
-        .hasMessageContaining("these [ab, c] have 16385; put what is longer into the run's input");
+        .hasMessageContaining("these [ab, c] have 16385; move large values into the run's input");
   }
 
   @Test
   void headersAreText() {
-    assertThatThrownBy(() -> StartOptions.DEFAULT.withHeader("", "x")).hasMessageContaining("needs a name");
-    assertThatThrownBy(() -> StartOptions.DEFAULT.withHeader("h", "\ud83d")).hasMessageContaining("surrogate");
+    assertThatThrownBy(() -> StartOptions.DEFAULT.withHeader("", "x"))
+        .hasMessageContaining("needs a name");
+    assertThatThrownBy(() -> StartOptions.DEFAULT.withHeader("h", "\ud83d"))
+        .hasMessageContaining("surrogate");
   }
 }

@@ -47,11 +47,11 @@ class NodeSettingsTest {
     assertThatThrownBy(() -> Raftoral.node("n1").peers("n1"))
         .hasMessageContaining("\"n1\" is not name=host:port");
     assertThatThrownBy(() -> Raftoral.node("n1").peers(""))
-        .hasMessageContaining("is not name=host:port");
+        .hasMessageContaining("has an empty entry");
     assertThatThrownBy(() -> Raftoral.node("n1").peers("n1=a:1,"))
-        .hasMessageContaining("is not name=host:port");
+        .hasMessageContaining("has an empty entry");
     assertThatThrownBy(() -> Raftoral.node("n1").peers("n1=a:1,n1=b:2"))
-        .hasMessageContaining("n1 is named twice");
+        .hasMessageContaining("n1 is listed twice");
     assertThatThrownBy(() -> Raftoral.node("n1").peers("n1=a:99999")).hasMessageContaining("65535");
     assertThatThrownBy(() -> Raftoral.node("n 1")).hasMessageContaining("\"n 1\"");
     assertThatThrownBy(() -> Raftoral.node("n1").cluster(""))

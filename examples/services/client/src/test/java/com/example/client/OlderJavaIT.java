@@ -14,9 +14,13 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The service on a JDK 21, and a node on the newer one that runs this test. Skipped where there is no JDK 21. */
+/**
+ * The service on a JDK 21, and a node on the newer one that runs this test. Skipped where there is
+ * no JDK 21.
+ */
 class OlderJavaIT {
-  private static final String LAUNCHER = Path.of(System.getProperty("raftoral.root"), ".ci", "java-21").toString();
+  private static final String LAUNCHER =
+      Path.of(System.getProperty("raftoral.root"), ".ci", "java-21").toString();
 
   @TempDir private Path directory;
 
@@ -38,7 +42,12 @@ class OlderJavaIT {
             .register(Approval.class)
             .start()) {
       Run service =
-          run("java", "-cp", "target/classes:target/lib/*", "com.example.client.Approvals", "--raftoral.client.addresses=" + node.address());
+          run(
+              "java",
+              "-cp",
+              "target/classes:target/lib/*",
+              "com.example.client.Approvals",
+              "--raftoral.client.addresses=" + node.address());
 
       assertThat(service.code).as(service.text).isZero();
       assertThat(service.text)
@@ -52,23 +61,43 @@ class OlderJavaIT {
 
   @Test
   void whatNeedsANewerJavaSaysSo() throws Exception {
-    String end = " needs Java 25 or newer, and this is Java 21, which runs clients of nodes elsewhere: RaftoralClient.connect(…)";
+    String end =
+        " needs Java 25 or newer, but this is Java 21, which supports only remote clients: RaftoralClient.connect(…)";
 
-    Run told = run("java", "-Dstdout.encoding=UTF-8", "-cp", "target/classes:target/test-classes:target/test-lib/*", "com.example.client.TooOld");
+    Run told =
+        run(
+            "java",
+            "-Dstdout.encoding=UTF-8",
+            "-cp",
+            "target/classes:target/test-classes:target/test-lib/*",
+            "com.example.client.TooOld");
 
     assertThat(told.text.lines())
-        .containsExactly("a node" + end, "running Approval" + end, "a simulated cluster" + end, "in a workflow: false");
+        .containsExactly(
+            "a node" + end,
+            "running Approval" + end,
+            "a simulated cluster" + end,
+            "in a workflow: false");
   }
 
   @Test
   void aServiceThatIsToBeANodeSaysSo() throws Exception {
     Run told =
         run(
-            "java", "-Dstdout.encoding=UTF-8", "-cp", "target/classes:target/test-lib/*", "com.example.client.Approvals", "--raftoral.mode=node",
-            "--raftoral.node=n1", "--raftoral.peers.n1=127.0.0.1:0", "--raftoral.data-dir=target/data");
+            "java",
+            "-Dstdout.encoding=UTF-8",
+            "-cp",
+            "target/classes:target/test-lib/*",
+            "com.example.client.Approvals",
+            "--raftoral.mode=node",
+            "--raftoral.node=n1",
+            "--raftoral.peers.n1=127.0.0.1:0",
+            "--raftoral.data-dir=target/data");
 
     assertThat(told.code).isOne();
-    assertThat(told.text).contains("Raftoral: a node needs Java 25 or newer, and this is Java 21").doesNotContain("\tat ");
+    assertThat(told.text)
+        .contains("Raftoral: a node needs Java 25 or newer, but this is Java 21")
+        .doesNotContain("\tat ");
   }
 
   @Test
@@ -76,7 +105,13 @@ class OlderJavaIT {
     Files.createDirectories(Path.of("target/compiled"));
 
     Run compiler =
-        run("javac", "-d", "target/compiled", "-cp", "target/lib/*", "src/main/java/com/example/client/Approval.java");
+        run(
+            "javac",
+            "-d",
+            "target/compiled",
+            "-cp",
+            "target/lib/*",
+            "src/main/java/com/example/client/Approval.java");
 
     assertThat(compiler.text).contains("workflow classes are not checked by this compiler");
     assertThat(compiler.code).isZero();
@@ -90,7 +125,9 @@ class OlderJavaIT {
     List<String> whole = new ArrayList<>(List.of(LAUNCHER));
     whole.addAll(List.of(command));
     Process process = new ProcessBuilder(whole).redirectErrorStream(true).start();
-    String text = new String(process.getInputStream().readAllBytes(), java.nio.charset.StandardCharsets.UTF_8);
+    String text =
+        new String(
+            process.getInputStream().readAllBytes(), java.nio.charset.StandardCharsets.UTF_8);
     return new Run(process.waitFor(), text);
   }
 }

@@ -75,7 +75,8 @@ final class WorkflowTool implements ToolCallback {
   static void check(String wanted, Set<String> offered) {
     if (!offered.contains(wanted)) {
       // The wording is fixed: workflow code may store this message, and replays must reproduce it.
-throw new IllegalStateException("the model wants tool "
+      throw new IllegalStateException(
+          "the model wants tool "
               + wanted
               + " to be called, which it was not offered; it was offered "
               + offered);

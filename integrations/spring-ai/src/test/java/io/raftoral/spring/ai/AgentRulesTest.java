@@ -275,7 +275,7 @@ class AgentRulesTest {
     script = new ScriptedReply[] {tool("write", "{\"to\": \"ada\"}")};
     SimulatedRun<String> invented = cluster.start(Agent::run, "b", ASK);
     assertThatThrownBy(invented::result)
-        .hasMessageContaining("the model requested tool write, which was not offered");
+        .hasMessageContaining("the model wants tool write to be called, which it was not offered");
     assertThat(clerk.calls).hasValue(0);
   }
 

@@ -315,7 +315,7 @@ class LargeMediaTest {
                     DurableChat.DEFAULT,
                     SupportAgentTest.model(provider),
                     Talk.Question.of(question)))
-        .hasMessageContainingAll("more than the 1048576", "Configure a MediaStore on all nodes");
+        .hasMessageContainingAll("more than the 1048576", "Give all nodes a MediaStore");
     assertThat(provider.requests()).hasSize(1);
     assertThat(archive.calls.get()).isEqualTo(question.equals("at length") ? 0 : 1);
   }

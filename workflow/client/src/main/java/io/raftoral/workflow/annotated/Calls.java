@@ -23,9 +23,11 @@ public final class Calls implements AnnotatedClasses {
   public Calls() {}
 
   @Override
-  public WorkflowType<?, ?> type(Class<?> workflow, boolean weave, LintPolicy lint, Object... dependencies) {
+  public WorkflowType<?, ?> type(
+      Class<?> workflow, boolean weave, LintPolicy lint, Object... dependencies) {
     if (!JavaRelease.RUNS_NODES) {
-      throw new ConfigurationException(JavaRelease.tooOldFor("running " + workflow.getSimpleName()));
+      throw new ConfigurationException(
+          JavaRelease.tooOldFor("running " + workflow.getSimpleName()));
     }
     return Registration.of(workflow, weave, lint, dependencies);
   }
@@ -36,8 +38,8 @@ public final class Calls implements AnnotatedClasses {
   }
 
   /**
-   * What the lint says of a workflow's code, in whichever style it is written: for tests in which it has done something else on one
-   * node than on another.
+   * What the lint says of a workflow's code, in whichever style it is written: for tests in which
+   * it has done something else on one node than on another.
    */
   public static List<String> suspects(WorkflowType<?, ?> type) {
     return type.code() instanceof Registration.Code code
@@ -46,7 +48,8 @@ public final class Calls implements AnnotatedClasses {
   }
 
   @Override
-  public <W> WorkflowRun<W> start(RaftoralClient client, Class<W> type, String id, @Nullable Object... input) {
+  public <W> WorkflowRun<W> start(
+      RaftoralClient client, Class<W> type, String id, @Nullable Object... input) {
     WorkflowClass workflow = WorkflowClass.of(type);
     return new Run<>(client, workflow, begin(client, workflow, id, input));
   }
@@ -61,7 +64,8 @@ public final class Calls implements AnnotatedClasses {
   @Override
   public <W> WorkflowRun<W> find(RaftoralClient client, Class<W> type, String id) {
     WorkflowClass workflow = WorkflowClass.of(type);
-    return new Run<>(client, workflow, client.handle(id, TypeRef.of(workflow.returned().plainType())));
+    return new Run<>(
+        client, workflow, client.handle(id, TypeRef.of(workflow.returned().plainType())));
   }
 
   @Override
@@ -75,7 +79,7 @@ public final class Calls implements AnnotatedClasses {
     return new PlainStart(
         workflow.plain(
             (context, ignored) -> {
-              throw new IllegalStateException("a client runs no workflows");
+              throw new IllegalStateException("a client does not execute workflows");
             }),
         encoded);
   }
@@ -115,7 +119,11 @@ public final class Calls implements AnnotatedClasses {
     }
 
     @Override
-    @SuppressWarnings({"unchecked", "NullAway", "TypeParameterUnusedInFormals"}) // checked where it is assigned, as the interface says
+    @SuppressWarnings({
+      "unchecked",
+      "NullAway",
+      "TypeParameterUnusedInFormals"
+    }) // checked where it is assigned, as the interface says
     public <R extends @Nullable Object> R result() {
       return (R) plain.result();
     }

@@ -19,8 +19,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What clients need of a workflow class, by reflection: Java 21 has nothing that reads class files. The nodes have checked the
- * class, so only a missing entry method is a problem here.
+ * What clients need of a workflow class, by reflection: Java 21 has nothing that reads class files.
+ * The nodes have checked the class, so only a missing entry method is a problem here.
  */
 final class LoadedShape {
   private final Class<?> type;
@@ -28,7 +28,9 @@ final class LoadedShape {
 
   private LoadedShape(Class<?> type) {
     this.type = type;
-    for (Class<?> each = type; each != null && !each.getName().startsWith("java."); each = each.getSuperclass()) {
+    for (Class<?> each = type;
+        each != null && !each.getName().startsWith("java.");
+        each = each.getSuperclass()) {
       lineage.add(each);
     }
   }
@@ -47,7 +49,12 @@ final class LoadedShape {
       problems.add(problem(name + " has no @DistributedWorkflow: add it, with a version"));
     }
     if (entries.size() != 1) {
-      problems.add(problem(name + " has " + entries.size() + " methods that could be its entry: leave one public"));
+      problems.add(
+          problem(
+              name
+                  + " has "
+                  + entries.size()
+                  + " candidate entry methods: keep only one of them public"));
     }
     return new WorkflowShape(
         name,
@@ -66,27 +73,32 @@ final class LoadedShape {
     for (Class<?> owner : lineage) {
       for (Method method : owner.getDeclaredMethods()) {
         candidates.add(reference(method), method.getModifiers(), hasRole(method));
-        if (Arrays.stream(method.getAnnotations()).anyMatch(each -> each.annotationType().getSimpleName().equals("Tool"))) {
+        if (Arrays.stream(method.getAnnotations())
+            .anyMatch(each -> each.annotationType().getSimpleName().equals("Tool"))) {
           candidates.addTool(reference(method));
         }
       }
     }
     return candidates.left(
-        Arrays.stream(type.getAnnotations()).anyMatch(each -> each.annotationType().getName().equals("kotlin.Metadata")));
+        Arrays.stream(type.getAnnotations())
+            .anyMatch(each -> each.annotationType().getName().equals("kotlin.Metadata")));
   }
 
   private static boolean hasRole(Method method) {
     return method.isAnnotationPresent(SideEffect.class)
         || Arrays.stream(Kind.values()).anyMatch(each -> nameOf(method, each) != null)
-        || Arrays.stream(method.getDeclaringClass().getDeclaredMethods()).anyMatch(each -> serves(method, each));
+        || Arrays.stream(method.getDeclaringClass().getDeclaredMethods())
+            .anyMatch(each -> serves(method, each));
   }
 
   /** Whether a method says if a side effect has happened, or what its key is. */
   private static boolean serves(Method method, Method effect) {
     SideEffect annotation = effect.getAnnotation(SideEffect.class);
     return annotation != null
-        && (annotation.verify().equals(method.getName()) || KotlinCode.isNamed(method.getName(), annotation.limitKey()))
-        && (method.getParameterCount() == 0 || Arrays.equals(method.getParameterTypes(), effect.getParameterTypes()));
+        && (annotation.verify().equals(method.getName())
+            || KotlinCode.isNamed(method.getName(), annotation.limitKey()))
+        && (method.getParameterCount() == 0
+            || Arrays.equals(method.getParameterTypes(), effect.getParameterTypes()));
   }
 
   private List<HandlerMethod> handlers() {
@@ -94,12 +106,16 @@ final class LoadedShape {
     Set<String> overridden = new HashSet<>();
     for (Class<?> owner : lineage) {
       for (Method method : owner.getDeclaredMethods()) {
-        // A bridge has the annotations of the method that it calls, and hides the generic one that this overrides.
-        if (overridden.add(method.getName() + WorkflowClass.descriptor(method)) && !method.isBridge()) {
+        // A bridge has the annotations of the method that it calls, and hides the generic one that
+        // this overrides.
+        if (overridden.add(method.getName() + WorkflowClass.descriptor(method))
+            && !method.isBridge()) {
           for (Kind kind : Kind.values()) {
             String name = nameOf(method, kind);
             if (name != null) {
-              found.add(new HandlerMethod(kind, name.isEmpty() ? method.getName() : name, reference(method), null));
+              found.add(
+                  new HandlerMethod(
+                      kind, name.isEmpty() ? method.getName() : name, reference(method), null));
             }
           }
         }
@@ -111,14 +127,23 @@ final class LoadedShape {
   /** The name that an annotation of this kind gives to a method; null if it has none. */
   private static @Nullable String nameOf(Method method, Kind kind) {
     return switch (kind) {
-      case SIGNAL -> method.isAnnotationPresent(Signal.class) ? method.getAnnotation(Signal.class).name() : null;
-      case UPDATE -> method.isAnnotationPresent(Update.class) ? method.getAnnotation(Update.class).name() : null;
-      case QUERY -> method.isAnnotationPresent(Query.class) ? method.getAnnotation(Query.class).name() : null;
+      case SIGNAL ->
+          method.isAnnotationPresent(Signal.class)
+              ? method.getAnnotation(Signal.class).name()
+              : null;
+      case UPDATE ->
+          method.isAnnotationPresent(Update.class)
+              ? method.getAnnotation(Update.class).name()
+              : null;
+      case QUERY ->
+          method.isAnnotationPresent(Query.class) ? method.getAnnotation(Query.class).name() : null;
     };
   }
 
   private static WorkflowShape.Method reference(Method method) {
     return new WorkflowShape.Method(
-        method.getDeclaringClass().getName().replace('.', '/'), method.getName(), WorkflowClass.descriptor(method));
+        method.getDeclaringClass().getName().replace('.', '/'),
+        method.getName(),
+        WorkflowClass.descriptor(method));
   }
 }

@@ -18,7 +18,9 @@ import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Sends a value of every type that a workflow class puts into its journal through JSON and back. */
+/**
+ * Sends a value of every type that a workflow class puts into its journal through JSON and back.
+ */
 final class PayloadChecks {
   private static final Logger LOG = LoggerFactory.getLogger(PayloadChecks.class);
 
@@ -31,15 +33,20 @@ final class PayloadChecks {
   private PayloadChecks() {}
 
   /**
-   * Checks parameters and results of all methods that clients or the journal know, and replicated fields.
+   * Checks parameters and results of all methods that clients or the journal know, and replicated
+   * fields.
    *
    * @throws ConfigurationException listing what would be lost
    */
   static void check(WorkflowClass workflow) {
     PayloadChecks checks = new PayloadChecks();
     checks.method(workflow.entry(), workflow.arguments(), workflow.returned());
-    workflow.handlers().forEach(each -> checks.method(each.method(), each.arguments(), each.returned()));
-    for (Class<?> each = workflow.type(); each != null && each != Object.class; each = each.getSuperclass()) {
+    workflow
+        .handlers()
+        .forEach(each -> checks.method(each.method(), each.arguments(), each.returned()));
+    for (Class<?> each = workflow.type();
+        each != null && each != Object.class;
+        each = each.getSuperclass()) {
       for (Method method : each.getDeclaredMethods()) {
         if (method.isAnnotationPresent(SideEffect.class)) {
           checks.check(
@@ -57,9 +64,11 @@ final class PayloadChecks {
     }
     if (!checks.problems.isEmpty()) {
       throw new ConfigurationException(
-          "workflow class " + workflow.type().getName() + " has values that do not survive JSON:\n  - "
+          "workflow class "
+              + workflow.type().getName()
+              + " has values that do not survive a JSON round trip:\n  - "
               + String.join("\n  - ", checks.problems)
-              + "\nRecords, enums, sealed types of records and collections of them do");
+              + "\nUse records, enums, sealed types of records, or collections of them");
     }
   }
 
@@ -69,19 +78,29 @@ final class PayloadChecks {
 
   private void method(Method method, Arguments arguments, ReturnValue returned) {
     for (int i = 0; i < arguments.types().size(); i++) {
-      check("parameter " + method.getParameters()[i].getName() + " of " + shown(method), arguments.types().get(i));
+      check(
+          "parameter " + method.getParameters()[i].getName() + " of " + shown(method),
+          arguments.types().get(i));
     }
     check("what " + shown(method) + " returns", returned.type());
   }
 
-  /** The type itself, then what it consists of: a part of which no value can be made is null in the whole. */
+  /**
+   * The type itself, then what it consists of: a part of which no value can be made is null in the
+   * whole.
+   */
   private void check(String what, Type type) {
     if (type == void.class || !seen.add(type)) {
       return;
     }
     String problem = PRESENT.roundTrip(type);
     if (!problem.isEmpty()) {
-      String shown = what + ", a " + (type instanceof Class<?> plain ? plain.getSimpleName() : type) + ": " + problem;
+      String shown =
+          what
+              + ", a "
+              + (type instanceof Class<?> plain ? plain.getSimpleName() : type)
+              + ": "
+              + problem;
       if (FIRST.roundTrip(type).isEmpty()) {
         // A service that ran with an older release starts with this one.
         LOG.warn("{}", shown);

@@ -26,8 +26,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Looks at a plain workflow when it is registered: at its code, at the types that it declares, and at those that its code's class
- * names in calls of the API. What is found is a warning, since a service that ran with an older release starts with this one.
+ * Looks at a plain workflow when it is registered: at its code, at the types that it declares, and
+ * at those that its code's class names in calls of the API. What is found is a warning, since a
+ * service that ran with an older release starts with this one.
  */
 final class PlainValues {
   private static final Logger LOG = LoggerFactory.getLogger(PlainValues.class);
@@ -46,21 +47,26 @@ final class PlainValues {
    */
   static void check(WorkflowType<?, ?> type, LintPolicy policy) {
     String code = type.code().getClass().getName();
-    if (policy.equals(LintPolicy.NONE) || code.startsWith(PlainValues.class.getPackageName() + ".")) {
+    if (policy.equals(LintPolicy.NONE)
+        || code.startsWith(PlainValues.class.getPackageName() + ".")) {
       return;
     }
     ClassLoader loader = type.code().getClass().getClassLoader();
-    ClassIndex index = new ClassIndex(ClassSource.of(loader == null ? ClassLoader.getSystemClassLoader() : loader));
+    ClassIndex index =
+        new ClassIndex(
+            ClassSource.of(loader == null ? ClassLoader.getSystemClassLoader() : loader));
     List<String> lost = new ArrayList<>();
     declared(index, "its input", type.inputType(), lost);
     declared(index, "its result", type.resultType(), lost);
     for (Map.Entry<String, WorkflowQuery<?, ?>> each : type.queries().entrySet()) {
-      declared(index, "the argument of query " + each.getKey(), each.getValue().argumentType(), lost);
-      declared(index, "the answer to query " + each.getKey(), each.getValue().resultType(), lost);
+      declared(
+          index, "the argument of query " + each.getKey(), each.getValue().argumentType(), lost);
+      declared(index, "the result of query " + each.getKey(), each.getValue().resultType(), lost);
     }
     // A lambda's class has no file; the class that it is written in has.
     int lambda = code.indexOf("$$Lambda");
-    ClassModel model = index.find((lambda < 0 ? code : code.substring(0, lambda)).replace('.', '/'));
+    ClassModel model =
+        index.find((lambda < 0 ? code : code.substring(0, lambda)).replace('.', '/'));
     if (model != null) {
       LostValues.in(index, model).forEach(each -> lost.add(each.message()));
     }
@@ -74,7 +80,10 @@ final class PlainValues {
     try {
       return RegistrationLint.findings(type);
     } catch (RuntimeException | StackOverflowError failed) {
-      LOG.warn("the code of workflow type {} was not checked, because the lint has failed; please report it", type.name(), failed);
+      LOG.warn(
+          "the code of workflow type {} was not checked, because the lint failed; please report it",
+          type.name(),
+          failed);
       return List.of();
     }
   }
@@ -86,13 +95,16 @@ final class PlainValues {
       Severity severity = policy.atRegistration(each.rule(), true);
       if (severity == Severity.ERROR) {
         errors.add(each.plainMessage());
-      } else if (severity == Severity.WARNING && SAID.size() < MAX_SAID && SAID.add(each.plainMessage())) {
+      } else if (severity == Severity.WARNING
+          && SAID.size() < MAX_SAID
+          && SAID.add(each.plainMessage())) {
         LOG.warn("{}: {}", workflow, each.plainMessage());
       }
     }
     if (!errors.isEmpty()) {
       throw new ConfigurationException(
-          workflow + " is not deterministic:\n"
+          workflow
+              + " is not deterministic:\n"
               + errors.stream().map(each -> "  - " + each).collect(Collectors.joining("\n")));
     }
   }
@@ -101,8 +113,12 @@ final class PlainValues {
   static void say(String workflow, List<String> lost, LintPolicy policy) {
     if (!lost.isEmpty() && policy.equals(LintPolicy.DEFAULT.withAll(Severity.ERROR))) {
       throw new ConfigurationException(
-          workflow + " has values that do not come back as they were:\n"
-              + lost.stream().distinct().map(each -> "  - " + each).collect(Collectors.joining("\n")));
+          workflow
+              + " has values that do not survive a JSON round trip:\n"
+              + lost.stream()
+                  .distinct()
+                  .map(each -> "  - " + each)
+                  .collect(Collectors.joining("\n")));
     }
     for (String each : lost) {
       if (SAID.size() < MAX_SAID && SAID.add(each)) {
@@ -112,7 +128,8 @@ final class PlainValues {
   }
 
   private static void declared(ClassIndex index, String what, Type type, List<String> into) {
-    String problem = type instanceof Payloads.Parts ? null : LostValues.problem(index, signature(type));
+    String problem =
+        type instanceof Payloads.Parts ? null : LostValues.problem(index, signature(type));
     if (problem != null) {
       into.add(what + " would be lost: " + problem);
     }

@@ -10,7 +10,10 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
-/** The context that a query has: it says which run is asked, and refuses everything that a query may not do. */
+/**
+ * The context that a query has: it says which run is asked, and refuses everything that a query may
+ * not do.
+ */
 final class QueryView implements InvocationHandler {
   private final RunState run;
   private final String query;
@@ -23,7 +26,9 @@ final class QueryView implements InvocationHandler {
   static WorkflowContext of(RunState run, String query) {
     return (WorkflowContext)
         Proxy.newProxyInstance(
-            WorkflowContext.class.getClassLoader(), new Class<?>[] {WorkflowContext.class}, new QueryView(run, query));
+            WorkflowContext.class.getClassLoader(),
+            new Class<?>[] {WorkflowContext.class},
+            new QueryView(run, query));
   }
 
   @Override
@@ -41,8 +46,12 @@ final class QueryView implements InvocationHandler {
 
   private IllegalStateException refused(String what) {
     return new IllegalStateException(
-        "@Query " + query + " " + what + ": a query reads the workflow's replicated fields and does nothing else; use a"
-            + " @Signal or an @Update for what changes something");
+        "@Query "
+            + query
+            + " "
+            + what
+            + ": a query may only read the workflow's replicated fields; use a"
+            + " @Signal or an @Update to change state");
   }
 
   /** A variable that has its value already. */

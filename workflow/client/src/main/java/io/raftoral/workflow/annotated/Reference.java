@@ -33,18 +33,24 @@ record Reference(WorkflowClass type, String method, String descriptor) {
       replace.setAccessible(true);
       return ofLambda((SerializedLambda) replace.invoke(reference), made.getClassLoader());
     } catch (ReflectiveOperationException e) {
-      throw new ConfigurationException("name a method of a workflow by a method reference such as Checkout::run", e);
+      throw new ConfigurationException(
+          "a workflow method must be given as a method reference, such as Checkout::run", e);
     }
   }
 
   private static @Nullable Method writeReplace(Class<?> made) {
-    return Stream.of(made.getDeclaredMethods()).filter(each -> each.getName().equals("writeReplace")).findFirst().orElse(null);
+    return Stream.of(made.getDeclaredMethods())
+        .filter(each -> each.getName().equals("writeReplace"))
+        .findFirst()
+        .orElse(null);
   }
 
-  private static Reference ofLambda(SerializedLambda lambda, @Nullable ClassLoader loader) throws ClassNotFoundException {
+  private static Reference ofLambda(SerializedLambda lambda, @Nullable ClassLoader loader)
+      throws ClassNotFoundException {
     String signature = lambda.getInstantiatedMethodType();
     Class<?> type =
-        Class.forName(signature.substring(2, signature.indexOf(';')).replace('/', '.'), false, loader);
+        Class.forName(
+            signature.substring(2, signature.indexOf(';')).replace('/', '.'), false, loader);
     String method = lambda.getImplMethodName();
     String descriptor = lambda.getImplMethodSignature();
     if (lambda.getImplMethodKind() == MethodHandleInfo.REF_invokeStatic) {
@@ -62,7 +68,8 @@ record Reference(WorkflowClass type, String method, String descriptor) {
     for (Method method : made.getDeclaredMethods()) {
       if (!method.isSynthetic() && method.getParameterCount() > 0) {
         Wrappers.Call call =
-            Wrappers.wrapped(made.getClassLoader(), name, method.getName(), WorkflowClass.descriptor(method));
+            Wrappers.wrapped(
+                made.getClassLoader(), name, method.getName(), WorkflowClass.descriptor(method));
         if (call != null) {
           return new Reference(WorkflowClass.of(method.getParameterTypes()[0]), call);
         }
@@ -80,12 +87,20 @@ record Reference(WorkflowClass type, String method, String descriptor) {
     if (!type.entry().getName().equals(method)) {
       String name = type.type().getSimpleName();
       throw new ConfigurationException(
-          name + " is started by its entry method, " + name + "::" + type.entry().getName() + ", and not by " + shown());
+          name
+              + " must be started by its entry method, "
+              + name
+              + "::"
+              + type.entry().getName()
+              + ", not by "
+              + shown());
     }
     return type;
   }
 
-  /** The method that clients call while a workflow runs, if the reference is to one of this kind. */
+  /**
+   * The method that clients call while a workflow runs, if the reference is to one of this kind.
+   */
   TypedHandler handler(HandlerMethod.Kind kind) {
     for (TypedHandler each : type.handlers()) {
       if (each.method().getName().equals(method)
@@ -95,8 +110,12 @@ record Reference(WorkflowClass type, String method, String descriptor) {
       }
     }
     throw new ConfigurationException(
-        type.type().getSimpleName() + "::" + shown() + " is no @" + kind.annotation()
-            + " method: annotate it, or name one that is");
+        type.type().getSimpleName()
+            + "::"
+            + shown()
+            + " is not annotated as a @"
+            + kind.annotation()
+            + " method: add the annotation, or use another method");
   }
 
   private String shown() {

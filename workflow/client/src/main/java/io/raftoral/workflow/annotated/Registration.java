@@ -39,16 +39,20 @@ public final class Registration {
    *
    * @param weave whether a class that was not woven at build time is woven now
    * @param lint what is done about code that is not deterministic
-   * @param dependencies what its constructor takes; all objects are given the same, but for what is {@link io.raftoral.workflow.PerRun}
+   * @param dependencies what its constructor takes; all objects are given the same, but for what is
+   *     {@link io.raftoral.workflow.PerRun}
    * @throws ConfigurationException if it cannot be one, with everything that has to be changed
    */
-  public static WorkflowType<?, ?> of(Class<?> type, boolean weave, LintPolicy lint, Object... dependencies) {
+  public static WorkflowType<?, ?> of(
+      Class<?> type, boolean weave, LintPolicy lint, Object... dependencies) {
     WorkflowClass workflow = WorkflowClass.of(type);
     PayloadChecks.check(workflow);
     RegistrationLint.check(type, lint);
     if (!weave && !type.isAnnotationPresent(WovenClass.class)) {
       throw new ConfigurationException(
-          "workflow class " + type.getName() + " was not woven at build time, and weaving at registration is switched"
+          "workflow class "
+              + type.getName()
+              + " was not woven at build time, and weaving at registration is switched"
               + " off: run io.raftoral.workflow.weave.WeaveMain on its directory of classes after compiling"
               + " (docs/annotations.md), or remove weaveAtRegistration(false)");
     }
@@ -100,7 +104,8 @@ public final class Registration {
     }
   }
 
-  @SuppressWarnings("NullAway") // a workflow without a result returns null, as the plain API's Void does
+  @SuppressWarnings(
+      "NullAway") // a workflow without a result returns null, as the plain API's Void does
   private Object run(WorkflowContext context, @Nullable Object input) throws Exception {
     @Nullable Object[] arguments = workflow.arguments().decode(input);
     Object object = objects.create();
@@ -110,13 +115,16 @@ public final class Registration {
     return Invocation.call(() -> entry.invoke(object, arguments));
   }
 
-  // -------------------------------------------------------------------------------------------- handlers
+  // --------------------------------------------------------------------------------------------
+  // handlers
 
   private void listen(WorkflowContext context, Object object, TypedHandler handler) {
     TypeRef<@Nullable Object> argument = TypeRef.of(handler.arguments().inputType());
     TypeRef<@Nullable Object> result = TypeRef.of(handler.returned().plainType());
     switch (handler.kind()) {
-      case SIGNAL -> context.onSignal(handler.name(), argument, value -> call(object, handler, handler.method(), value));
+      case SIGNAL ->
+          context.onSignal(
+              handler.name(), argument, value -> call(object, handler, handler.method(), value));
       case UPDATE -> {
         Method validator = handler.validator();
         context.<@Nullable Object, @Nullable Object>onUpdate(
@@ -134,12 +142,14 @@ public final class Registration {
     }
   }
 
-  private @Nullable Object call(Object object, TypedHandler handler, Method method, @Nullable Object value) {
+  private @Nullable Object call(
+      Object object, TypedHandler handler, Method method, @Nullable Object value) {
     @Nullable Object[] arguments = handler.arguments().decode(value);
     return Invocation.callQuietly(() -> objects.method(method).invoke(object, arguments));
   }
 
-  private WorkflowType<Object, Object> withQuery(WorkflowType<Object, Object> plain, TypedHandler handler) {
+  private WorkflowType<Object, Object> withQuery(
+      WorkflowType<Object, Object> plain, TypedHandler handler) {
     return handler.kind() != HandlerMethod.Kind.QUERY
         ? plain
         : plain.<@Nullable Object, @Nullable Object>withQuery(
@@ -149,12 +159,14 @@ public final class Registration {
             (run, argument) -> answer(handler, run, argument));
   }
 
-  private @Nullable Object answer(TypedHandler handler, RunState run, @Nullable Object argument) throws Exception {
+  private @Nullable Object answer(TypedHandler handler, RunState run, @Nullable Object argument)
+      throws Exception {
     WorkflowContext view = QueryView.of(run, handler.name());
     Object object = ScopedValue.where(Current.CONTEXT, view).call(objects::create);
     objects.fill(object, run);
     ((Woven) object).raftoral$run(new Run());
-    return ScopedValue.where(Current.CONTEXT, view).call(() -> call(object, handler, handler.method(), argument));
+    return ScopedValue.where(Current.CONTEXT, view)
+        .call(() -> call(object, handler, handler.method(), argument));
   }
 
   /** Assignments go to the context of whatever thread makes them. */
@@ -173,11 +185,15 @@ public final class Registration {
 
     @Override
     @SuppressWarnings("unchecked") // the value was assigned to a field of this type
-    public void assign(String variable, Class<?> type, @Nullable Object present, @Nullable Object assigned) {
+    public void assign(
+        String variable, Class<?> type, @Nullable Object present, @Nullable Object assigned) {
       if (!Current.CONTEXT.isBound()) {
         throw new IllegalStateException(
-            "replicated field " + variable + " was assigned on " + Thread.currentThread().getName()
-                + "; workflow code has to stay on its own thread");
+            "replicated field "
+                + variable
+                + " was assigned on "
+                + Thread.currentThread().getName()
+                + "; workflow code must stay on its own thread");
       }
       Current.CONTEXT
           .get()

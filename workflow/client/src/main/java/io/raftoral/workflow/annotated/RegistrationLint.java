@@ -38,7 +38,9 @@ final class RegistrationLint {
 
   private static final String RAFTORAL = Workflow.class.getName().replace('.', '/');
 
-  /** What the last class was checked with: applications register many in a row, and then no more. */
+  /**
+   * What the last class was checked with: applications register many in a row, and then no more.
+   */
   private static WeakReference<@Nullable Shared> last = new WeakReference<>(null);
 
   private RegistrationLint() {}
@@ -85,17 +87,25 @@ final class RegistrationLint {
     // Release 0.1.0 accepted them.
     if (!others.isEmpty() && policy.equals(LintPolicy.DEFAULT.withAll(Severity.ERROR))) {
       throw new ConfigurationException(
-          "workflow class " + type.getName() + " wants what cannot be had:\n"
+          "workflow class "
+              + type.getName()
+              + " uses unsupported features:\n"
               + others.stream().map(each -> "  - " + each).collect(Collectors.joining("\n")));
     }
     others.forEach(each -> LOG.warn("workflow class {}: {}", type.getName(), each));
     List<Finding> errors =
-        findings.stream().filter(each -> policy.atRegistration(each.rule(), each.isWarnOnly()) == Severity.ERROR).toList();
+        findings.stream()
+            .filter(each -> policy.atRegistration(each.rule(), each.isWarnOnly()) == Severity.ERROR)
+            .toList();
     if (!errors.isEmpty()) {
       throw new ConfigurationException(
-          "workflow class " + type.getName() + " is not deterministic:\n"
-              + errors.stream().map(each -> "  - " + each.message()).collect(Collectors.joining("\n"))
-              + "\nWhat is meant to be there is allowed by @AllowNondeterminism(reason = \"…\")");
+          "workflow class "
+              + type.getName()
+              + " is not deterministic:\n"
+              + errors.stream()
+                  .map(each -> "  - " + each.message())
+                  .collect(Collectors.joining("\n"))
+              + "\nTo allow intentional nondeterminism, add @AllowNondeterminism(reason = \"…\")");
     }
   }
 
@@ -104,10 +114,15 @@ final class RegistrationLint {
     String name = type.getName().replace('.', '/');
     Shared shared = shared(type.getClassLoader());
     ClassModel model = shared.index.find(name);
-    return model == null ? List.of() : Scan.of(shared.index, model, application(type, name), shared.rules).findings();
+    return model == null
+        ? List.of()
+        : Scan.of(shared.index, model, application(type, name), shared.rules).findings();
   }
 
-  /** What is wrong with the code of a plain workflow, as far as it is written in the class whose object the code is. */
+  /**
+   * What is wrong with the code of a plain workflow, as far as it is written in the class whose
+   * object the code is.
+   */
   static synchronized List<Finding> findings(WorkflowType<?, ?> type) {
     Class<?> code = type.code().getClass();
     // A lambda's class has no file; the class that it is written in has.
@@ -115,7 +130,8 @@ final class RegistrationLint {
     Shared shared = shared(code.getClassLoader());
     ClassModel model = shared.index.find(name);
     List<Finding> findings = new ArrayList<>();
-    for (PlainCode each : model == null ? List.<PlainCode>of() : PlainCode.in(shared.index, model)) {
+    for (PlainCode each :
+        model == null ? List.<PlainCode>of() : PlainCode.in(shared.index, model)) {
       if (each.workflow().isEmpty() || each.workflow().equals(type.name())) {
         findings.addAll(Scan.of(shared.index, each, application(code, name), shared.rules));
       }
@@ -123,20 +139,27 @@ final class RegistrationLint {
     return findings;
   }
 
-  /** What the application and its libraries say of their own calls; the first on the class path counts most. */
+  /**
+   * What the application and its libraries say of their own calls; the first on the class path
+   * counts most.
+   */
   private static KnownCalls rules(@Nullable ClassLoader loader) {
     KnownCalls rules = KnownCalls.SHIPPED;
     try {
       Enumeration<URL> files =
-          loader == null ? ClassLoader.getSystemResources(KnownCalls.FILE) : loader.getResources(KnownCalls.FILE);
+          loader == null
+              ? ClassLoader.getSystemResources(KnownCalls.FILE)
+              : loader.getResources(KnownCalls.FILE);
       for (URL file : Collections.list(files).reversed()) {
         try (InputStream in = file.openStream()) {
-          rules = rules.with(new String(in.readAllBytes(), StandardCharsets.UTF_8), file.toString());
+          rules =
+              rules.with(new String(in.readAllBytes(), StandardCharsets.UTF_8), file.toString());
         }
       }
       return rules;
     } catch (IOException e) {
-      throw new UncheckedIOException("a file " + KnownCalls.FILE + " on the class path cannot be read", e);
+      throw new UncheckedIOException(
+          "a file " + KnownCalls.FILE + " on the class path cannot be read", e);
     }
   }
 

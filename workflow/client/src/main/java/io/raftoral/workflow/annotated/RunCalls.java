@@ -34,7 +34,8 @@ public interface RunCalls<W> extends WorkflowCalls<W> {
   }
 
   @Override
-  default <A extends @Nullable Object> void signal(Entry.OneVoid<W, A> signal, String requestId, A argument) {
+  default <A extends @Nullable Object> void signal(
+      Entry.OneVoid<W, A> signal, String requestId, A argument) {
     send(signal, requestId, argument);
   }
 
@@ -44,7 +45,8 @@ public interface RunCalls<W> extends WorkflowCalls<W> {
   }
 
   @Override
-  default <A extends @Nullable Object, R extends @Nullable Object> R query(Entry.One<W, A, R> query, A argument) {
+  default <A extends @Nullable Object, R extends @Nullable Object> R query(
+      Entry.One<W, A, R> query, A argument) {
     return this.<R>ask(query, argument);
   }
 
@@ -56,7 +58,8 @@ public interface RunCalls<W> extends WorkflowCalls<W> {
 
   @Override
   @SuppressWarnings("overloads") // likewise
-  default <A extends @Nullable Object, R extends @Nullable Object> R update(Entry.One<W, A, R> update, A argument) {
+  default <A extends @Nullable Object, R extends @Nullable Object> R update(
+      Entry.One<W, A, R> update, A argument) {
     return update(update, requestId(), argument);
   }
 
@@ -93,7 +96,8 @@ public interface RunCalls<W> extends WorkflowCalls<W> {
 
   @Override
   @SuppressWarnings("overloads") // likewise
-  default <A extends @Nullable Object> void update(Entry.OneVoid<W, A> update, String requestId, A argument) {
+  default <A extends @Nullable Object> void update(
+      Entry.OneVoid<W, A> update, String requestId, A argument) {
     this.<@Nullable Object>change(update, requestId, argument);
   }
 
@@ -113,22 +117,22 @@ public interface RunCalls<W> extends WorkflowCalls<W> {
 
   @Override
   @SuppressWarnings("overloads") // as the interface says
-  default <A extends @Nullable Object, B extends @Nullable Object, R extends @Nullable Object> R query(
-      Entry.Two<W, A, B, R> query, A first, B second) {
+  default <A extends @Nullable Object, B extends @Nullable Object, R extends @Nullable Object>
+      R query(Entry.Two<W, A, B, R> query, A first, B second) {
     return this.<R>ask(query, first, second);
   }
 
   @Override
   @SuppressWarnings("overloads") // as the interface says
-  default <A extends @Nullable Object, B extends @Nullable Object, R extends @Nullable Object> R update(
-      Entry.Two<W, A, B, R> update, A first, B second) {
+  default <A extends @Nullable Object, B extends @Nullable Object, R extends @Nullable Object>
+      R update(Entry.Two<W, A, B, R> update, A first, B second) {
     return this.<R>change(update, requestId(), first, second);
   }
 
   @Override
   @SuppressWarnings("overloads") // as the interface says
-  default <A extends @Nullable Object, B extends @Nullable Object, R extends @Nullable Object> R update(
-      Entry.Two<W, A, B, R> update, String requestId, A first, B second) {
+  default <A extends @Nullable Object, B extends @Nullable Object, R extends @Nullable Object>
+      R update(Entry.Two<W, A, B, R> update, String requestId, A first, B second) {
     return this.<R>change(update, requestId, first, second);
   }
 
@@ -148,50 +152,64 @@ public interface RunCalls<W> extends WorkflowCalls<W> {
 
   @Override
   @SuppressWarnings("overloads") // as the interface says
-  default <A extends @Nullable Object, B extends @Nullable Object, C extends @Nullable Object> void signal(
-      Entry.ThreeVoid<W, A, B, C> signal, A first, B second, C third) {
+  default <A extends @Nullable Object, B extends @Nullable Object, C extends @Nullable Object>
+      void signal(Entry.ThreeVoid<W, A, B, C> signal, A first, B second, C third) {
     send(signal, requestId(), first, second, third);
   }
 
   @Override
   @SuppressWarnings("overloads") // as the interface says
-  default <A extends @Nullable Object, B extends @Nullable Object, C extends @Nullable Object> void signal(
-      Entry.ThreeVoid<W, A, B, C> signal, String requestId, A first, B second, C third) {
+  default <A extends @Nullable Object, B extends @Nullable Object, C extends @Nullable Object>
+      void signal(
+          Entry.ThreeVoid<W, A, B, C> signal, String requestId, A first, B second, C third) {
     send(signal, requestId, first, second, third);
   }
 
   @Override
   @SuppressWarnings("overloads") // as the interface says
-  default <A extends @Nullable Object, B extends @Nullable Object, C extends @Nullable Object, R extends @Nullable Object> R query(
-      Entry.Three<W, A, B, C, R> query, A first, B second, C third) {
+  default <
+          A extends @Nullable Object,
+          B extends @Nullable Object,
+          C extends @Nullable Object,
+          R extends @Nullable Object>
+      R query(Entry.Three<W, A, B, C, R> query, A first, B second, C third) {
     return this.<R>ask(query, first, second, third);
   }
 
   @Override
   @SuppressWarnings("overloads") // as the interface says
-  default <A extends @Nullable Object, B extends @Nullable Object, C extends @Nullable Object, R extends @Nullable Object> R update(
-      Entry.Three<W, A, B, C, R> update, A first, B second, C third) {
+  default <
+          A extends @Nullable Object,
+          B extends @Nullable Object,
+          C extends @Nullable Object,
+          R extends @Nullable Object>
+      R update(Entry.Three<W, A, B, C, R> update, A first, B second, C third) {
     return this.<R>change(update, requestId(), first, second, third);
   }
 
   @Override
   @SuppressWarnings("overloads") // as the interface says
-  default <A extends @Nullable Object, B extends @Nullable Object, C extends @Nullable Object, R extends @Nullable Object> R update(
-      Entry.Three<W, A, B, C, R> update, String requestId, A first, B second, C third) {
+  default <
+          A extends @Nullable Object,
+          B extends @Nullable Object,
+          C extends @Nullable Object,
+          R extends @Nullable Object>
+      R update(Entry.Three<W, A, B, C, R> update, String requestId, A first, B second, C third) {
     return this.<R>change(update, requestId, first, second, third);
   }
 
   @Override
   @SuppressWarnings("overloads") // as the interface says
-  default <A extends @Nullable Object, B extends @Nullable Object, C extends @Nullable Object> void update(
-      Entry.ThreeVoid<W, A, B, C> update, A first, B second, C third) {
+  default <A extends @Nullable Object, B extends @Nullable Object, C extends @Nullable Object>
+      void update(Entry.ThreeVoid<W, A, B, C> update, A first, B second, C third) {
     this.<@Nullable Object>change(update, requestId(), first, second, third);
   }
 
   @Override
   @SuppressWarnings("overloads") // as the interface says
-  default <A extends @Nullable Object, B extends @Nullable Object, C extends @Nullable Object> void update(
-      Entry.ThreeVoid<W, A, B, C> update, String requestId, A first, B second, C third) {
+  default <A extends @Nullable Object, B extends @Nullable Object, C extends @Nullable Object>
+      void update(
+          Entry.ThreeVoid<W, A, B, C> update, String requestId, A first, B second, C third) {
     this.<@Nullable Object>change(update, requestId, first, second, third);
   }
 
@@ -207,7 +225,8 @@ public interface RunCalls<W> extends WorkflowCalls<W> {
   }
 
   @SuppressWarnings("TypeParameterUnusedInFormals") // likewise
-  private <R extends @Nullable Object> R change(Serializable method, String requestId, @Nullable Object... arguments) {
+  private <R extends @Nullable Object> R change(
+      Serializable method, String requestId, @Nullable Object... arguments) {
     TypedHandler update = Reference.of(method).handler(Kind.UPDATE);
     return answer(update, client().update(id(), update.name(), requestId, json(update, arguments)));
   }
@@ -215,15 +234,22 @@ public interface RunCalls<W> extends WorkflowCalls<W> {
   private String json(TypedHandler method, @Nullable Object... arguments) {
     Arguments expected = method.arguments();
     String what = "the argument of " + method.name() + " for \"" + id() + "\"";
-    return Payloads.text(Payloads.ofRequests().encodeStable(what, expected.inputType(), expected.encode(arguments)));
+    return Payloads.text(
+        Payloads.ofRequests().encodeStable(what, expected.inputType(), expected.encode(arguments)));
   }
 
-  @SuppressWarnings({"unchecked", "NullAway", "TypeParameterUnusedInFormals"}) // the reference's type says what it returns
+  @SuppressWarnings({
+    "unchecked",
+    "NullAway",
+    "TypeParameterUnusedInFormals"
+  }) // the reference's type says what it returns
   private <R extends @Nullable Object> R answer(TypedHandler method, String json) {
-    return (R) Payloads.ofRequests().decode(
-        "the answer of " + method.name() + " of \"" + id() + "\"",
-        method.returned().plainType(),
-        json.getBytes(StandardCharsets.UTF_8));
+    return (R)
+        Payloads.ofRequests()
+            .decode(
+                "the result of " + method.name() + " of \"" + id() + "\"",
+                method.returned().plainType(),
+                json.getBytes(StandardCharsets.UTF_8));
   }
 
   private static String requestId() {

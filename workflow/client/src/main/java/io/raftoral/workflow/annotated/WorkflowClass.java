@@ -119,7 +119,7 @@ final class WorkflowClass {
     throw new ConfigurationException(
         "workflow class "
             + in.getName()
-            + " was loaded from another file than the one on the class path: "
+            + " was loaded from a different file than the one on the class path: "
             + wanted.name()
             + " is missing");
   }

@@ -55,9 +55,9 @@ final class WorkflowObject {
         if (annotation != null) {
           field.setAccessible(true);
           String name = annotation.name().isEmpty() ? field.getName() : annotation.name();
-          variables.add(
-              new Variable(name, Arguments.boxed(declared(field)), field));
-        } else if (field.getType() == ReplicatedList.class || field.getType() == ReplicatedMap.class) {
+          variables.add(new Variable(name, Arguments.boxed(declared(field)), field));
+        } else if (field.getType() == ReplicatedList.class
+            || field.getType() == ReplicatedMap.class) {
           field.setAccessible(true);
           collections.add(field);
         }
@@ -65,31 +65,41 @@ final class WorkflowObject {
     }
   }
 
-  /** A field's type as its author wrote it: of woven classes the JVM does not say which arguments a superclass has. */
+  /**
+   * A field's type as its author wrote it: of woven classes the JVM does not say which arguments a
+   * superclass has.
+   */
   private Type declared(Field field) {
     try {
       Field original = Twin.original(field.getDeclaringClass()).getDeclaredField(field.getName());
       return Generics.resolve(type, original.getGenericType());
     } catch (NoSuchFieldException e) {
-      throw new ConfigurationException(type.getName() + " was changed after weaving: it lacks " + field.getName(), e);
+      throw new ConfigurationException(
+          type.getName() + " was changed after weaving: it lacks " + field.getName(), e);
     }
   }
 
   /** A new object. */
   Object create() throws Exception {
     Object[] arguments =
-        Arrays.stream(dependencies).map(each -> each instanceof PerRun<?> own ? own.supplier().get() : each).toArray();
+        Arrays.stream(dependencies)
+            .map(each -> each instanceof PerRun<?> own ? own.supplier().get() : each)
+            .toArray();
     return Invocation.call(() -> constructor.newInstance(arguments));
   }
 
-  /** Makes the run's main branch the owner of all fields, so that parallel branches cannot assign them. */
+  /**
+   * Makes the run's main branch the owner of all fields, so that parallel branches cannot assign
+   * them.
+   */
   @SuppressWarnings("unchecked") // the value is that of a field of this type
   void declare(WorkflowContext context, Object object) throws IllegalAccessException {
     for (Variable each : variables) {
       // First as assignments know it, by the class that the field has when its generics are erased.
       Class<?> erased = Arguments.boxed(each.field.getType());
       Object value = each.field.get(object);
-      context.<@Nullable Object>replicated(each.name, (Class<? super @Nullable Object>) erased, value);
+      context.<@Nullable Object>replicated(
+          each.name, (Class<? super @Nullable Object>) erased, value);
       context.<@Nullable Object>replicated(each.name, TypeRef.of(each.type), value);
     }
     for (Field field : collections) {
@@ -137,8 +147,10 @@ final class WorkflowObject {
   private static void fill(Object collection, Object committed) {
     if (committed != ABSENT) {
       switch (collection) {
-        case ReplicatedList<?> list -> ((ReplicatedList<Object>) list).addAll((List<Object>) committed);
-        case ReplicatedMap<?, ?> map -> ((ReplicatedMap<Object, Object>) map).putAll((Map<Object, Object>) committed);
+        case ReplicatedList<?> list ->
+            ((ReplicatedList<Object>) list).addAll((List<Object>) committed);
+        case ReplicatedMap<?, ?> map ->
+            ((ReplicatedMap<Object, Object>) map).putAll((Map<Object, Object>) committed);
         default -> {}
       }
     }
@@ -174,7 +186,9 @@ final class WorkflowObject {
     }
     String given =
         Arrays.stream(dependencies)
-            .map(each -> (each instanceof PerRun<?> own ? own.type() : each.getClass()).getSimpleName())
+            .map(
+                each ->
+                    (each instanceof PerRun<?> own ? own.type() : each.getClass()).getSimpleName())
             .collect(Collectors.joining(", "));
     String there =
         Arrays.stream(type.getDeclaredConstructors())
@@ -186,9 +200,15 @@ final class WorkflowObject {
                             .collect(Collectors.joining(", ", "(", ")")))
             .collect(Collectors.joining(" and "));
     throw new ConfigurationException(
-        "workflow class " + type.getName() + (fitting.isEmpty() ? " has no constructor" : " has several constructors")
-            + " for (" + given + "): it has " + there
-            + "; name what its constructor takes when you register it: register(" + type.getSimpleName()
+        "workflow class "
+            + type.getName()
+            + (fitting.isEmpty() ? " has no constructor" : " has several constructors")
+            + " for ("
+            + given
+            + "): its constructors are "
+            + there
+            + "; pass the constructor arguments when you register it: register("
+            + type.getSimpleName()
             + ".class, …)");
   }
 
@@ -196,7 +216,10 @@ final class WorkflowObject {
     boolean fits = parameters.length == given.length;
     for (int i = 0; fits && i < given.length; i++) {
       Class<?> parameter = Arguments.boxed(parameters[i]);
-      fits = given[i] instanceof PerRun<?> own ? parameter.isAssignableFrom(own.type()) : parameter.isInstance(given[i]);
+      fits =
+          given[i] instanceof PerRun<?> own
+              ? parameter.isAssignableFrom(own.type())
+              : parameter.isInstance(given[i]);
     }
     return fits;
   }

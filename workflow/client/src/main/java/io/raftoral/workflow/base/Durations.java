@@ -26,7 +26,9 @@ public final class Durations {
       return matcher.group(2).equals("d") ? Duration.ofDays(number) : Duration.ofMillis(number);
     }
     try {
-      Duration duration = Duration.parse(compact.toUpperCase(Locale.ROOT).startsWith("P") ? compact : "PT" + compact);
+      Duration duration =
+          Duration.parse(
+              compact.toUpperCase(Locale.ROOT).startsWith("P") ? compact : "PT" + compact);
       if (!duration.isNegative()) {
         return duration;
       }
@@ -34,7 +36,9 @@ public final class Durations {
       // Refused below, as a negative one is.
     }
     throw new IllegalArgumentException(
-        "\"" + text + "\" is no duration; write a number and a unit (500ms, 10s, 2m, 1h, 7d), or PT10S");
+        "\""
+            + text
+            + "\" is not a valid duration; write a number and a unit (500ms, 10s, 2m, 1h, 7d), or PT10S");
   }
 
   /** Writes a duration of whole milliseconds as it can be read again: {@code 90m}, for example. */

@@ -1,6 +1,9 @@
 package io.raftoral.workflow.base;
 
-/** Which parts of the library this JVM runs: clients run from Java 21 on, nodes and workflow code from Java 25 on. */
+/**
+ * Which parts of the library this JVM runs: clients run from Java 21 on, nodes and workflow code
+ * from Java 25 on.
+ */
 public final class JavaRelease {
   private static final int FIRST_FOR_NODES = 25;
 
@@ -15,7 +18,11 @@ public final class JavaRelease {
    * @param part what needs a newer release, such as "a node"
    */
   public static String tooOldFor(String part) {
-    return part + " needs Java " + FIRST_FOR_NODES + " or newer, and this is Java " + Runtime.version().feature()
-        + ", which runs clients of nodes elsewhere: RaftoralClient.connect(…)";
+    return part
+        + " needs Java "
+        + FIRST_FOR_NODES
+        + " or newer, but this is Java "
+        + Runtime.version().feature()
+        + ", which supports only remote clients: RaftoralClient.connect(…)";
   }
 }

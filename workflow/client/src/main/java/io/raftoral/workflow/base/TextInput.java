@@ -13,9 +13,9 @@ import java.nio.file.Path;
 import java.util.HexFormat;
 
 /**
- * Text as people and their programs save it: UTF-8 with or without a byte-order mark, or UTF-16, which Windows calls
- * Unicode. Whatever else there is was saved in a legacy code page, which cannot be told from another, and is refused with
- * its place.
+ * Text as people and their programs save it: UTF-8 with or without a byte-order mark, or UTF-16,
+ * which Windows calls Unicode. Whatever else there is was saved in a legacy code page, which cannot
+ * be told from another, and is refused with its place.
  */
 public final class TextInput {
   private static final char MARK = '\ufeff';
@@ -39,7 +39,10 @@ public final class TextInput {
   public static String decode(byte[] bytes) throws NotTextException {
     Charset charset = charset(bytes);
     CharsetDecoder decoder =
-        charset.newDecoder().onMalformedInput(CodingErrorAction.REPORT).onUnmappableCharacter(CodingErrorAction.REPORT);
+        charset
+            .newDecoder()
+            .onMalformedInput(CodingErrorAction.REPORT)
+            .onUnmappableCharacter(CodingErrorAction.REPORT);
     ByteBuffer in = ByteBuffer.wrap(bytes);
     CharBuffer out = CharBuffer.allocate(bytes.length + 1);
     CoderResult result = decoder.decode(in, out, true);
@@ -47,7 +50,9 @@ public final class TextInput {
     if (result.isError()) {
       throw new NotTextException(out.toString(), bytes[in.position()], charset);
     }
-    return !out.isEmpty() && out.charAt(0) == MARK ? out.subSequence(1, out.length()).toString() : out.toString();
+    return !out.isEmpty() && out.charAt(0) == MARK
+        ? out.subSequence(1, out.length()).toString()
+        : out.toString();
   }
 
   /** By the mark; without one a zero beside the first character gives UTF-16 away. */
@@ -76,7 +81,10 @@ public final class TextInput {
       this(
           1 + before.chars().filter(each -> each == '\n').count(),
           before.length() - before.lastIndexOf('\n'),
-          "no " + charset.name() + " text (byte 0x" + HexFormat.of().withUpperCase().toHexDigits(wrong)
+          "not valid "
+              + charset.name()
+              + " (byte 0x"
+              + HexFormat.of().withUpperCase().toHexDigits(wrong)
               + "): save it as UTF-8");
     }
 

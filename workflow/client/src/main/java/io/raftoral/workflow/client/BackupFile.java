@@ -101,7 +101,7 @@ public final class BackupFile {
    *     version; parts may have been told by then
    */
   public static Backup read(Path file, Consumer<byte[]> parts) {
-    return read(file, MAGIC, "is no backup of a cluster", parts);
+    return read(file, MAGIC, "is not a cluster backup", parts);
   }
 
   /** Like {@link #read}, for an exported run. */
@@ -117,9 +117,9 @@ public final class BackupFile {
       }
       return read(file, in, parts);
     } catch (EOFException e) {
-      throw damaged(file, "it is cut off", e);
+      throw damaged(file, "it is truncated", e);
     } catch (InvalidProtocolBufferException e) {
-      throw damaged(file, "its header or its end makes no sense", e);
+      throw damaged(file, "its header or trailer is invalid", e);
     } catch (IOException e) {
       throw new ConfigurationException("backup " + file + " cannot be read: " + e, e);
     }
@@ -134,7 +134,7 @@ public final class BackupFile {
               + file
               + " has format version "
               + version
-              + ", this release knows version "
+              + ", but this release supports version "
               + VERSION
               + "; use the release that took it, or a newer one");
     }
@@ -145,7 +145,7 @@ public final class BackupFile {
       if (next.kind() == END) {
         BackupProto.End end = BackupProto.End.parseFrom(next.body());
         if (end.getParts() != count || end.getBytes() != bytes || in.read() >= 0) {
-          throw damaged(file, "it does not end where it should", null);
+          throw damaged(file, "its trailer does not match its contents", null);
         }
         return backup(header, bytes);
       }
@@ -166,9 +166,7 @@ public final class BackupFile {
         || length < 0
         || length > MAX_RECORD_BYTES) {
       throw damaged(
-          file,
-          "a record of kind " + kind + " and " + length + " bytes does not belong there",
-          null);
+          file, "it has an unexpected record of kind " + kind + " and " + length + " bytes", null);
     }
     byte[] body = new byte[length];
     in.readFully(body);
@@ -216,7 +214,7 @@ public final class BackupFile {
       Function<Request.TakeBackup, Answer.BackupPart> source) {
     if (Files.exists(file)) {
       throw new ConfigurationException(
-          "file " + file + " exists, and no backup is overwritten; choose another name");
+          "file " + file + " already exists and will not be overwritten; choose another name");
     }
     try {
       for (int attempt = 1; attempt <= ATTEMPTS; attempt++) {
@@ -239,10 +237,10 @@ public final class BackupFile {
     }
     throw new RefusedException(
         RefusedException.Code.UNAVAILABLE,
-        "the node that a backup was taken from was lost "
+        "the node serving the backup became unavailable "
             + ATTEMPTS
-            + " times before it was complete; try again when the"
-            + " cluster is quiet");
+            + " times before the backup was complete; try again when the"
+            + " cluster is stable");
   }
 
   private static boolean rest(

@@ -395,7 +395,7 @@ public final class ClientCodec {
                   in.getBundle().getCommandsList().stream().map(ByteString::toByteArray).toList());
           case BODY_NOT_SET ->
               throw new InvalidProtocolBufferException(
-                  "it asks for what only newer releases have: upgrade this node, or ask another one");
+                  "the request needs a newer release: upgrade this node, or use another one");
         };
     return new Call(
         in.getStrict() ? new Request.Strict(request) : request, in.getForwarded(), in.getRelayed());
@@ -513,7 +513,7 @@ public final class ClientCodec {
               new Answer.Taken(in.getTaken().getIndexesList(), in.getTaken().getRefusal());
           case BODY_NOT_SET ->
               throw new InvalidProtocolBufferException(
-                  "it answers with what only newer releases know: upgrade this program");
+                  "the response needs a newer release: upgrade this client");
         };
     return new Reply(answer, in.getLeaderAddress());
   }

@@ -47,7 +47,7 @@ final class ClusterCodec {
       case MEMBER_CHANGE_REMOVE -> Request.ChangeMember.Kind.REMOVE;
       case MEMBER_CHANGE_UNSPECIFIED, UNRECOGNIZED ->
           throw new InvalidProtocolBufferException(
-              "a change of members that this version does not know");
+              "a membership change that this version does not know");
     };
   }
 
@@ -160,7 +160,7 @@ final class ClusterCodec {
       case KIND_TRIGGER -> ChangeSchedule.Kind.TRIGGER;
       case UNRECOGNIZED ->
           throw new InvalidProtocolBufferException(
-              "a change of a schedule that this version does not know");
+              "a schedule change that this version does not know");
     };
   }
 
@@ -273,9 +273,9 @@ final class ClusterCodec {
   static int seconds(ClientProto.AskStatistics in) throws InvalidProtocolBufferException {
     if (in.getSeconds() < 1 || in.getSeconds() > RunStatistics.MAX_SECONDS) {
       throw new InvalidProtocolBufferException(
-          "statistics are there for 1 to "
+          "statistics are available for 1 to "
               + RunStatistics.MAX_SECONDS
-              + " seconds, and not for "
+              + " seconds, not for "
               + in.getSeconds());
     }
     return in.getSeconds();

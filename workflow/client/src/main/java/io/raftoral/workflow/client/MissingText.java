@@ -7,15 +7,17 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Finds null where a request needs a text, while the caller is still on the stack: such as an order without an id. A node would fail at it,
- * and could not say whose mistake it is.
+ * Finds null where a request needs a text, while the caller is still on the stack: such as an order
+ * without an id. A node would fail at it, and could not say whose mistake it is.
  */
 final class MissingText {
   private static final ClassValue<List<RecordComponent>> TEXTS =
       new ClassValue<>() {
         @Override
         protected List<RecordComponent> computeValue(Class<?> type) {
-          return Arrays.stream(type.getRecordComponents()).filter(each -> each.getType() == String.class).toList();
+          return Arrays.stream(type.getRecordComponents())
+              .filter(each -> each.getType() == String.class)
+              .toList();
         }
       };
 
@@ -33,7 +35,10 @@ final class MissingText {
     for (RecordComponent text : TEXTS.get(request.getClass())) {
       if (isNull(text, request)) {
         throw new NullPointerException(
-            text.getName() + " is null, and has to be a text: " + request.getClass().getSimpleName() + " was not sent");
+            text.getName()
+                + " must not be null: "
+                + request.getClass().getSimpleName()
+                + " was not sent");
       }
     }
   }

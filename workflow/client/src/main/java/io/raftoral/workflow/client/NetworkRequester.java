@@ -53,7 +53,7 @@ final class NetworkRequester implements Requester {
   private static final long CHANNEL_GRACE_MS = 200;
 
   /** What went wrong before anything did. */
-  private static final String NOTHING_YET = "none was asked";
+  private static final String NOTHING_YET = "no node was contacted";
 
   private static final Logger log = QueuedLog.of(NetworkRequester.class);
 
@@ -196,7 +196,7 @@ final class NetworkRequester implements Requester {
           if (waited) {
             return new Answer.StillRunning();
           }
-          throw over("no answer in time");
+          throw over("no response in time");
         }
         target = next(target);
         // Once around without a pause: a node that is down is noticed at once, and the next one may
@@ -233,10 +233,10 @@ final class NetworkRequester implements Requester {
         // An attempt that the deadline has cut short is the last one, and must not hide why those
         // before it failed.
         boolean follows = timeoutMs < ATTEMPT_MS && !problem.equals(NOTHING_YET);
-        problem = (follows ? problem + "; then " : "") + target + " did not answer";
+        problem = (follows ? problem + "; then " : "") + target + " did not respond";
       } catch (InvalidProtocolBufferException e) {
         maybeExecuted = true;
-        problem = target + " answered what this client does not understand: " + e.getMessage();
+        problem = target + " sent a response that this client cannot decode: " + e.getMessage();
       } catch (TransportException e) {
         // A hint may lead to where this client must not go, such as to another machine without
         // encryption.
@@ -278,7 +278,7 @@ final class NetworkRequester implements Requester {
       if (answer instanceof Answer.StillRunning && !deadline.isOver()) {
         pauses = 0;
         waited = true;
-        problem = target + " says that it is still running";
+        problem = target + " reports that it is still running";
         return null;
       }
       return answer;
@@ -313,13 +313,13 @@ final class NetworkRequester implements Requester {
                 command.shown()
                     + ": "
                     + details
-                    + ". It may have been carried out; repeating it with the same ids is safe");
+                    + ". It may have been executed; retrying with the same IDs is safe");
         case Request.AwaitEnd await ->
             new RequestOutcomeUnknownException(
                 "result of \"" + await.workflowId() + "\": " + details);
         case Request.AwaitUpdate update ->
             new RequestOutcomeUnknownException(
-                "answer of an update of \"" + update.workflowId() + "\": " + details);
+                "result of an update of \"" + update.workflowId() + "\": " + details);
         default ->
             refused != null && refused.refusal() != Refusal.OUTCOME_UNKNOWN
                 ? refused.refusal().toException(refused.message() + " (" + why + ")")

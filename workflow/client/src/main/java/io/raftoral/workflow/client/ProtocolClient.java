@@ -153,7 +153,7 @@ public final class ProtocolClient implements RaftoralClient {
   @Override
   public RaftoralClient forRun(long meant) {
     if (meant < 1) {
-      throw new ConfigurationException("the number of a run is at least 1, but is " + meant);
+      throw new ConfigurationException("a run number must be at least 1, but is " + meant);
     }
     return new ProtocolClient(requester, timeout, options, strict, meant, by, interceptors);
   }
@@ -260,7 +260,7 @@ public final class ProtocolClient implements RaftoralClient {
                   + update.name()
                   + "\" of workflow \""
                   + id
-                  + "\" was accepted, and had no answer after "
+                  + "\" was accepted, but had no result after "
                   + timeout
                   + "; repeat it with the request id "
                   + update.requestId()
@@ -372,7 +372,7 @@ public final class ProtocolClient implements RaftoralClient {
   public void addNode(String name, String address, boolean vote) {
     HostPort parsed = HostPort.parse("address of " + Names.check("node", name), address);
     if (parsed.port() == 0) {
-      throw new ConfigurationException("address of " + name + ": port 0 is no port to connect to");
+      throw new ConfigurationException("address of " + name + ": cannot connect to port 0");
     }
     accepted(
         new Request.ChangeMember(Request.ChangeMember.Kind.ADD, name, parsed.toString(), vote));
@@ -491,7 +491,7 @@ public final class ProtocolClient implements RaftoralClient {
   private static RefusedException older(String lacks) {
     return new RefusedException(
         RefusedException.Code.UNAVAILABLE,
-        "the node that answered has an older release, which " + lacks + ": upgrade it");
+        "the responding node runs an older release, which " + lacks + ": upgrade it");
   }
 
   @Override
@@ -597,7 +597,7 @@ public final class ProtocolClient implements RaftoralClient {
     }
     throw new RefusedException(
         RefusedException.Code.UNAVAILABLE,
-        "the node was lost before its whole state was read; try again");
+        "the node became unavailable before its whole state was read; try again");
   }
 
   @Override
@@ -727,8 +727,7 @@ public final class ProtocolClient implements RaftoralClient {
 
   private static RequestOutcomeUnknownException unexpected(Answer answer) {
     return new RequestOutcomeUnknownException(
-        "the node gave an answer of another kind than it was asked for: "
-            + answer.getClass().getSimpleName());
+        "the node sent an unexpected response type: " + answer.getClass().getSimpleName());
   }
 
   /** Carries out a request that is the whole of its call, inside the interceptors. */

@@ -339,7 +339,7 @@ final class ProtocolTasks implements Tasks {
       recorded =
           new Result.Failure(
               RetryLaterException.class.getName(),
-              "may be asked again in " + failure.retryAfter() + ": " + recorded.text(),
+              "retry after " + failure.retryAfter() + ": " + recorded.text(),
               List.of(RuntimeException.class.getName(), Exception.class.getName()),
               new Result.Origin(
                   List.of(),

@@ -67,15 +67,14 @@ public final class RemoteClient implements ClientProvider {
 
   private static HostPort checked(HostPort address, ClientOptions options) {
     if (address.port() == 0) {
-      throw new ConfigurationException(
-          "node address " + address + ": port 0 is no port to connect to");
+      throw new ConfigurationException("node address " + address + ": cannot connect to port 0");
     }
     if (options.certificates() == null && !options.insecure() && !address.isLoopback()) {
       throw new ConfigurationException(
           "node address "
               + address
               + " is on another machine, and connections are not encrypted:"
-              + " give a certificate with tls, allow it with insecure, or ask a node on loopback");
+              + " configure a certificate with tls, allow plaintext with insecure, or use a loopback address");
     }
     return address;
   }
@@ -94,8 +93,7 @@ public final class RemoteClient implements ClientProvider {
 
     private Requester current() {
       if (!(node.get().client() instanceof ProtocolClient client)) {
-        throw new UnsupportedOperationException(
-            "only nodes that Raftoral has started can be asked");
+        throw new UnsupportedOperationException("the node was not started by Raftoral");
       }
       return client.requester();
     }

@@ -43,7 +43,8 @@ final class RunHandle<O extends @Nullable Object> implements WorkflowHandle<O> {
   @Override
   public O result(Duration wait) {
     if (wait.isNegative()) {
-      throw new ConfigurationException("the time to wait for a result must not be negative, but is " + wait);
+      throw new ConfigurationException(
+          "the time to wait for a result must not be negative, but is " + wait);
     }
     return results.apply(wait);
   }
@@ -59,15 +60,17 @@ final class RunHandle<O extends @Nullable Object> implements WorkflowHandle<O> {
   }
 
   @Override
-  public <R extends @Nullable Object> R update(String update, Class<R> resultClass, @Nullable Object value) {
+  public <R extends @Nullable Object> R update(
+      String update, Class<R> resultClass, @Nullable Object value) {
     return update(update, ProtocolClient.requestId(), resultClass, value);
   }
 
   @Override
   public <R extends @Nullable Object> R update(
       String update, String requestId, Class<R> resultClass, @Nullable Object value) {
-    String json = client.update(id, update, requestId, json("the value of update " + update, value));
-    return decoded("the answer to update " + update, resultClass, json);
+    String json =
+        client.update(id, update, requestId, json("the value of update " + update, value));
+    return decoded("the result of update " + update, resultClass, json);
   }
 
   @Override
@@ -76,27 +79,31 @@ final class RunHandle<O extends @Nullable Object> implements WorkflowHandle<O> {
   }
 
   @Override
-  public <R extends @Nullable Object> R query(String query, Class<R> resultClass, @Nullable Object argument) {
+  public <R extends @Nullable Object> R query(
+      String query, Class<R> resultClass, @Nullable Object argument) {
     String json = client.query(id, query, json("the argument of query " + query, argument));
-    return decoded("the answer to query " + query, resultClass, json);
+    return decoded("the result of query " + query, resultClass, json);
   }
 
   @Override
-  public <R extends @Nullable Object> R update(String update, TypeRef<R> result, @Nullable Object value) {
+  public <R extends @Nullable Object> R update(
+      String update, TypeRef<R> result, @Nullable Object value) {
     return update(update, ProtocolClient.requestId(), result, value);
   }
 
   @Override
   public <R extends @Nullable Object> R update(
       String update, String requestId, TypeRef<R> result, @Nullable Object value) {
-    String json = client.update(id, update, requestId, json("the value of update " + update, value));
-    return decoded("the answer to update " + update, result.type(), json);
+    String json =
+        client.update(id, update, requestId, json("the value of update " + update, value));
+    return decoded("the result of update " + update, result.type(), json);
   }
 
   @Override
-  public <R extends @Nullable Object> R query(String query, TypeRef<R> result, @Nullable Object argument) {
+  public <R extends @Nullable Object> R query(
+      String query, TypeRef<R> result, @Nullable Object argument) {
     String json = client.query(id, query, json("the argument of query " + query, argument));
-    return decoded("the answer to query " + query, result.type(), json);
+    return decoded("the result of query " + query, result.type(), json);
   }
 
   @Override
@@ -123,9 +130,15 @@ final class RunHandle<O extends @Nullable Object> implements WorkflowHandle<O> {
     return ProtocolClient.json(what + " for workflow \"" + id + "\"", value);
   }
 
-  @SuppressWarnings({"unchecked", "NullAway", "TypeParameterUnusedInFormals"}) // null only if R may be
+  @SuppressWarnings({
+    "unchecked",
+    "NullAway",
+    "TypeParameterUnusedInFormals"
+  }) // null only if R may be
   private <R extends @Nullable Object> R decoded(String what, Type type, String json) {
-    return (R) ProtocolClient.PAYLOADS.decode(what + " of workflow \"" + id + "\"", type, ProtocolClient.bytes(json));
+    return (R)
+        ProtocolClient.PAYLOADS.decode(
+            what + " of workflow \"" + id + "\"", type, ProtocolClient.bytes(json));
   }
 
   @Override

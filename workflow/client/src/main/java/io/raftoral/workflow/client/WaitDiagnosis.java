@@ -11,7 +11,9 @@ import java.time.Duration;
 import java.util.Objects;
 import java.util.stream.Collectors;
 
-/** Finds out, after a wait has timed out, whether any node can run the workflow that was waited for. */
+/**
+ * Finds out, after a wait has timed out, whether any node can run the workflow that was waited for.
+ */
 final class WaitDiagnosis {
   /** Shorter waits ask whether a run has ended, and for nothing else. */
   private static final Duration MIN_WAIT_TO_ASK_WHY = Duration.ofSeconds(1);
@@ -28,15 +30,19 @@ final class WaitDiagnosis {
   StillRunningException stillRunning(String id, Duration waited) {
     String problem = problem(id, waited);
     return new StillRunningException(
-        "workflow \"" + id + "\" had not ended after " + waited
+        "workflow \""
+            + id
+            + "\" had not finished after "
+            + waited
             + (problem.isEmpty()
-                ? "; it goes on: wait longer (awaitResult(), --timeout), or see what it does now (describe)"
+                ? "; it is still running: wait longer (awaitResult(), --timeout), or see what it does now (describe)"
                 : nobody(problem)),
         problem);
   }
 
   /**
-   * Ends a message to a caller that has waited that long for something else; empty if a node runs the workflow, or might.
+   * Ends a message to a caller that has waited that long for something else; empty if a node runs
+   * the workflow, or might.
    */
   String reason(String id, Duration waited) {
     return nobody(problem(id, waited));
@@ -47,8 +53,8 @@ final class WaitDiagnosis {
   }
 
   /**
-   * What keeps all nodes from running a workflow; empty if one runs it, or might, or if they cannot be asked in a small
-   * part of the time that the caller has waited.
+   * What keeps all nodes from running a workflow; empty if one runs it, or might, or if they cannot
+   * be asked in a small part of the time that the caller has waited.
    */
   private String problem(String id, Duration waited) {
     if (waited.compareTo(MIN_WAIT_TO_ASK_WHY) < 0) {
@@ -56,8 +62,10 @@ final class WaitDiagnosis {
     }
     try {
       Duration tenth = waited.dividedBy(10);
-      Deadline deadline = Deadline.after(tenth.compareTo(MAX_TO_ASK_WHY) < 0 ? tenth : MAX_TO_ASK_WHY);
-      if (!(requester.ask(new Request.Replicas(id, Decision.NONE), deadline) instanceof Answer.Replicas all)) {
+      Deadline deadline =
+          Deadline.after(tenth.compareTo(MAX_TO_ASK_WHY) < 0 ? tenth : MAX_TO_ASK_WHY);
+      if (!(requester.ask(new Request.Replicas(id, Decision.NONE), deadline)
+          instanceof Answer.Replicas all)) {
         return "";
       }
       boolean goesOn =

@@ -12,12 +12,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * A channel that notices when its node hangs. The port of a process that was stopped is still open: connections to it are
- * made, and nothing is ever answered. So if a node has been silent for a while that was asked something, it is asked what
- * it can answer at once. If it does not, all that waits for it fails, and the callers can ask another node.
+ * A channel that notices when its node hangs. The port of a process that was stopped is still open:
+ * connections to it are made, and nothing is ever answered. So if a node has been silent for a
+ * while that was asked something, it is asked what it can answer at once. If it does not, all that
+ * waits for it fails, and the callers can ask another node.
  *
- * <p>Requests that take their time, such as waiting for a result, are not disturbed by that, and nothing is asked of a node that
- * answers others meanwhile.
+ * <p>Requests that take their time, such as waiting for a result, are not disturbed by that, and
+ * nothing is asked of a node that answers others meanwhile.
  */
 public final class WatchedChannel implements RequestChannel {
   /**
@@ -32,7 +33,8 @@ public final class WatchedChannel implements RequestChannel {
   }
 
   /** Needs no leader, and no thread of the node's but the one that reads it. */
-  private static final byte[] PULSE = ClientCodec.encode(new ClientCodec.Call(new Request.AskMembers(false), true));
+  private static final byte[] PULSE =
+      ClientCodec.encode(new ClientCodec.Call(new Request.AskMembers(false), true));
 
   private static final long NEVER = 0;
 
@@ -43,7 +45,10 @@ public final class WatchedChannel implements RequestChannel {
   /** What was not answered yet, by number. */
   private final Map<Long, CompletableFuture<byte[]>> asked = new ConcurrentHashMap<>();
 
-  /** When the node is looked at next, on the monotonic clock; {@link #NEVER} if nothing waits for it. */
+  /**
+   * When the node is looked at next, on the monotonic clock; {@link #NEVER} if nothing waits for
+   * it.
+   */
   private final AtomicLong nextLookNanos = new AtomicLong(NEVER);
 
   private volatile long heardNanos = System.nanoTime();
@@ -137,7 +142,9 @@ public final class WatchedChannel implements RequestChannel {
     asked.remove(number);
     told.completeExceptionally(
         new RequestFailedException(
-            RequestFailedException.Reason.TIMED_OUT, "the node hangs, or something else has this port, such as a console: it is open, and nothing is answered", true));
+            RequestFailedException.Reason.TIMED_OUT,
+            "the port is open but does not respond: the node is hung, or the port belongs to another service, such as a console",
+            true));
   }
 
   @Override

@@ -15,7 +15,8 @@ import java.util.stream.Collectors;
  * What findings do.
  *
  * @param severities by rule; all of them
- * @param strict rules whose errors were asked for: they refuse at registration what an older release accepted
+ * @param strict rules whose errors were asked for: they refuse at registration what an older
+ *     release accepted
  */
 public record LintPolicy(Map<Rule, Severity> severities, Set<Rule> strict) {
   /** Every rule as the table has it. */
@@ -46,14 +47,16 @@ public record LintPolicy(Map<Rule, Severity> severities, Set<Rule> strict) {
   }
 
   /**
-   * What a finding does when a class is registered: at most a warning if release 0.1.0 did not see it, unless errors were
-   * asked for. A service that runs comes up after an upgrade.
+   * What a finding does when a class is registered: at most a warning if release 0.1.0 did not see
+   * it, unless errors were asked for. A service that runs comes up after an upgrade.
    *
    * @param isRecent whether that release did not see it
    */
   public Severity atRegistration(Rule rule, boolean isRecent) {
     Severity severity = severity(rule);
-    return severity == Severity.ERROR && isRecent && !strict.contains(rule) ? Severity.WARNING : severity;
+    return severity == Severity.ERROR && isRecent && !strict.contains(rule)
+        ? Severity.WARNING
+        : severity;
   }
 
   /** The same for all rules. */
@@ -66,7 +69,8 @@ public record LintPolicy(Map<Rule, Severity> severities, Set<Rule> strict) {
   /** No errors, only warnings. */
   public LintPolicy warningsOnly() {
     EnumMap<Rule, Severity> changed = new EnumMap<>(severities);
-    changed.replaceAll((rule, severity) -> severity == Severity.ERROR ? Severity.WARNING : severity);
+    changed.replaceAll(
+        (rule, severity) -> severity == Severity.ERROR ? Severity.WARNING : severity);
     return new LintPolicy(changed);
   }
 
@@ -83,8 +87,8 @@ public record LintPolicy(Map<Rule, Severity> severities, Set<Rule> strict) {
   }
 
   /**
-   * Settings as text: {@code off}, {@code warning} or {@code error} for all rules, or {@code rule=severity}, several of
-   * them separated by commas.
+   * Settings as text: {@code off}, {@code warning} or {@code error} for all rules, or {@code
+   * rule=severity}, several of them separated by commas.
    *
    * @throws ConfigurationException if it is something else
    */
@@ -105,7 +109,8 @@ public record LintPolicy(Map<Rule, Severity> severities, Set<Rule> strict) {
   private static Rule rule(String id) {
     Rule found = Rule.find(id.strip());
     if (found == null) {
-      throw new ConfigurationException("lint: there is no rule \"" + id.strip() + "\"; the rules are " + Rule.ids());
+      throw new ConfigurationException(
+          "lint: unknown rule \"" + id.strip() + "\"; the rules are " + Rule.ids());
     }
     return found;
   }
@@ -115,7 +120,7 @@ public record LintPolicy(Map<Rule, Severity> severities, Set<Rule> strict) {
       return Severity.valueOf(name.strip().toUpperCase(Locale.ROOT));
     } catch (IllegalArgumentException e) {
       throw new ConfigurationException(
-          "lint: \"" + name.strip() + "\" is no severity; write off, warning or error", e);
+          "lint: \"" + name.strip() + "\" is not a valid severity; write off, warning or error", e);
     }
   }
 }

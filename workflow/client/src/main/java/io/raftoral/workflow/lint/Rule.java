@@ -10,50 +10,50 @@ public enum Rule {
   CLOCK(
       "clock",
       Severity.ERROR,
-      "every replica, and every restart, reads another time",
-      "use Workflow.now(); to measure, take the difference of two of them"),
+      "each replica and each replay reads a different time",
+      "use Workflow.now(); to measure a duration, subtract two of its results"),
   /** Randomness. */
   RANDOM(
       "random",
       Severity.ERROR,
-      "every replica draws another number",
+      "each replica generates a different number",
       "use Workflow.randomUuid(), Workflow.compute(\"draw\", …), or a java.util.Random with a fixed seed"),
   /** Threads of its own. */
   THREAD(
       "thread",
       Severity.ERROR,
-      "a workflow has one thread, and how threads interleave differs between replicas",
-      "do it in sequence, or in a @SideEffect method"),
+      "a workflow has one thread, and thread interleaving differs between replicas",
+      "do the work sequentially, or in a @SideEffect method"),
   /** Executors and asynchronous stages. */
   ASYNC(
       "async",
       Severity.ERROR,
-      "the work runs on a thread that is not the workflow's, in an order that differs between replicas",
-      "call @SideEffect methods, which may do whatever they like"),
+      "the work runs outside the workflow thread, in an order that differs between replicas",
+      "call @SideEffect methods, which need not be deterministic"),
   /** Waiting for a while. */
   SLEEP(
       "sleep",
       Severity.ERROR,
-      "the wait is lost when the node dies, and keeps a thread on every replica",
-      "use Workflow.sleep(…), which survives the death of every node"),
+      "the wait is lost when the node fails, and blocks a thread on every replica",
+      "use Workflow.sleep(…), which is a durable timer"),
   /** Waiting for other threads. */
   WAIT(
       "wait",
       Severity.ERROR,
-      "it waits for another thread, which does something else on every replica",
-      "use a @SideEffect method, whose outcome is waited for"),
+      "it waits for another thread, which behaves differently on each replica",
+      "use a @SideEffect method, which blocks until its outcome is recorded"),
   /** Files, databases, standard input. */
   IO(
       "io",
       Severity.ERROR,
-      "every replica finds something else there, and every replica would do it",
-      "move it into a @SideEffect method, which runs on the active node and whose outcome is replicated"),
+      "every replica would perform the I/O, and may get a different result",
+      "move it into a @SideEffect method, which runs only on the run's owner and whose outcome is replicated"),
   /** The network. */
   NETWORK(
       "network",
       Severity.ERROR,
-      "every replica gets another answer, and every replica would ask",
-      "move it into a @SideEffect method, which runs on the active node and whose outcome is replicated"),
+      "every replica would send the request, and may get a different response",
+      "move it into a @SideEffect method, which runs only on the run's owner and whose outcome is replicated"),
   /** Environment, system properties, machine, default locale and zone. */
   ENVIRONMENT(
       "environment",
@@ -65,43 +65,42 @@ public enum Rule {
       "locale",
       Severity.WARNING,
       "the default locale differs from machine to machine",
-      "name the locale: Locale.ROOT"),
+      "specify the locale: Locale.ROOT"),
   /** Identity hash codes. */
   IDENTITY(
       "identity",
       Severity.ERROR,
-      "the hash code or text of an object without its own is its address, which differs on every replica",
+      "the default hashCode() and toString() depend on object identity, which differs between replicas",
       "use a record, implement hashCode() and toString(), or compare by a key of your own"),
   /** Iterating what has no order. */
   UNORDERED(
       "unordered",
       Severity.ERROR,
-      "the order of its elements differs from one JVM to the next",
-      "use LinkedHashMap, LinkedHashSet, TreeMap, TreeSet or a list, or sort before"),
+      "its iteration order differs between JVMs",
+      "use LinkedHashMap, LinkedHashSet, TreeMap, TreeSet or a list, or sort the elements first"),
   /** Static state that changes. */
   STATIC_STATE(
       "static-state",
       Severity.ERROR,
-      "it is shared by all runs on a node and by nothing on other nodes",
+      "it is shared by all runs on a node and is not replicated",
       "keep it in a @Replicated field, or make it final and immutable"),
   /** Replicated fields of other objects. */
   REPLICATED(
       "replicated",
       Severity.ERROR,
-      "only the fields of the workflow's own object, superclasses included, are replicated: this one would start anew on"
-          + " every node",
+      "only the fields of the workflow's own object, superclasses included, are replicated: this one is not",
       "move the field into the workflow class, or remove @Replicated and assign the whole object to a field there"),
   /** Locks. */
   LOCK(
       "lock",
       Severity.WARNING,
-      "a workflow has one thread, and a lock that is held across a durable operation is held until that is committed",
-      "remove it; what needs a lock belongs in a @SideEffect method"),
+      "a workflow has one thread, and a lock held across a durable operation stays locked until the operation is committed",
+      "remove it, or move the code that needs the lock into a @SideEffect method"),
   /** Reflection. */
   REFLECTION(
       "reflection",
       Severity.WARNING,
-      "the order of members, and what is found, differ between JVMs, and the lint cannot see what is called",
+      "reflection results and their order differ between JVMs, and the lint cannot check the invoked code",
       "call it directly, or in a @SideEffect method"),
   /** The garbage collector. */
   COLLECTOR(
@@ -113,13 +112,13 @@ public enum Rule {
   EXIT(
       "exit",
       Severity.ERROR,
-      "it ends the process, with everything that runs in it, on every replica",
+      "it would terminate the JVM on every node",
       "throw an exception to fail the run"),
   /** A suppression that says nothing. */
   SUPPRESSION(
       "suppression",
       Severity.WARNING,
-      "a suppression without a reason cannot be judged by the next reader",
+      "a suppression without a reason cannot be reviewed",
       "write @AllowNondeterminism(reason = \"…\")");
 
   private final String id;

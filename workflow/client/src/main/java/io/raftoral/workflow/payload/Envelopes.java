@@ -15,9 +15,10 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Values as a {@link ValueCodec} has encoded them: {@code encrypted(KEY:BYTES)}, or {@code encrypted(KEY:BYTES:DIGEST)} where starts are
- * compared, in Base64. No JSON begins so, so a value says by itself whether it is in an envelope. It is text, since values stand in texts
- * too, such as what a run's history has of an exception.
+ * Values as a {@link ValueCodec} has encoded them: {@code encrypted(KEY:BYTES)}, or {@code
+ * encrypted(KEY:BYTES:DIGEST)} where starts are compared, in Base64. No JSON begins so, so a value
+ * says by itself whether it is in an envelope. It is text, since values stand in texts too, such as
+ * what a run's history has of an exception.
  *
  * <p><em>Sealing</em> puts a value into an envelope, <em>opening</em> takes it out.
  */
@@ -33,7 +34,8 @@ public final class Envelopes {
 
   /** In a text that was cut, the end may be missing. */
   private static final Pattern IN_TEXT =
-      Pattern.compile("encrypted\\(([A-Za-z0-9._-]{1,64}):([A-Za-z0-9_-]++)(?::([A-Za-z0-9_-]++))?+(\\)|…|$)");
+      Pattern.compile(
+          "encrypted\\(([A-Za-z0-9._-]{1,64}):([A-Za-z0-9_-]++)(?::([A-Za-z0-9_-]++))?+(\\)|…|$)");
 
   private static final Pattern KEY_ID = Pattern.compile("encrypted\\(([A-Za-z0-9._-]{1,64}):");
 
@@ -53,7 +55,10 @@ public final class Envelopes {
     return codec == null ? NONE : new Envelopes(codec);
   }
 
-  /** Whether there is a codec: then values are nobody's business who does not have it, and are not to be logged. */
+  /**
+   * Whether there is a codec: then values are nobody's business who does not have it, and are not
+   * to be logged.
+   */
   public boolean areSecret() {
     return codec != null;
   }
@@ -85,26 +90,38 @@ public final class Envelopes {
     return String.valueOf(failure.getMessage()).startsWith("a value" + CANNOT_ENCRYPT);
   }
 
-  /** Whether {@link #open} failed because the codec is broken, and not because a working codec rejected the value. */
+  /**
+   * Whether {@link #open} failed because the codec is broken, and not because a working codec
+   * rejected the value.
+   */
   public static boolean isCodecOutage(PayloadException failure) {
     return failure.getCause() != null && !(failure.getCause() instanceof PayloadException);
   }
 
-  // ---------------------------------------------------------------------------------------------- sealing
+  // ----------------------------------------------------------------------------------------------
+  // sealing
 
-  /** A value as it is stored; the same one if it is sealed already, or if there is nothing to seal it with. */
+  /**
+   * A value as it is stored; the same one if it is sealed already, or if there is nothing to seal
+   * it with.
+   */
   public byte[] seal(byte[] json) {
     return seal(json, false);
   }
 
-  /** The same for the input of a start, which can be compared with another one; see {@link #compare}. */
+  /**
+   * The same for the input of a start, which can be compared with another one; see {@link
+   * #compare}.
+   */
   public byte[] sealInput(byte[] json) {
     return seal(json, true);
   }
 
   private byte[] seal(byte[] json, boolean withDigest) {
     ValueCodec by = codec;
-    return by == null || isSealed(json) || !seal() ? json : Payloads.bytes(envelope(by, json, withDigest));
+    return by == null || isSealed(json) || !seal()
+        ? json
+        : Payloads.bytes(envelope(by, json, withDigest));
   }
 
   private static String envelope(ValueCodec by, byte[] value, boolean withDigest) {
@@ -116,22 +133,28 @@ public final class Envelopes {
     } catch (RuntimeException failed) {
       throw cannotEncrypt(failed);
     }
-    return BEGIN + encoded.key() + ":" + ENCODER.encodeToString(encoded.bytes())
-        + (digest.length == 0 ? "" : ":" + ENCODER.encodeToString(digest)) + ")";
+    return BEGIN
+        + encoded.key()
+        + ":"
+        + ENCODER.encodeToString(encoded.bytes())
+        + (digest.length == 0 ? "" : ":" + ENCODER.encodeToString(digest))
+        + ")";
   }
 
   /**
-   * The same for a text, such as the message of an exception; there is nothing to hide about an empty one. Whoever calls this knows that
-   * it is not sealed: a text may look as if it were.
+   * The same for a text, such as the message of an exception; there is nothing to hide about an
+   * empty one. Whoever calls this knows that it is not sealed: a text may look as if it were.
    */
   public String seal(String text) {
     ValueCodec by = codec;
-    return by == null || text.isEmpty() || !seal() ? text : envelope(by, Payloads.bytes(text), false);
+    return by == null || text.isEmpty() || !seal()
+        ? text
+        : envelope(by, Payloads.bytes(text), false);
   }
 
   /**
-   * Returns a stored value encrypted with the current key. Returns the same array if the value already uses that key, or if new values are
-   * not encrypted.
+   * Returns a stored value encrypted with the current key. Returns the same array if the value
+   * already uses that key, or if new values are not encrypted.
    *
    * @throws PayloadException if the value cannot be decrypted or encrypted
    */
@@ -158,11 +181,14 @@ public final class Envelopes {
     return parts == null ? "" : parts.value.key();
   }
 
-  // ---------------------------------------------------------------------------------------------- opening
+  // ----------------------------------------------------------------------------------------------
+  // opening
 
   /** Whether a value is in an envelope. */
   public static boolean isSealed(byte[] value) {
-    return value.length > MARK.length && value[0] == MARK[0] && Arrays.equals(value, 0, MARK.length, MARK, 0, MARK.length);
+    return value.length > MARK.length
+        && value[0] == MARK[0]
+        && Arrays.equals(value, 0, MARK.length, MARK, 0, MARK.length);
   }
 
   /** Whether a text is in an envelope, or begins with one. */
@@ -197,8 +223,10 @@ public final class Envelopes {
   /** Says that a value is sealed where nobody has expected that. */
   static PayloadException unreadable(String what, byte[] stored) {
     return new PayloadException(
-        what + " is " + NONE.showText(Payloads.text(stored))
-            + ", and there is no codec here to read it: give this node or client the value codec that the others have");
+        what
+            + " is "
+            + NONE.showText(Payloads.text(stored))
+            + ", and no value codec is configured: configure the cluster's value codec on this node or client");
   }
 
   /** A text that {@link #seal(String)} has sealed. */
@@ -206,7 +234,10 @@ public final class Envelopes {
     return isSealed(text) ? Payloads.text(open(what, Payloads.bytes(text))) : text;
   }
 
-  /** The parts of an envelope that is nothing else; null if it is none. Values may be long, so no pattern looks at them. */
+  /**
+   * The parts of an envelope that is nothing else; null if it is none. Values may be long, so no
+   * pattern looks at them.
+   */
   private static @Nullable Parts parts(String text) {
     int keyEnd = text.indexOf(':');
     int bytesEnd = text.indexOf(':', keyEnd + 1);
@@ -227,7 +258,8 @@ public final class Envelopes {
     }
   }
 
-  // --------------------------------------------------------------------------------------------- comparing
+  // ---------------------------------------------------------------------------------------------
+  // comparing
 
   /** Whether two stored inputs are the same value. */
   public enum Comparison {
@@ -239,7 +271,10 @@ public final class Envelopes {
     UNKNOWN
   }
 
-  /** Compares stored inputs without a key: the same on every node, since all it looks at is what is stored. */
+  /**
+   * Compares stored inputs without a key: the same on every node, since all it looks at is what is
+   * stored.
+   */
   public static Comparison compare(byte[] one, byte[] other) {
     if (Arrays.equals(one, other)) {
       return Comparison.SAME;
@@ -249,14 +284,18 @@ public final class Envelopes {
     }
     Parts first = isSealed(one) ? parts(Payloads.text(one)) : null;
     Parts second = isSealed(other) ? parts(Payloads.text(other)) : null;
-    if (first == null || second == null || first.digest.isEmpty() || second.digest.isEmpty()
+    if (first == null
+        || second == null
+        || first.digest.isEmpty()
+        || second.digest.isEmpty()
         || !first.value.key().equals(second.value.key())) {
       return Comparison.UNKNOWN;
     }
     return first.digest.equals(second.digest) ? Comparison.SAME : Comparison.DIFFERENT;
   }
 
-  // ----------------------------------------------------------------------------------------- what people see
+  // ----------------------------------------------------------------------------------------- what
+  // people see
 
   /** A stored value for people: JSON, or a JSON string which says that it is encrypted. */
   public String show(String stored) {
@@ -265,10 +304,15 @@ public final class Envelopes {
       return showText(stored);
     }
     String value = opened(parts);
-    return value == null ? "\"" + notice(parts.value.key(), parts.value.bytes().length + " bytes") + "\"" : value;
+    return value == null
+        ? "\"" + notice(parts.value.key(), parts.value.bytes().length + " bytes") + "\""
+        : value;
   }
 
-  /** Passes the key ID of every envelope in a string to {@code action}, including envelopes that were cut off. */
+  /**
+   * Passes the key ID of every envelope in a string to {@code action}, including envelopes that
+   * were cut off.
+   */
   public static void forEachKeyId(String text, Consumer<String> action) {
     Matcher found = KEY_ID.matcher(text);
     while (found.find()) {
@@ -278,7 +322,9 @@ public final class Envelopes {
 
   /** A text for people that may have sealed parts, such as the trace of an exception. */
   public String showText(String text) {
-    return text.contains(BEGIN) ? IN_TEXT.matcher(text).replaceAll(found -> Matcher.quoteReplacement(shown(found))) : text;
+    return text.contains(BEGIN)
+        ? IN_TEXT.matcher(text).replaceAll(found -> Matcher.quoteReplacement(shown(found)))
+        : text;
   }
 
   private String shown(MatchResult found) {

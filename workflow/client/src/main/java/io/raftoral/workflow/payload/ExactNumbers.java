@@ -13,18 +13,24 @@ import tools.jackson.databind.SerializationContext;
 import tools.jackson.databind.ValueSerializer;
 
 /**
- * Numbers that keep all their digits. Reads whole numbers from {@code 5.0} and refuses {@code 19.99}, which Jackson would cut,
- * and finds {@linkplain Decimal decimals} where nothing says that they are some.
+ * Numbers that keep all their digits. Reads whole numbers from {@code 5.0} and refuses {@code
+ * 19.99}, which Jackson would cut, and finds {@linkplain Decimal decimals} where nothing says that
+ * they are some.
  */
 final class ExactNumbers extends JsonParserDelegate {
-  /** Of a whole number that is written with an exponent: a few characters would else become gigabytes. */
+  /**
+   * Of a whole number that is written with an exponent: a few characters would else become
+   * gigabytes.
+   */
   private static final int MAX_BITS = 1 << 16;
 
   ExactNumbers(JsonParser parser) {
     super(parser);
   }
 
-  /** Whether there may be anything for it to do: a digit that is followed by a dot or an exponent. */
+  /**
+   * Whether there may be anything for it to do: a digit that is followed by a dot or an exponent.
+   */
   static boolean mayMatter(byte[] json) {
     boolean digit = false;
     for (byte each : json) {
@@ -52,7 +58,8 @@ final class ExactNumbers extends JsonParserDelegate {
       // Said below.
     }
     throw new StreamReadException(
-        this, delegate.getString() + " is no whole number" + (isSmall ? "" : " of " + bits + " bits"));
+        this,
+        delegate.getString() + " is not an integer" + (isSmall ? "" : " of " + bits + " bits"));
   }
 
   @Override
@@ -116,12 +123,14 @@ final class ExactNumbers extends JsonParserDelegate {
 
   /** Whether a place of this type may hold any number. */
   static boolean isUntyped(JavaType type) {
-    return type.getRawClass() != BigDecimal.class && type.getRawClass().isAssignableFrom(BigDecimal.class);
+    return type.getRawClass() != BigDecimal.class
+        && type.getRawClass().isAssignableFrom(BigDecimal.class);
   }
 
   /**
-   * A decimal where nothing says that it is one, as in a map of anything: it has an exponent of zero, {@code 19.90e0}.
-   * To everybody that is the same number; who reads it back gets a {@link BigDecimal} with all its digits, and not a double.
+   * A decimal where nothing says that it is one, as in a map of anything: it has an exponent of
+   * zero, {@code 19.90e0}. To everybody that is the same number; who reads it back gets a {@link
+   * BigDecimal} with all its digits, and not a double.
    */
   record Decimal(BigDecimal value) {
     /** Of more places than this the zeros are not written out. */
@@ -138,13 +147,15 @@ final class ExactNumbers extends JsonParserDelegate {
     }
 
     /**
-     * Whether the text of a number was written here: exponents of ordinary numbers are not zero, and do not begin with two
-     * zeros.
+     * Whether the text of a number was written here: exponents of ordinary numbers are not zero,
+     * and do not begin with two zeros.
      */
     static boolean isOne(String number) {
       int exponent = number.lastIndexOf('e');
       return exponent > 0
-          && (number.endsWith("e0") || number.startsWith("00", exponent + 1) || number.startsWith("-00", exponent + 1));
+          && (number.endsWith("e0")
+              || number.startsWith("00", exponent + 1)
+              || number.startsWith("-00", exponent + 1));
     }
   }
 
@@ -163,7 +174,8 @@ final class ExactNumbers extends JsonParserDelegate {
     }
 
     @Override
-    public ValueSerializer<?> createContextual(SerializationContext context, BeanProperty property) {
+    public ValueSerializer<?> createContextual(
+        SerializationContext context, BeanProperty property) {
       return property != null && isUntyped(property.getType())
           ? new Elements.Prepared(new Writer(), (value, any) -> new Decimal((BigDecimal) value))
           : usual.createContextual(context, property);

@@ -15,13 +15,15 @@ import tools.jackson.databind.ObjectReader;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * Compares JSON by what it means, however it is written: {@code 1} and {@code 1.0} are the same, and so are objects with
- * properties in another order.
+ * Compares JSON by what it means, however it is written: {@code 1} and {@code 1.0} are the same,
+ * and so are objects with properties in another order.
  */
 public final class JsonMatch {
   private static final ObjectReader READER =
       JsonMapper.builder()
-          .enable(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS, DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
+          .enable(
+              DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS,
+              DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
           .build()
           .reader();
 
@@ -54,15 +56,19 @@ public final class JsonMatch {
     try {
       wanted = READER.readTree(json);
     } catch (JacksonException malformed) {
-      throw new IllegalArgumentException(json + " is no JSON; a text stands in quotes", malformed);
+      throw new IllegalArgumentException(
+          json + " is not valid JSON; a string needs quotes", malformed);
     }
     if (wanted.isMissingNode()) {
-      throw new IllegalArgumentException("an empty text is no JSON; a text stands in quotes");
+      throw new IllegalArgumentException("an empty value is not valid JSON; a string needs quotes");
     }
     boolean ordered = comparison != Comparison.EQUAL && comparison != Comparison.NOT_EQUAL;
     if (ordered && !wanted.isNumber() && !wanted.isString()) {
       throw new IllegalArgumentException(
-          json + " has no order; " + comparison.sign() + " compares numbers, times, durations and texts");
+          json
+              + " cannot be ordered; "
+              + comparison.sign()
+              + " compares numbers, times, durations and strings");
     }
     return new JsonMatch(comparison, wanted);
   }
@@ -88,7 +94,9 @@ public final class JsonMatch {
     if (wanted.isNumber() && value.isNumber()) {
       return wantedOrder.test(value.decimalValue().compareTo(wanted.decimalValue()));
     }
-    return wanted.isString() && value.isString() && wantedOrder.test(compare(value.asString(), wanted.asString()));
+    return wanted.isString()
+        && value.isString()
+        && wantedOrder.test(compare(value.asString(), wanted.asString()));
   }
 
   /** By what both are, if that is more than texts. */

@@ -6,8 +6,9 @@ import tools.jackson.databind.JacksonModule;
 import tools.jackson.databind.exc.InvalidDefinitionException;
 
 /**
- * Values of classes that are written in Kotlin. Only Jackson's own module for it can make objects of them, which a service
- * brings that needs it; the classes of other languages are not touched by it.
+ * Values of classes that are written in Kotlin. Only Jackson's own module for it can make objects
+ * of them, which a service brings that needs it; the classes of other languages are not touched by
+ * it.
  */
 final class KotlinTypes {
   private static final String MODULE = "tools.jackson.module.kotlin.KotlinModule";
@@ -25,15 +26,20 @@ final class KotlinTypes {
       return List.of();
     } catch (ReflectiveOperationException | LinkageError unusable) {
       throw new IllegalStateException(
-          MODULE + " does not fit the versions of Jackson and Kotlin on the class path", unusable);
+          MODULE + " is incompatible with the versions of Jackson and Kotlin on the class path",
+          unusable);
     }
   }
 
-  /** What to do about a type that Jackson cannot use, as the end of a sentence; empty if it is none of Kotlin's. */
+  /**
+   * What to do about a type that Jackson cannot use, as the end of a sentence; empty if it is none
+   * of Kotlin's.
+   */
   static String advice(InvalidDefinitionException unusable) {
     Class<?> type = unusable.getType() == null ? Object.class : unusable.getType().getRawClass();
     boolean isKotlin =
-        Stream.of(type.getAnnotations()).anyMatch(each -> each.annotationType().getName().equals("kotlin.Metadata"));
+        Stream.of(type.getAnnotations())
+            .anyMatch(each -> each.annotationType().getName().equals("kotlin.Metadata"));
     if (!isKotlin) {
       return "";
     }

@@ -13,7 +13,10 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Types whose objects do something, or stand for what will come: JSON has nothing of what matters about them. */
+/**
+ * Types whose objects do something, or stand for what will come: JSON has nothing of what matters
+ * about them.
+ */
 public final class NoValues {
   private static final Pattern DOES_SOMETHING =
       Pattern.compile(
@@ -47,7 +50,10 @@ public final class NoValues {
     return PROMISE.matcher(name).matches();
   }
 
-  /** What is wrong with a type as far as its declaration tells, that of what it holds included; null if nothing is. */
+  /**
+   * What is wrong with a type as far as its declaration tells, that of what it holds included; null
+   * if nothing is.
+   */
   static @Nullable String problem(Type type) {
     return problem(type, new HashSet<>());
   }
@@ -61,10 +67,11 @@ public final class NoValues {
       case Class<?> plain -> {
         String name = plain.getName().replace('.', '/');
         if (promises(plain)) {
-          return plain.getSimpleName() + " is a promise and no value: wait for what comes within the effect, and return that";
+          return plain.getSimpleName()
+              + " is asynchronous and cannot be serialized: wait for its result inside the side effect, and return that";
         }
         if (doSomething(name)) {
-          return plain.getSimpleName() + " is no value";
+          return plain.getSimpleName() + " is not serializable";
         }
         if (plain.isArray()) {
           parts.add(plain.getComponentType());
@@ -72,7 +79,10 @@ public final class NoValues {
         RecordComponent[] components = plain.getRecordComponents();
         // What is annotated may say itself what becomes of it.
         if (components != null && plain.getAnnotations().length == 0) {
-          Arrays.stream(components).filter(each -> each.getAnnotations().length == 0).map(RecordComponent::getGenericType).forEach(parts::add);
+          Arrays.stream(components)
+              .filter(each -> each.getAnnotations().length == 0)
+              .map(RecordComponent::getGenericType)
+              .forEach(parts::add);
         }
       }
       case ParameterizedType generic -> {

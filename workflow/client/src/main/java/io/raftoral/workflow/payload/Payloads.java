@@ -279,7 +279,7 @@ public final class Payloads {
     try (JsonParser parser = parser(json)) {
       if (parser.nextToken() != JsonToken.START_ARRAY) {
         throw new PayloadException(
-            what + " has to be a JSON array with one element for each parameter");
+            what + " must be a JSON array with one element for each parameter");
       }
       int count = 0;
       while (parser.nextToken() != JsonToken.END_ARRAY) {
@@ -411,12 +411,12 @@ public final class Payloads {
       byte[] again = stableWriter.forType(known).writeValueAsBytes(copy);
       List<String> lost = SampleValues.lost(sample, copy);
       return !lost.isEmpty()
-          ? "JSON does not keep "
+          ? "JSON serialization loses "
               + String.join(", ", lost)
-              + "; make it a record, or give it what Jackson needs"
+              + "; make it a record, or add the accessors or annotations that Jackson needs"
           : Arrays.equals(written, again)
               ? ""
-              : text(written) + " comes back as " + text(again) + "; make it a record";
+              : text(written) + " is read back as " + text(again) + "; make it a record";
     } catch (InvalidDefinitionException unusable) {
       return unusable.getOriginalMessage() + KotlinTypes.advice(unusable);
     } catch (JacksonException unclear) {
@@ -443,11 +443,11 @@ public final class Payloads {
   private static final Map<String, String> KINDS =
       Map.of(
           "String",
-          "a text",
+          "a string",
           "Number",
           "a number",
           "Boolean",
-          "a truth value",
+          "a boolean",
           "Array",
           "a list",
           "Object",
@@ -470,13 +470,13 @@ public final class Payloads {
       // Programs that write JSON twice make a text of it.
       String twice =
           reason.matches("(?s).*value \\('\\s*[{\\[].*")
-              ? ": it is JSON in quotation marks, which have to go"
+              ? ": it is JSON inside a string, so remove the outer quotes"
               : "";
       reason =
-          KINDS.getOrDefault(other.group(2), other.group(2))
-              + " stands where "
+          "expected "
               + other.group(1)
-              + " belongs"
+              + ", but found "
+              + KINDS.getOrDefault(other.group(2), other.group(2))
               + twice;
     }
     String advice =

@@ -36,9 +36,10 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets a twin reach what its original could. A twin has another name, so it is no nest mate of the classes that it shares
- * its source file with: their private members are reached by {@code invokedynamic} of {@link Bootstraps#access}. And a
- * twin has no static state: its static fields are those of the original, which other classes see as well.
+ * Lets a twin reach what its original could. A twin has another name, so it is no nest mate of the
+ * classes that it shares its source file with: their private members are reached by {@code
+ * invokedynamic} of {@link Bootstraps#access}. And a twin has no static state: its static fields
+ * are those of the original, which other classes see as well.
  */
 final class Bridges {
   private static final DirectMethodHandleDesc ACCESS =
@@ -71,7 +72,8 @@ final class Bridges {
 
   /** The twin, with bridges to everything that it may not reach. */
   byte[] build(ClassModel twin, ClassWeaver weaver) {
-    ClassFile classFile = ClassFile.of(ClassFile.ClassHierarchyResolverOption.of(weaver.hierarchy()));
+    ClassFile classFile =
+        ClassFile.of(ClassFile.ClassHierarchyResolverOption.of(weaver.hierarchy()));
     List<Bridged> handles = new ArrayList<>();
     return classFile.transformClass(
         twin,
@@ -79,7 +81,8 @@ final class Bridges {
           @Override
           public void accept(ClassBuilder builder, ClassElement element) {
             switch (element) {
-              case MethodModel method when method.methodName().equalsString(ConstantDescs.CLASS_INIT_NAME) -> {}
+              case MethodModel method
+                  when method.methodName().equalsString(ConstantDescs.CLASS_INIT_NAME) -> {}
               case FieldModel field when field.flags().has(AccessFlag.STATIC) -> {}
               case MethodModel method when method.code().isPresent() -> {
                 MethodBridges bridges = new MethodBridges(twin, method, handles);
@@ -118,11 +121,13 @@ final class Bridges {
   private static DynamicCallSiteDesc site(
       Access access, String owner, String member, String descriptor, MethodTypeDesc type) {
     String name = access == Access.CONSTRUCT ? "new" : member;
-    return DynamicCallSiteDesc.of(ACCESS, name, type, access.name(), ClassIndex.shown(owner), descriptor);
+    return DynamicCallSiteDesc.of(
+        ACCESS, name, type, access.name(), ClassIndex.shown(owner), descriptor);
   }
 
   /** Whether twin code may not use a member of {@code owner} that is accessible like this. */
-  private boolean outOfReach(ClassModel twin, ClassModel owner, boolean isPrivate, boolean isPublic, boolean isProtected) {
+  private boolean outOfReach(
+      ClassModel twin, ClassModel owner, boolean isPrivate, boolean isPublic, boolean isProtected) {
     String name = ClassIndex.name(owner);
     if (isPublic || originals.containsKey(name)) {
       return false;
@@ -138,7 +143,9 @@ final class Bridges {
     return name.substring(0, Math.max(0, name.lastIndexOf('/')));
   }
 
-  /** One method's worth: constructors of others are two instructions, far apart, so it looks ahead. */
+  /**
+   * One method's worth: constructors of others are two instructions, far apart, so it looks ahead.
+   */
   private final class MethodBridges {
     private final ClassModel twin;
     private final List<Bridged> handles;
@@ -159,7 +166,8 @@ final class Bridges {
       for (int i = 0; i < elements.size(); i++) {
         switch (elements.get(i)) {
           case NewObjectInstruction _ -> pending.push(i);
-          case InvokeInstruction call when isConstructor(call) && isNew(elements, pending, call) -> {
+          case InvokeInstruction call
+              when isConstructor(call) && isNew(elements, pending, call) -> {
             int at = pending.pop();
             if (outOfReach(method(call))) {
               dropped.add(at);
@@ -176,7 +184,8 @@ final class Bridges {
       return call.name().equalsString(ConstantDescs.INIT_NAME);
     }
 
-    private static boolean isNew(List<CodeElement> elements, Deque<Integer> pending, InvokeInstruction call) {
+    private static boolean isNew(
+        List<CodeElement> elements, Deque<Integer> pending, InvokeInstruction call) {
       Integer at = pending.peek();
       return at != null
           && elements.get(at) instanceof NewObjectInstruction created
@@ -194,11 +203,13 @@ final class Bridges {
         }
       }
       throw new UnweavableException(
-          ClassIndex.shown(ClassIndex.name(twin)) + ": an object is created in a way that javac does not");
+          ClassIndex.shown(ClassIndex.name(twin))
+              + ": an object is created with bytecode that javac does not generate");
     }
 
     private @Nullable Declared method(InvokeInstruction call) {
-      return index.resolve(call.owner().asInternalName(), call.name().stringValue(), call.type().stringValue());
+      return index.resolve(
+          call.owner().asInternalName(), call.name().stringValue(), call.type().stringValue());
     }
 
     private boolean outOfReach(@Nullable Declared declared) {
@@ -227,7 +238,11 @@ final class Bridges {
           Declared declared = method(call);
           if (declared != null && outOfReach(declared)) {
             code.invokedynamic(
-                call(declared, call.owner().asSymbol(), call.typeSymbol(), call.opcode() == Opcode.INVOKESTATIC));
+                call(
+                    declared,
+                    call.owner().asSymbol(),
+                    call.typeSymbol(),
+                    call.opcode() == Opcode.INVOKESTATIC));
           } else {
             code.with(call);
           }
@@ -238,13 +253,16 @@ final class Bridges {
     }
 
     private void field(CodeBuilder code, FieldInstruction instruction) {
-      FieldModel field = index.field(instruction.owner().asInternalName(), instruction.name().stringValue());
+      FieldModel field =
+          index.field(instruction.owner().asInternalName(), instruction.name().stringValue());
       if (field == null) {
         code.with(instruction);
         return;
       }
-      boolean isStatic = instruction.opcode() == Opcode.GETSTATIC || instruction.opcode() == Opcode.PUTSTATIC;
-      boolean reads = instruction.opcode() == Opcode.GETSTATIC || instruction.opcode() == Opcode.GETFIELD;
+      boolean isStatic =
+          instruction.opcode() == Opcode.GETSTATIC || instruction.opcode() == Opcode.PUTSTATIC;
+      boolean reads =
+          instruction.opcode() == Opcode.GETSTATIC || instruction.opcode() == Opcode.GETFIELD;
       ClassModel declaring = ClassIndex.ownerOf(field);
       String declared = ClassIndex.name(declaring);
       String owner = isStatic ? originals.getOrDefault(declared, declared) : declared;
@@ -269,7 +287,10 @@ final class Bridges {
         return;
       }
       ClassDesc type = instruction.typeSymbol();
-      Access access = isStatic ? reads ? Access.GET_STATIC : Access.SET_STATIC : reads ? Access.GET : Access.SET;
+      Access access =
+          isStatic
+              ? reads ? Access.GET_STATIC : Access.SET_STATIC
+              : reads ? Access.GET : Access.SET;
       List<ClassDesc> parameters = new ArrayList<>();
       if (!isStatic) {
         parameters.add(instruction.owner().asSymbol());
@@ -288,14 +309,19 @@ final class Bridges {
               MethodTypeDesc.of(reads ? type : ConstantDescs.CD_void, parameters)));
     }
 
-    /** The original's static field holds an original, and the twin's code would take it for a twin. */
+    /**
+     * The original's static field holds an original, and the twin's code would take it for a twin.
+     */
     private void checkStatic(FieldInstruction instruction) {
       String type = instruction.type().stringValue();
       for (String each : originals.keySet()) {
         if (type.contains("L" + each + ";")) {
           throw new UnweavableException(
-              "the static field " + ClassIndex.shown(instruction.owner().asInternalName()).replace(Twin.SUFFIX, "")
-                  + "." + instruction.name().stringValue() + " holds an object of a class that is woven"
+              "the static field "
+                  + ClassIndex.shown(instruction.owner().asInternalName()).replace(Twin.SUFFIX, "")
+                  + "."
+                  + instruction.name().stringValue()
+                  + " holds an object of a class that is woven"
                   + " when the workflow is registered; make it an instance field, or weave at build time");
         }
       }
@@ -303,10 +329,15 @@ final class Bridges {
 
     private DynamicCallSiteDesc construct(ClassDesc owner, MethodTypeDesc type) {
       return site(
-          Access.CONSTRUCT, internal(owner), ConstantDescs.INIT_NAME, type.descriptorString(), type.changeReturnType(owner));
+          Access.CONSTRUCT,
+          internal(owner),
+          ConstantDescs.INIT_NAME,
+          type.descriptorString(),
+          type.changeReturnType(owner));
     }
 
-    private DynamicCallSiteDesc call(Declared declared, ClassDesc receiver, MethodTypeDesc type, boolean isStatic) {
+    private DynamicCallSiteDesc call(
+        Declared declared, ClassDesc receiver, MethodTypeDesc type, boolean isStatic) {
       return site(
           isStatic ? Access.CALL_STATIC : Access.CALL,
           ClassIndex.name(declared.owner()),
@@ -315,7 +346,10 @@ final class Bridges {
           isStatic ? type : type.insertParameterTypes(0, receiver));
     }
 
-    /** Method references and lambdas: a handle that the twin may not use is replaced by one on a bridge. */
+    /**
+     * Method references and lambdas: a handle that the twin may not use is replaced by one on a
+     * bridge.
+     */
     private void dynamic(CodeBuilder code, InvokeDynamicInstruction instruction) {
       List<ConstantDesc> arguments = new ArrayList<>();
       boolean changed = false;
@@ -350,10 +384,14 @@ final class Bridges {
             case STATIC, INTERFACE_STATIC -> call(declared, handle.owner(), type, true);
             default -> call(declared, handle.owner(), type, false);
           };
-      Bridged bridge = new Bridged("raftoral$bridge$" + handles.size(), target.invocationType(), target);
+      Bridged bridge =
+          new Bridged("raftoral$bridge$" + handles.size(), target.invocationType(), target);
       handles.add(bridge);
       return MethodHandleDesc.ofMethod(
-          DirectMethodHandleDesc.Kind.STATIC, twin.thisClass().asSymbol(), bridge.name, bridge.type);
+          DirectMethodHandleDesc.Kind.STATIC,
+          twin.thisClass().asSymbol(),
+          bridge.name,
+          bridge.type);
     }
 
     private static String internal(ClassDesc type) {

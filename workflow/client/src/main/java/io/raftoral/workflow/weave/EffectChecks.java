@@ -17,9 +17,13 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Checks what the {@code @SideEffect} methods of a workflow class and its superclasses say of themselves. */
+/**
+ * Checks what the {@code @SideEffect} methods of a workflow class and its superclasses say of
+ * themselves.
+ */
 final class EffectChecks {
-  private static final List<String> DURATIONS = List.of("timeout", "totalTimeout", "heartbeatTimeout");
+  private static final List<String> DURATIONS =
+      List.of("timeout", "totalTimeout", "heartbeatTimeout");
   private static final Map<String, String> BOXES =
       Map.of(
           "V", "Ljava/lang/Void;",
@@ -42,7 +46,8 @@ final class EffectChecks {
   /**
    * Checks all of them.
    *
-   * @return the methods that verify effects or say their keys, by name and type: calling them is no business of clients
+   * @return the methods that verify effects or say their keys, by name and type: calling them is no
+   *     business of clients
    */
   static Set<String> check(List<ClassModel> lineage, Problems problems) {
     EffectChecks checks = new EffectChecks(problems);
@@ -63,7 +68,8 @@ final class EffectChecks {
   }
 
   private void check(ClassModel owner, MethodModel method, Annotation annotation) {
-    String shown = "@SideEffect " + WorkflowShape.simple(ClassIndex.name(owner)) + "." + method.methodName();
+    String shown =
+        "@SideEffect " + WorkflowShape.simple(ClassIndex.name(owner)) + "." + method.methodName();
     for (String element : DURATIONS) {
       String text = Annotated.string(annotation, element, "");
       try {
@@ -85,13 +91,15 @@ final class EffectChecks {
         problem(
             owner,
             method,
-            shown + " has a verifier, which is asked only if the effect may not run again: add delivery ="
+            shown
+                + " has a verifier, which is called only for at-most-once side effects: add delivery ="
                 + " Delivery.AT_MOST_ONCE, or remove verify");
       }
     }
   }
 
-  private void checkLimit(ClassModel owner, MethodModel effect, Annotation annotation, String shown) {
+  private void checkLimit(
+      ClassModel owner, MethodModel effect, Annotation annotation, String shown) {
     String queue = Annotated.string(annotation, "limit", "");
     String key = Annotated.string(annotation, "limitKey", "");
     int priority = Annotated.number(annotation, "limitPriority", QueueEntry.DEFAULT_PRIORITY);
@@ -104,16 +112,24 @@ final class EffectChecks {
       return;
     }
     List<MethodModel> found = limitKeys(owner, effect);
-    found.forEach(each -> named.add(each.methodName().stringValue() + each.methodType().stringValue()));
+    found.forEach(
+        each -> named.add(each.methodName().stringValue() + each.methodType().stringValue()));
     String said = shown + ": limitKey = \"" + key + "\" ";
     if (found.size() != 1) {
-      problem(owner, effect, said + notOne(found, effect) + ", returns a String, and is no side effect itself");
+      problem(
+          owner,
+          effect,
+          said + notOne(found, effect) + ", returns a String, and is not a side effect");
     } else if (!returned(found.getFirst()).equals("Ljava/lang/String;")) {
-      problem(owner, effect, said + "has to return a String: make one of a number or an id with String.valueOf");
+      problem(
+          owner, effect, said + "must return a String: convert a number or ID with String.valueOf");
     }
   }
 
-  /** The methods that may be meant by a side effect's {@code limitKey}: one if all is well, none if it has no key or is no effect. */
+  /**
+   * The methods that may be meant by a side effect's {@code limitKey}: one if all is well, none if
+   * it has no key or is no effect.
+   */
   static List<MethodModel> limitKeys(ClassModel owner, MethodModel effect) {
     Annotation annotation = Annotated.find(effect, "SideEffect");
     String name = annotation == null ? "" : Annotated.string(annotation, "limitKey", "");
@@ -127,24 +143,28 @@ final class EffectChecks {
   }
 
   private static String notOne(List<MethodModel> found, MethodModel effect) {
-    return "names " + (found.isEmpty() ? "no method" : "several methods")
-        + " of the class: it has to be one that takes the same parameters or none"
+    return "names "
+        + (found.isEmpty() ? "no method" : "several methods")
+        + " of the class: it must name one method that takes the same parameters or none"
         + (ClassIndex.isStatic(effect) ? ", static like the effect" : "");
   }
 
   /** What is wrong with the verifier that an effect names; null if nothing is. */
   private @Nullable String verifier(ClassModel owner, MethodModel effect, String name) {
     List<MethodModel> found =
-        owner.methods().stream().filter(each -> each.methodName().equalsString(name) && fits(effect, each)).toList();
+        owner.methods().stream()
+            .filter(each -> each.methodName().equalsString(name) && fits(effect, each))
+            .toList();
     if (found.size() != 1) {
       return notOne(found, effect);
     }
     MethodModel verifier = found.getFirst();
     named.add(name + verifier.methodType().stringValue());
     String outcome = returned(effect);
-    return returned(verifier).equals("Lio/raftoral/workflow/Verified<" + BOXES.getOrDefault(outcome, outcome) + ">;")
+    return returned(verifier)
+            .equals("Lio/raftoral/workflow/Verified<" + BOXES.getOrDefault(outcome, outcome) + ">;")
         ? null
-        : "has to return a Verified of what the effect returns, such as Verified<Receipt>, Verified<Integer> for an int, and"
+        : "must return a Verified of the effect's return type, such as Verified<Receipt>, Verified<Integer> for an int, and"
             + " Verified<Void> for a void method";
   }
 

@@ -196,7 +196,7 @@ final class EffectSite {
         "noOp",
         wanted,
         each -> each.getName().equals(wanted) && each.getParameterCount() <= 1,
-        "it has to be one method that takes the outcome or nothing");
+        "it must name one method that takes the outcome or nothing");
   }
 
   private Method verifier(Method effect, String wanted) {
@@ -208,7 +208,7 @@ final class EffectSite {
             each.getName().equals(wanted)
                 && each.getReturnType() == Verified.class
                 && takesSameOrNone(each, effect),
-        "it has to be one method that takes the same parameters or none, and returns a Verified of the outcome");
+        "it must name one method that takes the same parameters or none, and returns a Verified of the outcome");
   }
 
   private Method key(Method effect, String wanted) {
@@ -221,7 +221,7 @@ final class EffectSite {
                 && each.getReturnType() == String.class
                 && takesSameOrNone(each, effect)
                 && !each.isAnnotationPresent(SideEffect.class),
-        "it has to be one method that takes the same parameters or none, returns a String, and is no side effect itself");
+        "it must name one method that takes the same parameters or none, returns a String, and is not a side effect");
   }
 
   private static boolean takesSameOrNone(Method named, Method effect) {
@@ -290,8 +290,8 @@ final class EffectSite {
             shown
                 + " was called on "
                 + Thread.currentThread()
-                + ", which is not the workflow's: there it would run on every node."
-                + " Call it in workflow code; side effects that are to run at once go into Workflow.all");
+                + ", which is not the workflow thread, so it would run on every node."
+                + " Call it in workflow code; use Workflow.all to run side effects concurrently");
       }
       return run(arguments);
     }

@@ -15,8 +15,12 @@ final class FieldChecks {
   private static final Map<String, String> MUTABLE = new LinkedHashMap<>();
 
   static {
-    MUTABLE.put("java/util/Map", "declare it as ReplicatedMap, or assign a new immutable value for every change");
-    MUTABLE.put("java/lang/Iterable", "declare it as ReplicatedList, or wrap an immutable value in a record");
+    MUTABLE.put(
+        "java/util/Map",
+        "declare it as ReplicatedMap, or assign a new immutable value for every change");
+    MUTABLE.put(
+        "java/lang/Iterable",
+        "declare it as ReplicatedList, or wrap an immutable value in a record");
     MUTABLE.put("java/lang/AbstractStringBuilder", "use String");
     MUTABLE.put("java/util/Dictionary", "declare it as ReplicatedMap");
     MUTABLE.put("java/util/Date", "use java.time.Instant");
@@ -27,8 +31,11 @@ final class FieldChecks {
     MUTABLE.put("java/util/concurrent/Future", "keep the value instead");
     MUTABLE.put("java/util/concurrent/atomic/AtomicInteger", "use int: a workflow has one thread");
     MUTABLE.put("java/util/concurrent/atomic/AtomicLong", "use long: a workflow has one thread");
-    MUTABLE.put("java/util/concurrent/atomic/AtomicBoolean", "use boolean: a workflow has one thread");
-    MUTABLE.put("java/util/concurrent/atomic/AtomicReference", "use the value itself: a workflow has one thread");
+    MUTABLE.put(
+        "java/util/concurrent/atomic/AtomicBoolean", "use boolean: a workflow has one thread");
+    MUTABLE.put(
+        "java/util/concurrent/atomic/AtomicReference",
+        "use the value itself: a workflow has one thread");
   }
 
   private final ClassIndex index;
@@ -54,7 +61,10 @@ final class FieldChecks {
             problems.add(
                 owner,
                 field.fieldName().stringValue(),
-                shown + " and " + other + " have the same name in the journal: give one another with name = \"…\"");
+                shown
+                    + " and "
+                    + other
+                    + " have the same name in the journal: rename one with name = \"…\"");
           }
         }
       }
@@ -66,24 +76,28 @@ final class FieldChecks {
       problems.add(
           owner,
           field.fieldName().stringValue(),
-          shown + " is static, so all runs would share it: remove \"static\", or remove @Replicated");
+          shown
+              + " is static, so all runs would share it: remove \"static\", or remove @Replicated");
     }
     if (field.flags().has(AccessFlag.FINAL)) {
       problems.add(
           owner,
           field.fieldName().stringValue(),
-          shown + " is final, so nothing can be assigned to it: remove \"final\", or remove @Replicated");
+          shown
+              + " is final, so nothing can be assigned to it: remove \"final\", or remove @Replicated");
     }
     String type = field.fieldType().stringValue();
     if (type.startsWith("[")) {
       problems.add(
           owner,
           field.fieldName().stringValue(),
-          shown + " is an array, whose elements can be changed unseen: declare it as ReplicatedList, or keep the"
+          shown
+              + " is an array, so changes to its elements are not replicated: declare it as ReplicatedList, or keep the"
               + " elements in a record");
     } else if (type.startsWith("L")) {
       String name = type.substring(1, type.length() - 1);
-      if (name.equals("io/raftoral/workflow/ReplicatedList") || name.equals("io/raftoral/workflow/ReplicatedMap")) {
+      if (name.equals("io/raftoral/workflow/ReplicatedList")
+          || name.equals("io/raftoral/workflow/ReplicatedMap")) {
         problems.add(
             owner,
             field.fieldName().stringValue(),
@@ -95,8 +109,12 @@ final class FieldChecks {
           problems.add(
               owner,
               field.fieldName().stringValue(),
-              shown + " is a " + WorkflowShape.simple(name) + ", which can be changed in place, and only assignments"
-                  + " are replicated: " + each.getValue());
+              shown
+                  + " is a "
+                  + WorkflowShape.simple(name)
+                  + ", which can be changed in place, and only assignments"
+                  + " are replicated: "
+                  + each.getValue());
           return;
         }
       }

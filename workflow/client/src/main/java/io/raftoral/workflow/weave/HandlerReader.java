@@ -15,7 +15,10 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Reads the {@code @Signal}, {@code @Update} and {@code @Query} methods of a workflow class and its superclasses. */
+/**
+ * Reads the {@code @Signal}, {@code @Update} and {@code @Query} methods of a workflow class and its
+ * superclasses.
+ */
 final class HandlerReader {
   private final List<ClassModel> lineage;
   private final Problems problems;
@@ -31,7 +34,8 @@ final class HandlerReader {
     Map<String, String> names = new HashMap<>();
     for (ClassModel owner : lineage) {
       for (MethodModel method : owner.methods()) {
-        // A bridge has the annotations of the method that it calls, and hides the generic one that this overrides.
+        // A bridge has the annotations of the method that it calls, and hides the generic one that
+        // this overrides.
         if (overridden.add(method.methodName().stringValue() + method.methodType().stringValue())
             && !method.flags().has(AccessFlag.BRIDGE)) {
           for (Kind kind : Kind.values()) {
@@ -47,8 +51,18 @@ final class HandlerReader {
   }
 
   private void read(
-      ClassModel owner, MethodModel method, Kind kind, Annotation annotation, Map<String, String> names) {
-    String shown = "@" + kind.annotation() + " " + WorkflowShape.simple(ClassIndex.name(owner)) + "." + method.methodName();
+      ClassModel owner,
+      MethodModel method,
+      Kind kind,
+      Annotation annotation,
+      Map<String, String> names) {
+    String shown =
+        "@"
+            + kind.annotation()
+            + " "
+            + WorkflowShape.simple(ClassIndex.name(owner))
+            + "."
+            + method.methodName();
     boolean returnsNothing = method.methodType().stringValue().endsWith(")V");
     if (ClassIndex.isStatic(method)) {
       problems.add(
@@ -59,12 +73,13 @@ final class HandlerReader {
       problems.add(
           owner,
           method.methodName().stringValue(),
-          shown + " returns something, and nobody waits for it: make it void, or an @Update");
+          shown + " returns a value, but signals have no result: make it void, or an @Update");
     } else if (kind == Kind.QUERY && returnsNothing) {
       problems.add(
           owner,
           method.methodName().stringValue(),
-          shown + " returns nothing: let it return the answer, or make it a @Signal if it changes something");
+          shown
+              + " returns nothing: return the query result, or make it a @Signal if it changes state");
     }
     String name = Annotated.string(annotation, "name", "");
     name = name.isEmpty() ? method.methodName().stringValue() : name;
@@ -74,12 +89,15 @@ final class HandlerReader {
       problems.add(
           owner,
           method.methodName().stringValue(),
-          shown + " and " + other + " have the same name: give one another with name = \"…\"");
+          shown + " and " + other + " have the same name: rename one with name = \"…\"");
     }
     String validator = Annotated.string(annotation, "validator", "");
     found.add(
         new HandlerMethod(
-            kind, name, reference(owner, method), validator.isEmpty() ? null : validator(owner, method, shown, validator)));
+            kind,
+            name,
+            reference(owner, method),
+            validator.isEmpty() ? null : validator(owner, method, shown, validator)));
   }
 
   private WorkflowShape.@Nullable Method validator(
@@ -98,13 +116,18 @@ final class HandlerReader {
     problems.add(
         owner,
         method.methodName().stringValue(),
-        shown + ": validator = \"" + validator + "\" names no method of the class that takes the same parameters: add"
-            + " one that throws if the update is to be refused");
+        shown
+            + ": validator = \""
+            + validator
+            + "\" names no method of the class that takes the same parameters: add"
+            + " one that throws to reject the update");
     return null;
   }
 
   private static WorkflowShape.Method reference(ClassModel owner, MethodModel method) {
     return new WorkflowShape.Method(
-        ClassIndex.name(owner), method.methodName().stringValue(), method.methodType().stringValue());
+        ClassIndex.name(owner),
+        method.methodName().stringValue(),
+        method.methodType().stringValue());
   }
 }

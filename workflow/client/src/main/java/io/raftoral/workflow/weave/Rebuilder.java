@@ -85,8 +85,8 @@ final class Rebuilder {
   private void complain(String type) {
     if (exceptionClass(type) != null && SAID.size() < MAX_SAID && SAID.add(type)) {
       LOG.warn(
-          "{} cannot be made anew from the journal: where a side effect throws it, catch SideEffectFailedException and ask it"
-              + " isA({}.class), or throw an exception of your own there, with values for fields",
+          "{} cannot be rebuilt from the journal: where a side effect throws it, catch SideEffectFailedException and test"
+              + " isA({}.class), or throw your own exception with serializable fields",
           type,
           type.substring(type.lastIndexOf('.') + 1));
     }

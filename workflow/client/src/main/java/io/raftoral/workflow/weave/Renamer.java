@@ -16,9 +16,9 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives classes other names, in everything that a class file says about them: class entries, descriptors, generic
- * signatures, debug information, annotations. All of these are strings in the constant pool, so only the pool is
- * rewritten (JVMS 4.4); strings of the program are left alone.
+ * Gives classes other names, in everything that a class file says about them: class entries,
+ * descriptors, generic signatures, debug information, annotations. All of these are strings in the
+ * constant pool, so only the pool is rewritten (JVMS 4.4); strings of the program are left alone.
  */
 final class Renamer {
   private static final int UTF8 = 1;
@@ -37,10 +37,13 @@ final class Renamer {
    */
   Renamer(Map<String, String> names) {
     this.names = names;
-    // In descriptors and signatures a class name stands between L and one of ; < or the dot of an inner class.
+    // In descriptors and signatures a class name stands between L and one of ; < or the dot of an
+    // inner class.
     mentions =
         Pattern.compile(
-            "L(" + String.join("|", names.keySet().stream().map(Pattern::quote).toList()) + ")(?=[;<.])");
+            "L("
+                + String.join("|", names.keySet().stream().map(Pattern::quote).toList())
+                + ")(?=[;<.])");
   }
 
   /** Whether a descriptor mentions a class that is renamed. */
@@ -52,7 +55,8 @@ final class Renamer {
   String descriptor(String descriptor) {
     Matcher matcher = mentions.matcher(descriptor);
     return matcher.replaceAll(
-        found -> Matcher.quoteReplacement("L" + names.getOrDefault(found.group(1), found.group(1))));
+        found ->
+            Matcher.quoteReplacement("L" + names.getOrDefault(found.group(1), found.group(1))));
   }
 
   private String className(String name) {
@@ -106,7 +110,8 @@ final class Renamer {
   }
 
   private static byte[] write(
-      byte[] file, DataInputStream in, long header, List<@Nullable Entry> pool, List<Entry> added) throws IOException {
+      byte[] file, DataInputStream in, long header, List<@Nullable Entry> pool, List<Entry> added)
+      throws IOException {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream(file.length + 256);
     DataOutputStream out = new DataOutputStream(bytes);
     out.writeLong(header);
@@ -134,7 +139,8 @@ final class Renamer {
   private static String text(List<@Nullable Entry> pool, int index) {
     Entry entry = pool.get(index);
     if (entry == null) {
-      throw new IllegalArgumentException("not a class file: entry " + index + " of its constant pool is no text");
+      throw new IllegalArgumentException(
+          "not a class file: entry " + index + " of its constant pool is not a string");
     }
     return entry.text();
   }
@@ -152,7 +158,9 @@ final class Renamer {
             case 15 -> 3;
             case 3, 4, 9, 10, 11, 12, 17, 18 -> 4;
             case LONG, DOUBLE -> 8;
-            default -> throw new IllegalArgumentException("not a class file of this JDK: constant of kind " + tag);
+            default ->
+                throw new IllegalArgumentException(
+                    "not a class file of this JDK: constant of kind " + tag);
           };
       pool.add(new Entry(tag, in.readNBytes(length)));
       if (tag == LONG || tag == DOUBLE) {
@@ -191,7 +199,8 @@ final class Renamer {
         out.write(bytes);
         return new DataInputStream(new ByteArrayInputStream(withLength.toByteArray())).readUTF();
       } catch (IOException e) {
-        throw new UncheckedIOException("not a class file: a text in its constant pool is malformed", e);
+        throw new UncheckedIOException(
+            "not a class file: a string in its constant pool is malformed", e);
       }
     }
 

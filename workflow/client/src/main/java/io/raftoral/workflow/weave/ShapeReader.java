@@ -17,7 +17,10 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Reads a workflow class from its class file and those of its superclasses, and says what is wrong with it. */
+/**
+ * Reads a workflow class from its class file and those of its superclasses, and says what is wrong
+ * with it.
+ */
 public final class ShapeReader {
   private static final Pattern NAME = Pattern.compile("[A-Za-z0-9._-]{1,128}");
   private static final List<String> ROLES = List.of("SideEffect", "Signal", "Update", "Query");
@@ -72,29 +75,42 @@ public final class ShapeReader {
       problem(
           model,
           "",
-          "@DistributedWorkflow(name = \"" + name + "\"): letters, digits, '.', '_' and '-' only, at most 128");
+          "@DistributedWorkflow(name = \""
+              + name
+              + "\"): letters, digits, '.', '_' and '-' only, at most 128");
     }
     if (version < 1) {
-      problem(model, "", "@DistributedWorkflow(version = " + version + ") of " + self + ": versions start at 1");
+      problem(
+          model,
+          "",
+          "@DistributedWorkflow(version = " + version + ") of " + self + ": versions start at 1");
     }
     checkKind();
     List<ClassModel> lineage = index.lineage(model);
     lineage.forEach(this::checkMethods);
     namedByEffects = EffectChecks.check(lineage, this::problem);
     new FieldChecks(index, this::problem).check(lineage);
-    List<HandlerMethod> handlers =
-        new HandlerReader(lineage, this::problem).read();
+    List<HandlerMethod> handlers = new HandlerReader(lineage, this::problem).read();
     return new WorkflowShape(name, version, entry(lineage), handlers, problems);
   }
 
-  /** The methods that say the keys of a class's side effects in their queues. They are workflow code, though none calls them. */
+  /**
+   * The methods that say the keys of a class's side effects in their queues. They are workflow
+   * code, though none calls them.
+   */
   public static List<MethodModel> limitKeys(ClassModel owner) {
-    return owner.methods().stream().flatMap(method -> EffectChecks.limitKeys(owner, method).stream()).distinct().toList();
+    return owner.methods().stream()
+        .flatMap(method -> EffectChecks.limitKeys(owner, method).stream())
+        .distinct()
+        .toList();
   }
 
   private void checkKind() {
     if (model.flags().has(AccessFlag.INTERFACE) || model.flags().has(AccessFlag.ABSTRACT)) {
-      problem(model, "", self + " is abstract: put @DistributedWorkflow on a class that can be instantiated");
+      problem(
+          model,
+          "",
+          self + " is abstract: put @DistributedWorkflow on a class that can be instantiated");
     }
     String superName = ClassIndex.superName(model);
     if ("java/lang/Record".equals(superName) || "java/lang/Enum".equals(superName)) {
@@ -106,8 +122,13 @@ public final class ShapeReader {
             .filter(each -> each.innerClass().asInternalName().equals(ClassIndex.name(model)))
             .findFirst();
     if (inner.isPresent()) {
-      if (!inner.get().has(AccessFlag.STATIC) || model.findAttribute(Attributes.enclosingMethod()).isPresent()) {
-        problem(model, "", self + " is an inner or local class, which needs an object around it: make it static");
+      if (!inner.get().has(AccessFlag.STATIC)
+          || model.findAttribute(Attributes.enclosingMethod()).isPresent()) {
+        problem(
+            model,
+            "",
+            self
+                + " is an inner or local class, which needs an enclosing instance: make it static");
       }
     }
   }
@@ -118,19 +139,30 @@ public final class ShapeReader {
       if (roles.isEmpty()) {
         continue;
       }
-      String shown = "@" + roles.getFirst() + " " + WorkflowShape.simple(ClassIndex.name(owner)) + "." + method.methodName();
+      String shown =
+          "@"
+              + roles.getFirst()
+              + " "
+              + WorkflowShape.simple(ClassIndex.name(owner))
+              + "."
+              + method.methodName();
       if (method.code().isEmpty()) {
         problem(
             owner,
             method.methodName().stringValue(),
-            shown + " has no body: annotate the method that implements it, and not its declaration");
+            shown
+                + " has no body: annotate the method that implements it, and not its declaration");
       }
-      checkSuspends(owner, method.methodName().stringValue(), method.methodType().stringValue(), shown);
+      checkSuspends(
+          owner, method.methodName().stringValue(), method.methodType().stringValue(), shown);
       if (roles.size() > 1) {
         problem(
             owner,
             method.methodName().stringValue(),
-            shown + " is @" + roles.get(1) + " as well: a method is one of them; move what both need into a third");
+            shown
+                + " is also @"
+                + roles.get(1)
+                + ": a method can have only one of these annotations; move shared code into a helper method");
       }
     }
   }
@@ -140,7 +172,8 @@ public final class ShapeReader {
       problem(
           owner,
           method,
-          shown + " is a suspend function, and a workflow has a thread and no coroutines: remove \"suspend\", and wait with"
+          shown
+              + " is a suspend function, but workflows do not support coroutines: remove \"suspend\", and wait with"
               + " Workflow.sleep and Workflow.await, or block in a @SideEffect");
     }
   }
@@ -152,8 +185,10 @@ public final class ShapeReader {
         String name = method.methodName().stringValue();
         String descriptor = method.methodType().stringValue();
         boolean hasRole =
-            namedByEffects.contains(name + descriptor) || ROLES.stream().anyMatch(each -> Annotated.has(method, each));
-        WorkflowShape.Method found = new WorkflowShape.Method(ClassIndex.name(owner), name, descriptor);
+            namedByEffects.contains(name + descriptor)
+                || ROLES.stream().anyMatch(each -> Annotated.has(method, each));
+        WorkflowShape.Method found =
+            new WorkflowShape.Method(ClassIndex.name(owner), name, descriptor);
         candidates.add(found, method.flags().flagsMask(), hasRole);
         if (Annotated.isTool(method)) {
           candidates.addTool(found);
@@ -170,15 +205,21 @@ public final class ShapeReader {
       problem(
           model,
           "",
-          self + " has no entry method: add one public method without annotations, such as \"public Receipt"
+          self
+              + " has no entry method: add one public method without annotations, such as \"public Receipt"
               + " run(Order order)\"");
     } else {
       List<String> names = left.stream().map(each -> each.name() + "()").toList();
       problem(
           model,
           left.get(1).name(),
-          self + " has " + names.size() + " methods that could be its entry, " + String.join(", ", names) + ":"
-              + " leave one public, and make the others private or, if they touch the outside world, @SideEffect");
+          self
+              + " has "
+              + names.size()
+              + " candidate entry methods, "
+              + String.join(", ", names)
+              + ":"
+              + " keep one public, and make the others private or, if they call external systems, @SideEffect");
     }
     return null;
   }

@@ -13,16 +13,20 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Weaves a class that is loaded already, when it is registered. The JVM will not let it be changed any more, so a
- * <em>twin</em> is defined beside it: the same code, woven, under a name with {@value #SUFFIX} at its end, in the same
- * package and by the same loader, so that it sees what its original sees. Whatever is handed an object of the class
- * (superclasses with annotations, inner classes, lambdas' interfaces, helpers) gets a twin as well.
+ * Weaves a class that is loaded already, when it is registered. The JVM will not let it be changed
+ * any more, so a <em>twin</em> is defined beside it: the same code, woven, under a name with
+ * {@value #SUFFIX} at its end, in the same package and by the same loader, so that it sees what its
+ * original sees. Whatever is handed an object of the class (superclasses with annotations, inner
+ * classes, lambdas' interfaces, helpers) gets a twin as well.
  *
- * <p>Twins share the static fields of their originals. A twin is no instance of its original; what tells them apart
- * matters only to code outside the workflow that is handed one.
+ * <p>Twins share the static fields of their originals. A twin is no instance of its original; what
+ * tells them apart matters only to code outside the workflow that is handed one.
  */
 public final class Twin {
-  /** What the names of twins end with. A debugger's filter for the class and its inner classes matches it. */
+  /**
+   * What the names of twins end with. A debugger's filter for the class and its inner classes
+   * matches it.
+   */
   public static final String SUFFIX = ApplicationFrames.TWIN;
 
   private static final ClassValue<TwinHolder> TWINS =
@@ -74,7 +78,8 @@ public final class Twin {
       return woven;
     }
     try {
-      return Class.forName(name.substring(0, name.length() - SUFFIX.length()), false, woven.getClassLoader());
+      return Class.forName(
+          name.substring(0, name.length() - SUFFIX.length()), false, woven.getClassLoader());
     } catch (ClassNotFoundException e) {
       return woven;
     }
@@ -82,7 +87,8 @@ public final class Twin {
 
   private Class<?> define() {
     try {
-      Company.of(index, type.getName().replace('.', '/')).forEach(each -> names.put(each, each + SUFFIX));
+      Company.of(index, type.getName().replace('.', '/'))
+          .forEach(each -> names.put(each, each + SUFFIX));
       Map<String, byte[]> built = build();
       Class<?> result = type;
       for (String original : superclassesFirst()) {
@@ -93,10 +99,14 @@ public final class Twin {
       }
       return result;
     } catch (UnweavableException e) {
-      throw new ConfigurationException("workflow class " + type.getName() + ": " + e.getMessage(), e);
+      throw new ConfigurationException(
+          "workflow class " + type.getName() + ": " + e.getMessage(), e);
     } catch (ClassNotFoundException | LinkageError e) {
       throw new ConfigurationException(
-          "workflow class " + type.getName() + " cannot be woven when it is registered: " + e
+          "workflow class "
+              + type.getName()
+              + " cannot be woven when it is registered: "
+              + e
               + "; weave it at build time (docs/annotations.md)",
           e);
     }
@@ -110,14 +120,19 @@ public final class Twin {
       return MethodHandles.privateLookupIn(original, MethodHandles.lookup()).defineClass(twin);
     } catch (IllegalAccessException e) {
       throw new ConfigurationException(
-          "workflow class " + original.getName() + " cannot be woven when it is registered, because its module does not"
-              + " let others in: add \"opens " + original.getPackageName() + ";\" to its module-info, or weave it at"
+          "workflow class "
+              + original.getName()
+              + " cannot be woven when it is registered, because its module does not"
+              + " allow reflective access: add \"opens "
+              + original.getPackageName()
+              + ";\" to its module-info, or weave it at"
               + " build time (docs/annotations.md)",
           e);
     }
   }
 
-  // ------------------------------------------------------------------------------------- their twins
+  // ------------------------------------------------------------------------------------- their
+  // twins
 
   private Map<String, byte[]> build() {
     Renamer renamer = new Renamer(names);
@@ -141,7 +156,8 @@ public final class Twin {
   private static byte[] build(ClassIndex all, Map<String, String> originals, String twin) {
     ClassModel model = java.util.Objects.requireNonNull(all.find(twin));
     ClassWeaver weaver = new ClassWeaver(all);
-    byte[] bridged = Nests.separate(new Bridges(all, originals).build(model, weaver), originals.keySet());
+    byte[] bridged =
+        Nests.separate(new Bridges(all, originals).build(model, weaver), originals.keySet());
     ClassModel complete = java.lang.classfile.ClassFile.of().parse(bridged);
     byte[] woven = weaver.weave(complete);
     return woven == null ? bridged : woven;

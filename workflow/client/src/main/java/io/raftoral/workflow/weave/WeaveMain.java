@@ -11,9 +11,10 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Weaves at build time: the class files below a directory are replaced by woven ones, in place and under their own names.
- * To be run after compiling, with the application's class path: {@code java -cp … io.raftoral.workflow.weave.WeaveMain
- * target/classes}. Classes that are woven already are left alone, so it may be run again.
+ * Weaves at build time: the class files below a directory are replaced by woven ones, in place and
+ * under their own names. To be run after compiling, with the application's class path: {@code java
+ * -cp … io.raftoral.workflow.weave.WeaveMain target/classes}. Classes that are woven already are
+ * left alone, so it may be run again.
  */
 public final class WeaveMain {
   private WeaveMain() {}
@@ -25,7 +26,8 @@ public final class WeaveMain {
    */
   public static void main(String[] args) throws IOException {
     if (args.length == 0) {
-      throw new IllegalArgumentException("name the directories whose classes are to be woven, such as target/classes");
+      throw new IllegalArgumentException(
+          "specify the class directories to weave, such as target/classes");
     }
     for (String each : args) {
       weave(Path.of(each));
@@ -35,7 +37,8 @@ public final class WeaveMain {
   /** Weaves the class files below a directory; returns those that were changed. */
   public static List<Path> weave(Path directory) throws IOException {
     ClassIndex index =
-        new ClassIndex(ClassSource.of(directory).or(ClassSource.of(WeaveMain.class.getClassLoader())));
+        new ClassIndex(
+            ClassSource.of(directory).or(ClassSource.of(WeaveMain.class.getClassLoader())));
     List<Path> woven = new ArrayList<>();
     List<Path> files;
     try (Stream<Path> all = Files.walk(directory)) {

@@ -5,8 +5,9 @@ import io.raftoral.workflow.RunFilter;
 import io.raftoral.workflow.RunSearch;
 
 /**
- * Which conditions on runs a node knows, as a number that rises with each release that has new ones. A node ignores those that it
- * does not know, and would answer with runs that nobody has asked for.
+ * Which conditions on runs a node knows, as a number that rises with each release that has new
+ * ones. A node ignores those that it does not know, and would answer with runs that nobody has
+ * asked for.
  */
 public final class SearchConditions {
   /** Those of release 0.1.0. */
@@ -15,7 +16,10 @@ public final class SearchConditions {
   /** Release 0.2.0: runs that are stuck or have diverged, and those of one id. */
   public static final int SECOND = 2;
 
-  /** The newest runs of their ids, parts of ids and of searchable values, errors, and the way that runs take at changed places. */
+  /**
+   * The newest runs of their ids, parts of ids and of searchable values, errors, and the way that
+   * runs take at changed places.
+   */
   public static final int THIRD = 3;
 
   /** What this release knows. */
@@ -42,17 +46,22 @@ public final class SearchConditions {
   /** Refuses the answer of a node that has ignored conditions of a search. */
   public static void check(RunSearch search, int known) {
     check(search.filter(), known);
-    check(search.text().isEmpty() && search.failure().isEmpty() && search.dueBefore() == null ? FIRST : THIRD, known);
+    check(
+        search.text().isEmpty() && search.failure().isEmpty() && search.dueBefore() == null
+            ? FIRST
+            : THIRD,
+        known);
   }
 
   private static void check(int needed, int known) {
     if (known < needed) {
       String lacks =
           needed == SECOND
-              ? "filter for stuck runs, for runs that have diverged, or for those of one id"
-              : "filter for the newest run of each id, for parts of ids, for errors or for changed code";
+              ? "filter for stuck runs, for runs that have diverged, or for the runs of one ID"
+              : "filter for the latest run of each ID, for ID substrings, for errors or for changed code";
       throw new RefusedException(
-          RefusedException.Code.UNAVAILABLE, "the node that answered has an older release, which knows no " + lacks + ": upgrade it");
+          RefusedException.Code.UNAVAILABLE,
+          "the responding node runs an older release, which has no " + lacks + ": upgrade it");
     }
   }
 }

@@ -231,7 +231,11 @@ final class TaskRunner implements EffectProgress, EffectCounts {
     Map<String, Long> all = sums();
     if (!all.containsKey(name) && all.size() >= MAX_NAMES) {
       throw new IllegalStateException(
-          "a run counts at most " + MAX_NAMES + " names, and " + name + " would be one more");
+          "a run can have at most "
+              + MAX_NAMES
+              + " counters, so counter "
+              + name
+              + " cannot be added");
     }
     counted = sum(counted, Map.of(name, amount));
   }

@@ -11,7 +11,16 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class DurationsTest {
   @ParameterizedTest
-  @CsvSource({"250ms, 250", "10 s, 10000", "2m, 120000", "1h30m, 5400000", "7d, 604800000", "PT1.5S, 1500", "pt2m, 120000", "0s, 0"})
+  @CsvSource({
+    "250ms, 250",
+    "10 s, 10000",
+    "2m, 120000",
+    "1h30m, 5400000",
+    "7d, 604800000",
+    "PT1.5S, 1500",
+    "pt2m, 120000",
+    "0s, 0"
+  })
   void durationsHaveAUnit(String text, long millis) {
     assertThat(Durations.parse(text)).isEqualTo(Duration.ofMillis(millis));
   }
@@ -21,7 +30,10 @@ class DurationsTest {
   void whatIsNoneIsRefusedWithTheWayToWriteOne(String text) {
     assertThatThrownBy(() -> Durations.parse(text))
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessage("\"" + text + "\" is no duration; write a number and a unit (500ms, 10s, 2m, 1h, 7d), or PT10S");
+        .hasMessage(
+            "\""
+                + text
+                + "\" is not a valid duration; write a number and a unit (500ms, 10s, 2m, 1h, 7d), or PT10S");
   }
 
   @Test

@@ -24,14 +24,16 @@ class TextInputTest {
   void aLegacyCodePageIsRefusedWithItsPlace() {
     assertThatThrownBy(() -> TextInput.decode("[\n\"café\"]".getBytes(StandardCharsets.ISO_8859_1)))
         .isInstanceOf(TextInput.NotTextException.class)
-        .hasMessage("line 2, character 5 is no UTF-8 text (byte 0xE9): save it as UTF-8");
+        .hasMessage("line 2, character 5 is not valid UTF-8 (byte 0xE9): save it as UTF-8");
   }
 
   @Test
   void textThatEndsInHalfACharacterIsRefused() {
     byte[] whole = "é".getBytes(StandardCharsets.UTF_8);
-    assertThatThrownBy(() -> TextInput.decode(new byte[] {whole[0]})).hasMessageContaining("line 1, character 1");
-    assertThatThrownBy(() -> TextInput.decode(new byte[] {'[', 0, ']'})).hasMessageContaining("line 1, character 2");
+    assertThatThrownBy(() -> TextInput.decode(new byte[] {whole[0]}))
+        .hasMessageContaining("line 1, character 1");
+    assertThatThrownBy(() -> TextInput.decode(new byte[] {'[', 0, ']'}))
+        .hasMessageContaining("line 1, character 2");
   }
 
   @Test

@@ -45,7 +45,8 @@ class RemoteClientTest {
   }
 
   private RaftoralClient client(Duration timeout, String... addresses) {
-    return RemoteClient.connect(ClientOptions.of(List.of(addresses)).withTimeout(timeout), this::open);
+    return RemoteClient.connect(
+        ClientOptions.of(List.of(addresses)).withTimeout(timeout), this::open);
   }
 
   private RequestChannel open(HostPort address) {
@@ -102,7 +103,10 @@ class RemoteClientTest {
       RefusedException e =
           catchThrowableOfType(RefusedException.class, () -> client.start("order", "id", "{}"));
       assertThat(e.code()).isEqualTo(RefusedException.Code.UNAVAILABLE);
-      assertThat(e).hasMessageContaining(A).hasMessageContaining(B).hasMessageContaining("connection refused");
+      assertThat(e)
+          .hasMessageContaining(A)
+          .hasMessageContaining(B)
+          .hasMessageContaining("connection refused");
     }
   }
 
@@ -112,18 +116,24 @@ class RemoteClientTest {
         .then(
             (request, timeout) ->
                 CompletableFuture.failedFuture(
-                    new RequestFailedException(Reason.UNREACHABLE, "cannot reach " + A + ": refused", false)));
+                    new RequestFailedException(
+                        Reason.UNREACHABLE, "cannot reach " + A + ": refused", false)));
     try (RaftoralClient client = client(Duration.ofMillis(100), A)) {
-      assertThatThrownBy(() -> client.list(RunFilter.ALL)).hasMessageEndingWith("last: cannot reach " + A + ": refused)");
+      assertThatThrownBy(() -> client.list(RunFilter.ALL))
+          .hasMessageEndingWith("last: cannot reach " + A + ": refused)");
     }
   }
 
   @Test
   void aLastAttemptThatRunsOutOfTimeDoesNotHideWhyThoseBeforeFailed() {
-    RequestFailedException refused = new RequestFailedException(Reason.UNREACHABLE, A + " has another certificate", false);
-    node(A).then((request, timeout) -> CompletableFuture.failedFuture(refused)).then((request, timeout) -> new CompletableFuture<>());
+    RequestFailedException refused =
+        new RequestFailedException(Reason.UNREACHABLE, A + " has another certificate", false);
+    node(A)
+        .then((request, timeout) -> CompletableFuture.failedFuture(refused))
+        .then((request, timeout) -> new CompletableFuture<>());
     try (RaftoralClient client = client(Duration.ofMillis(500), A)) {
-      assertThatThrownBy(() -> client.list(RunFilter.ALL)).hasMessageContaining("has another certificate");
+      assertThatThrownBy(() -> client.list(RunFilter.ALL))
+          .hasMessageContaining("has another certificate");
     }
   }
 
@@ -133,7 +143,7 @@ class RemoteClientTest {
     try (RaftoralClient client = client(Duration.ofMillis(100), A)) {
       assertThatThrownBy(() -> client.start("order", "id", "{}"))
           .isInstanceOf(RequestOutcomeUnknownException.class)
-          .hasMessageContaining("repeating it with the same ids is safe");
+          .hasMessageContaining("retrying with the same IDs is safe");
     }
   }
 
@@ -177,7 +187,8 @@ class RemoteClientTest {
   void aRefusalThatDoesNotPassInTimeIsWhatTheCallerSees() {
     node(A).thenRefuse(Refusal.NO_LEADER);
     try (RaftoralClient client = client(Duration.ofMillis(100), A)) {
-      RefusedException e = catchThrowableOfType(RefusedException.class, () -> client.describe("id"));
+      RefusedException e =
+          catchThrowableOfType(RefusedException.class, () -> client.describe("id"));
       assertThat(e.code()).isEqualTo(RefusedException.Code.NO_LEADER);
     }
   }
@@ -194,7 +205,8 @@ class RemoteClientTest {
       nodes.clear();
       node(A).thenRefuse(Refusal.OVERLOADED).thenHang();
       try (RaftoralClient client = client(Duration.ofMillis(300), A)) {
-        assertThatThrownBy(() -> request.accept(client)).hasMessageContaining("refused by the test");
+        assertThatThrownBy(() -> request.accept(client))
+            .hasMessageContaining("refused by the test");
       }
     }
   }
@@ -203,7 +215,8 @@ class RemoteClientTest {
   void exceededLimitsHaveAnExceptionOfTheirOwn() {
     node(A).thenRefuse(Refusal.LIMIT_EXCEEDED);
     try (RaftoralClient client = client(Duration.ofSeconds(5), A)) {
-      assertThatThrownBy(() -> client.start("order", "id", "{}")).isInstanceOf(LimitExceededException.class);
+      assertThatThrownBy(() -> client.start("order", "id", "{}"))
+          .isInstanceOf(LimitExceededException.class);
     }
   }
 
@@ -259,7 +272,7 @@ class RemoteClientTest {
       assertThatThrownBy(() -> client.handle("id").result(Duration.ofMillis(50)))
           .isInstanceOf(StillRunningException.class)
           .hasMessageContaining("\"id\"")
-          .hasMessageContaining("it goes on");
+          .hasMessageContaining("it is still running");
     }
   }
 
@@ -274,12 +287,16 @@ class RemoteClientTest {
 
   @Test
   void failedRunsAndUnknownRunsAreToldApart() {
-    node(A).thenAnswer(new Answer.Failed(RunStatus.FAILED, "shop.Declined", "card")).thenRefuse(Refusal.UNKNOWN_WORKFLOW);
+    node(A)
+        .thenAnswer(new Answer.Failed(RunStatus.FAILED, "shop.Declined", "card"))
+        .thenRefuse(Refusal.UNKNOWN_WORKFLOW);
     try (RaftoralClient client = client(Duration.ofSeconds(5), A)) {
       assertThatThrownBy(() -> client.handle("id").result())
           .isInstanceOfSatisfying(
-              WorkflowFailedException.class, e -> assertThat(e.failureType()).isEqualTo("shop.Declined"));
-      RefusedException e = catchThrowableOfType(RefusedException.class, () -> client.handle("id").result());
+              WorkflowFailedException.class,
+              e -> assertThat(e.failureType()).isEqualTo("shop.Declined"));
+      RefusedException e =
+          catchThrowableOfType(RefusedException.class, () -> client.handle("id").result());
       assertThat(e.code()).isEqualTo(RefusedException.Code.UNKNOWN_WORKFLOW);
     }
   }
@@ -362,7 +379,8 @@ class RemoteClientTest {
         .then(
             (request, timeout) ->
                 CompletableFuture.failedFuture(
-                    new RequestFailedException(RequestFailedException.Reason.TOO_LARGE, "too large", false)));
+                    new RequestFailedException(
+                        RequestFailedException.Reason.TOO_LARGE, "too large", false)));
     try (RaftoralClient client = client(Duration.ofSeconds(60), A)) {
       assertThatThrownBy(() -> client.start("order", "id", "{}"))
           .isInstanceOf(LimitExceededException.class)
@@ -373,10 +391,13 @@ class RemoteClientTest {
 
   @Test
   void missingAndMalformedAddressesAreRefused() {
-    assertThatThrownBy(() -> ClientOptions.of(List.of())).isInstanceOf(ConfigurationException.class);
-    assertThatThrownBy(() -> RemoteClient.connect(ClientOptions.of(List.of("nonsense")), this::open))
+    assertThatThrownBy(() -> ClientOptions.of(List.of()))
         .isInstanceOf(ConfigurationException.class);
-    assertThatThrownBy(() -> RemoteClient.connect(ClientOptions.of(List.of("localhost:0")), this::open))
+    assertThatThrownBy(
+            () -> RemoteClient.connect(ClientOptions.of(List.of("nonsense")), this::open))
+        .isInstanceOf(ConfigurationException.class);
+    assertThatThrownBy(
+            () -> RemoteClient.connect(ClientOptions.of(List.of("localhost:0")), this::open))
         .isInstanceOf(ConfigurationException.class)
         .hasMessageContaining("port 0");
   }

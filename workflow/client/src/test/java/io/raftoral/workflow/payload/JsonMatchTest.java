@@ -21,10 +21,18 @@ class JsonMatchTest {
   }
 
   @ParameterizedTest
-  @CsvSource(delimiter = '|', quoteCharacter = '\'', value = {
-    "9 | 10", "-1e3 | 0.5", "\"9\" | \"a\"", "\"2026-01-01T00:00:00Z\" | \"2026-01-01T00:00:00.5Z\"",
-    "\"2026-01-01T01:30:00+01:00\" | \"2026-01-01T01:00:00Z\"", "\"PT9M\" | \"PT10M\"", "\"2026-02-01\" | \"2026-10-01\""
-  })
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '\'',
+      value = {
+        "9 | 10",
+        "-1e3 | 0.5",
+        "\"9\" | \"a\"",
+        "\"2026-01-01T00:00:00Z\" | \"2026-01-01T00:00:00.5Z\"",
+        "\"2026-01-01T01:30:00+01:00\" | \"2026-01-01T01:00:00Z\"",
+        "\"PT9M\" | \"PT10M\"",
+        "\"2026-02-01\" | \"2026-10-01\""
+      })
   void lessIsLessByWhatTheValuesAre(String less, String more) {
     assertThat(Stream.of(Comparison.values()).filter(comparison -> matches(less, comparison, more)))
         .containsExactly(Comparison.NOT_EQUAL, Comparison.LESS, Comparison.AT_MOST);
@@ -33,16 +41,25 @@ class JsonMatchTest {
   }
 
   @ParameterizedTest
-  @CsvSource(delimiter = '|', quoteCharacter = '\'', value = {
-    "1 | 1.0", "\"a\" | \"a\"", "\"2026-01-01T01:00:00+01:00\" | \"2026-01-01T00:00:00Z\"", "\"PT60S\" | \"PT1M\""
-  })
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '\'',
+      value = {
+        "1 | 1.0",
+        "\"a\" | \"a\"",
+        "\"2026-01-01T01:00:00+01:00\" | \"2026-01-01T00:00:00Z\"",
+        "\"PT60S\" | \"PT1M\""
+      })
   void whatIsTheSameIsNeitherLessNorGreater(String one, String other) {
     assertThat(Stream.of(Comparison.values()).filter(comparison -> matches(one, comparison, other)))
         .containsExactly(Comparison.EQUAL, Comparison.AT_MOST, Comparison.AT_LEAST);
   }
 
   @ParameterizedTest
-  @CsvSource(delimiter = '|', quoteCharacter = '\'', value = {"\"1\" | 2", "null | 2", "1 | \"2\"", "[1] | 2"})
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '\'',
+      value = {"\"1\" | 2", "null | 2", "1 | \"2\"", "[1] | 2"})
   void valuesOfDifferentKindsHaveNoOrder(String one, String other) {
     assertThat(Stream.of(Comparison.values()).filter(comparison -> matches(one, comparison, other)))
         .containsExactly(Comparison.NOT_EQUAL);
@@ -53,21 +70,36 @@ class JsonMatchTest {
   void whatHasNoOrderIsRefusedWhereOneIsNeeded(String json) {
     assertThatThrownBy(() -> JsonMatch.of(Comparison.AT_LEAST, json))
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessage(json + " has no order; >= compares numbers, times, durations and texts");
+        .hasMessage(json + " cannot be ordered; >= compares numbers, times, durations and strings");
   }
 
   @ParameterizedTest
-  @CsvSource(delimiter = '|', quoteCharacter = '\'', value = {
-    "1 | 1.0", "1e2 | 100", "0.1 | 0.10", "\"a\" | \"\\u0061\"", "{\"a\":1,\"b\":[2]} | { \"b\": [2.0], \"a\": 1 }", "null | null"
-  })
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '\'',
+      value = {
+        "1 | 1.0",
+        "1e2 | 100",
+        "0.1 | 0.10",
+        "\"a\" | \"\\u0061\"",
+        "{\"a\":1,\"b\":[2]} | { \"b\": [2.0], \"a\": 1 }",
+        "null | null"
+      })
   void whatMeansTheSameMatches(String wanted, String json) {
     assertThat(matches(wanted, json)).isTrue();
   }
 
   @ParameterizedTest
-  @CsvSource(delimiter = '|', quoteCharacter = '\'', value = {
-    "1 | \"1\"", "1 | 1.0000000000000001", "[1,2] | [2,1]", "{} | null", "\"a\" | \"A\""
-  })
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '\'',
+      value = {
+        "1 | \"1\"",
+        "1 | 1.0000000000000001",
+        "[1,2] | [2,1]",
+        "{} | null",
+        "\"a\" | \"A\""
+      })
   void whatDoesNotDoesNot(String wanted, String json) {
     assertThat(matches(wanted, json)).isFalse();
   }
@@ -75,7 +107,9 @@ class JsonMatchTest {
   @ParameterizedTest
   @ValueSource(strings = {"", "paid", "1 2", "{"})
   void whatIsNoJsonIsRefused(String text) {
-    assertThatThrownBy(() -> JsonMatch.of(Comparison.EQUAL, text)).isInstanceOf(IllegalArgumentException.class).hasMessageContaining("no JSON");
+    assertThatThrownBy(() -> JsonMatch.of(Comparison.EQUAL, text))
+        .isInstanceOf(IllegalArgumentException.class)
+        .hasMessageContaining("not valid JSON");
   }
 
   @Test

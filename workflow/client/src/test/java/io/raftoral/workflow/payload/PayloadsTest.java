@@ -23,7 +23,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import tools.jackson.databind.json.JsonMapper;
 
-/** How release 0.1.0 spells values, and its runs for ever; and texts that every release spells alike. */
+/**
+ * How release 0.1.0 spells values, and its runs for ever; and texts that every release spells
+ * alike.
+ */
 class PayloadsTest {
   private final Payloads payloads = Payloads.of(Format.FIRST);
 
@@ -90,7 +93,10 @@ class PayloadsTest {
   @ParameterizedTest
   @MethodSource("values")
   void valuesSurviveARoundTrip(Object value) {
-    Class<?> type = value instanceof List<?> ? List.class : value instanceof Size ? Size.class : value.getClass();
+    Class<?> type =
+        value instanceof List<?>
+            ? List.class
+            : value instanceof Size ? Size.class : value.getClass();
     byte[] json = payloads.encodeStable("value", type, value);
 
     assertThat(payloads.decode("value", type, json)).isEqualTo(value);
@@ -98,17 +104,21 @@ class PayloadsTest {
 
   @Test
   void aSealedTypeIsWrittenWithTheNameOfItsClass() {
-    byte[] json = payloads.encode("payment", Payment.class, new Payment.Foreign.Wire(BigDecimal.ONE));
+    byte[] json =
+        payloads.encode("payment", Payment.class, new Payment.Foreign.Wire(BigDecimal.ONE));
 
     assertThat(Payloads.text(json)).isEqualTo("{\"@type\":\"Wire\",\"amount\":1}");
-    assertThat(payloads.decode("payment", Payment.class, json)).isEqualTo(new Payment.Foreign.Wire(BigDecimal.ONE));
+    assertThat(payloads.decode("payment", Payment.class, json))
+        .isEqualTo(new Payment.Foreign.Wire(BigDecimal.ONE));
   }
 
   @Test
   void nullAndVoidAreNull() {
     assertThat(Payloads.text(payloads.encode("nothing", Void.class, null))).isEqualTo("null");
-    assertThat(payloads.decode("nothing", Void.class, "null".getBytes(StandardCharsets.UTF_8))).isNull();
-    assertThat(payloads.decode("text", String.class, payloads.encode("text", String.class, null))).isNull();
+    assertThat(payloads.decode("nothing", Void.class, "null".getBytes(StandardCharsets.UTF_8)))
+        .isNull();
+    assertThat(payloads.decode("text", String.class, payloads.encode("text", String.class, null)))
+        .isNull();
   }
 
   record Bag(Set<String> set, Map<String, Integer> map) {}
@@ -122,8 +132,12 @@ class PayloadsTest {
     other.put("b", 2);
     other.put("a", 1);
 
-    byte[] one = payloads.encodeStable("bag", Bag.class, new Bag(new LinkedHashSet<>(List.of("x", "y")), map));
-    byte[] two = payloads.encodeStable("bag", Bag.class, new Bag(new LinkedHashSet<>(List.of("y", "x")), other));
+    byte[] one =
+        payloads.encodeStable(
+            "bag", Bag.class, new Bag(new LinkedHashSet<>(List.of("x", "y")), map));
+    byte[] two =
+        payloads.encodeStable(
+            "bag", Bag.class, new Bag(new LinkedHashSet<>(List.of("y", "x")), other));
     assertThat(one).isEqualTo(two);
     assertThat(Payloads.text(one)).isEqualTo("{\"map\":{\"a\":1,\"b\":2},\"set\":[\"x\",\"y\"]}");
   }
@@ -136,7 +150,8 @@ class PayloadsTest {
   void aSetWithoutAnOrderCannotBeComparedAcrossReplicasAndSaysSo() {
     Cloud cloud = new Cloud(new LinkedHashSet<>(List.of(new Point(1, 2), new Point(0, 1))));
 
-    assertThat(payloads.decode("cloud", Cloud.class, payloads.encode("cloud", Cloud.class, cloud))).isEqualTo(cloud);
+    assertThat(payloads.decode("cloud", Cloud.class, payloads.encode("cloud", Cloud.class, cloud)))
+        .isEqualTo(cloud);
     assertThatThrownBy(() -> payloads.encodeStable("variable cloud", Cloud.class, cloud))
         .isInstanceOf(PayloadException.class)
         .hasMessageContaining("variable cloud cannot be written as JSON")
@@ -145,7 +160,8 @@ class PayloadsTest {
 
   @Test
   void errorsNameTheTypeAndTheField() {
-    byte[] wrong = "{\"id\":\"1\",\"payment\":{\"@type\":\"Cash\"}}".getBytes(StandardCharsets.UTF_8);
+    byte[] wrong =
+        "{\"id\":\"1\",\"payment\":{\"@type\":\"Cash\"}}".getBytes(StandardCharsets.UTF_8);
 
     assertThatThrownBy(() -> payloads.decode("the input", Order.class, wrong))
         .isInstanceOf(PayloadException.class)
@@ -153,7 +169,8 @@ class PayloadsTest {
         .hasMessageContaining(Order.class.getName())
         .hasMessageContaining("field payment");
     assertThatThrownBy(
-            () -> payloads.decode("the input", Integer.class, "1 2".getBytes(StandardCharsets.UTF_8)))
+            () ->
+                payloads.decode("the input", Integer.class, "1 2".getBytes(StandardCharsets.UTF_8)))
         .isInstanceOf(PayloadException.class);
   }
 
@@ -164,7 +181,10 @@ class PayloadsTest {
       byte[] json = Payloads.plainJson("ab" + (char) c + "yz");
       if (json != null) {
         plain++;
-        assertThat(Arrays.equals(json, JsonMapper.shared().writeValueAsBytes("ab" + (char) c + "yz"))).as("U+%04X", c).isTrue();
+        assertThat(
+                Arrays.equals(json, JsonMapper.shared().writeValueAsBytes("ab" + (char) c + "yz")))
+            .as("U+%04X", c)
+            .isTrue();
       }
     }
     // Printable ASCII and DEL, without the quote, the backslash and the question mark.
@@ -188,8 +208,22 @@ class PayloadsTest {
       assertThat(Payloads.plainText(json)).isEqualTo(text);
     }
     List<String> others =
-        List.of("", "\"", "null", "12", "\"a", "a\"", " \"a\"", "\"a\"b\"", "\"a\\n\"", "\"a\\\"", "\"\u00e4\"", "\"a\nb\"", "[\"a\"]");
-    assertThat(others).allMatch(json -> Payloads.plainText(json.getBytes(StandardCharsets.UTF_8)) == null);
+        List.of(
+            "",
+            "\"",
+            "null",
+            "12",
+            "\"a",
+            "a\"",
+            " \"a\"",
+            "\"a\"b\"",
+            "\"a\\n\"",
+            "\"a\\\"",
+            "\"\u00e4\"",
+            "\"a\nb\"",
+            "[\"a\"]");
+    assertThat(others)
+        .allMatch(json -> Payloads.plainText(json.getBytes(StandardCharsets.UTF_8)) == null);
   }
 
   record Steps(int steps, List<String> names) {}
@@ -199,15 +233,20 @@ class PayloadsTest {
   void whatIsWrittenInPlaceOfSomethingElseIsNamed() {
     Map<String, String> messages =
         Map.of(
-            "\"{\\\"steps\\\": 1}\"", "$Steps: a text stands where PayloadsTest$Steps belongs: it is JSON in quotation marks, which have to go",
-            "\"hello\"", "$Steps: a text stands where PayloadsTest$Steps belongs",
+            "\"{\\\"steps\\\": 1}\"",
+                "$Steps: expected PayloadsTest$Steps, but found a string: it is JSON inside a string, so remove the outer quotes",
+            "\"hello\"", "$Steps: expected PayloadsTest$Steps, but found a string",
             "[1]", "$Steps: a list stands where PayloadsTest$Steps belongs",
             "5", "$Steps: a number stands where PayloadsTest$Steps belongs",
             "{\"steps\": {\"a\": 1}}", "$Steps, field steps: an object stands where int belongs",
-            "{\"steps\": \"many\"}", "$Steps, field steps: Cannot deserialize value of type `int` from String \"many\": not a valid `int` value");
+            "{\"steps\": \"many\"}",
+                "$Steps, field steps: Cannot deserialize value of type `int` from String \"many\": not a valid `int` value");
     messages.forEach(
         (json, message) ->
-            assertThatThrownBy(() -> payloads.decode("the input", Steps.class, json.getBytes(StandardCharsets.UTF_8)))
+            assertThatThrownBy(
+                    () ->
+                        payloads.decode(
+                            "the input", Steps.class, json.getBytes(StandardCharsets.UTF_8)))
                 .as(json)
                 .hasMessageEndingWith(message));
   }

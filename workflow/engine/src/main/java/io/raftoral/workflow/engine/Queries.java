@@ -141,7 +141,7 @@ final class Queries {
         answer = query.code().answer(new CommittedRunState(newest, info, variables), argument);
       }
       return seal(
-          Payloads.ofRequests().encode("the answer to " + what, query.resultType(), answer));
+          Payloads.ofRequests().encode("the result of " + what, query.resultType(), answer));
     } catch (RaftoralException known) {
       throw known;
     } catch (Exception | StackOverflowError | AssertionError failed) {

@@ -174,9 +174,9 @@ final class RestartCommands {
               + id
               + "\" there are unjoined branches that position "
               + copy.forkedAt
-              + " has forked: restart from position "
+              + " forked: restart from position "
               + (copy.forkedAt - 1)
-              + ", or from where they are joined");
+              + ", or from a position after their join");
     }
     for (InboxEntry waiting : reader.inbox(source)) {
       copy.add(source, waiting);
@@ -255,7 +255,7 @@ final class RestartCommands {
               + last
               + " of its main branch, not "
               + position
-              + ": raftoral workflow history shows what was done at each");
+              + ": raftoral workflow history shows the positions");
     }
   }
 

@@ -284,7 +284,7 @@ final class CommandRouter {
     return maybeExecuted
         ? new Answer.Refused(
             Refusal.OUTCOME_UNKNOWN,
-            request.shown() + " was not confirmed in time, and may have been carried out" + last)
+            request.shown() + " was not confirmed in time, and may have been executed" + last)
         : new Answer.Refused(
             Refusal.NO_LEADER, "no leader accepted " + request.shown() + " in time" + last);
   }

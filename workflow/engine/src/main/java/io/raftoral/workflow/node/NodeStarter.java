@@ -93,9 +93,9 @@ public final class NodeStarter implements NodeProvider {
       throw new ConfigurationException(
           "backup "
               + file
-              + " is of cluster '"
+              + " belongs to cluster '"
               + backup.cluster()
-              + "', not of '"
+              + "', not to '"
               + owner.cluster()
               + "': a node can only rejoin the cluster that it belonged to");
     }

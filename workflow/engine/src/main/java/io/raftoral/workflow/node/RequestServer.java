@@ -470,7 +470,7 @@ final class RequestServer implements RequestHandler {
       case Request.Strict strict -> describe(strict.asked());
       case Request.Command command -> command.shown();
       case Request.AwaitUpdate update ->
-          "the answer of an update of \"" + update.workflowId() + "\"";
+          "the result of an update of \"" + update.workflowId() + "\"";
       case Request.Query query ->
           "the query \"" + query.name() + "\" of \"" + query.workflowId() + "\"";
       case Request.AwaitEnd await -> "the result of \"" + await.workflowId() + "\"";

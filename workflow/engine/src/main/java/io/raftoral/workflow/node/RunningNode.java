@@ -282,7 +282,7 @@ final class RunningNode implements RaftoralNode, MetricsSource {
     if (state.get() == State.RUNNING && !tryTransferLeadership()) {
       throw new RefusedException(
           RefusedException.Code.UNAVAILABLE,
-          "node " + name() + " still leads: no other node took over in time; try again");
+          "node " + name() + " is still the leader: no other node took over in time; try again");
     }
   }
 

@@ -43,15 +43,17 @@ class RefusedClassesTest {
   void fieldsWhoseChangesCannotBeSeen() {
     assertThatThrownBy(() -> Registration.of(BadFields.class, true, LintPolicy.NONE))
         .isInstanceOf(ConfigurationException.class)
-        .hasMessageContaining("BadFields.shared is static, so all runs would share it: remove \"static\"")
+        .hasMessageContaining(
+            "BadFields.shared is static, so all runs would share it: remove \"static\"")
         .hasMessageContaining("BadFields.fixed is final")
         .hasMessageContaining("BadFields.items is a List")
         .hasMessageContaining("declare it as ReplicatedList")
         .hasMessageContaining("BadFields.map is a TreeMap")
         .hasMessageContaining("declare it as ReplicatedMap")
         .hasMessageContaining("BadFields.numbers is an array")
-        .hasMessageContaining("BadFields.text is a StringBuilder, which can be changed in place, and only assignments"
-            + " are replicated: use String");
+        .hasMessageContaining(
+            "BadFields.text is a StringBuilder, which can be changed in place, and only assignments"
+                + " are replicated: use String");
   }
 
   @DistributedWorkflow
@@ -86,10 +88,13 @@ class RefusedClassesTest {
   @Test
   void noneOrSeveralEntryMethods() {
     assertThatThrownBy(() -> Registration.of(NoEntry.class, true, LintPolicy.NONE))
-        .hasMessageContaining("NoEntry has no entry method: add one public method without annotations");
+        .hasMessageContaining(
+            "NoEntry has no entry method: add one public method without annotations");
     assertThatThrownBy(() -> Registration.of(TwoEntries.class, true, LintPolicy.NONE))
-        .hasMessageContaining("TwoEntries has 2 methods that could be its entry, run(), go(): leave one public");
-    assertThat(Registration.of(OneOfSeveral.class, true, LintPolicy.NONE).resultClass()).isEqualTo(Integer.class);
+        .hasMessageContaining(
+            "TwoEntries has 2 candidate entry methods, run(), go(): keep one public");
+    assertThat(Registration.of(OneOfSeveral.class, true, LintPolicy.NONE).resultClass())
+        .isEqualTo(Integer.class);
   }
 
   static class Plain {
@@ -112,7 +117,8 @@ class RefusedClassesTest {
 
   @Test
   void classesThatAreNoWorkflows() {
-    assertThatThrownBy(() -> Registration.of(Plain.class, true, LintPolicy.NONE)).hasMessageContaining("Plain has no @DistributedWorkflow");
+    assertThatThrownBy(() -> Registration.of(Plain.class, true, LintPolicy.NONE))
+        .hasMessageContaining("Plain has no @DistributedWorkflow");
     assertThatThrownBy(() -> Registration.of(Inner.class, true, LintPolicy.NONE))
         .hasMessageContaining("versions start at 1")
         .hasMessageContaining("\"with space\"")
@@ -161,11 +167,15 @@ class RefusedClassesTest {
   @Test
   void verifiersThatDoNotFitTheirEffects() {
     assertThatThrownBy(() -> Registration.of(BadVerifiers.class, true, LintPolicy.NONE))
-        .hasMessageContaining("@SideEffect BadVerifiers.missing: verify = \"find\" names no method of the class")
-        .hasMessageContaining("@SideEffect BadVerifiers.other: verify = \"textOf\" has to return a Verified of what the effect returns")
-        .hasMessageContaining("@SideEffect BadVerifiers.repeated has a verifier, which is asked only if")
-        .hasMessageContaining("@SideEffect BadVerifiers.repeated, heartbeatTimeout: \"often\" is no duration")
-        .hasMessageNotContaining("could be its entry");
+        .hasMessageContaining(
+            "@SideEffect BadVerifiers.missing: verify = \"find\" names no method of the class")
+        .hasMessageContaining(
+            "@SideEffect BadVerifiers.other: verify = \"textOf\" must return a Verified of the effect's return type")
+        .hasMessageContaining(
+            "@SideEffect BadVerifiers.repeated has a verifier, which is called only for at-most-once")
+        .hasMessageContaining(
+            "@SideEffect BadVerifiers.repeated, heartbeatTimeout: \"often\" is not a valid duration")
+        .hasMessageNotContaining("candidate entry methods");
   }
 
   @DistributedWorkflow
@@ -221,16 +231,22 @@ class RefusedClassesTest {
   @Test
   void keysAndPrioritiesThatDoNotFitTheirEffects() {
     assertThatThrownBy(() -> Registration.of(BadLimits.class, true, LintPolicy.NONE))
-        .hasMessageContaining("@SideEffect BadLimits.missing: limitKey = \"numberOf\" names no method of the class: it has to be one that")
-        .hasMessageContaining("@SideEffect BadLimits.number: limitKey = \"numberOf\" has to return a String")
-        .hasMessageContaining("takes the same parameters or none, static like the effect, returns a String")
+        .hasMessageContaining(
+            "@SideEffect BadLimits.missing: limitKey = \"numberOf\" names no method of the class: it must name one method that")
+        .hasMessageContaining(
+            "@SideEffect BadLimits.number: limitKey = \"numberOf\" must return a String")
+        .hasMessageContaining(
+            "takes the same parameters or none, static like the effect, returns a String")
         .hasMessageContaining("@SideEffect BadLimits.itself: limitKey = \"itself\" names no method")
-        .hasMessageContaining("@SideEffect BadLimits.several: limitKey = \"either\" names several methods")
-        .hasMessageContaining("@SideEffect BadLimits.keyed has a limitKey and no queue: name one with limit")
+        .hasMessageContaining(
+            "@SideEffect BadLimits.several: limitKey = \"either\" names several methods")
+        .hasMessageContaining(
+            "@SideEffect BadLimits.keyed has a limitKey and no queue: name one with limit")
         .hasMessageContaining("@SideEffect BadLimits.urgent has a limitPriority and no queue")
         .hasMessageContaining("@SideEffect BadLimits.tooUrgent, limit: a priority is 1 to 9, not 0")
-        .hasMessageContaining("@SideEffect BadLimits.blank, limit: a queue has a name, and this one is blank")
-        .hasMessageNotContaining("could be its entry");
+        .hasMessageContaining(
+            "@SideEffect BadLimits.blank, limit: a queue has a name, and this one is blank")
+        .hasMessageNotContaining("candidate entry methods");
   }
 
   @DistributedWorkflow
@@ -285,7 +301,8 @@ class RefusedClassesTest {
   void valuesThatDoNotSurviveJson() {
     assertThatThrownBy(() -> Registration.of(BadPayloads.class, true, LintPolicy.NONE))
         .isInstanceOf(ConfigurationException.class)
-        .hasMessageContaining("parameter first of BadPayloads.run, a Forgetful: JSON does not keep secret")
+        .hasMessageContaining(
+            "parameter first of BadPayloads.run, a Forgetful: JSON serialization loses secret")
         .hasMessageContaining("component animals, a Animal")
         .message()
         .doesNotContain("Picky", "Instant", "Closed");
@@ -311,9 +328,10 @@ class RefusedClassesTest {
   @Test
   void handlersThatCannotBeCalled() {
     assertThatThrownBy(() -> Registration.of(BadHandlers.class, true, LintPolicy.NONE))
-        .hasMessageContaining("@Signal BadHandlers.answered returns something, and nobody waits for it")
+        .hasMessageContaining(
+            "@Signal BadHandlers.answered returns a value, but signals have no result")
         .hasMessageContaining("@Query BadHandlers.silent returns nothing")
-        .hasMessageContaining("@SideEffect BadHandlers.twice is @Update as well")
+        .hasMessageContaining("@SideEffect BadHandlers.twice is also @Update")
         .hasMessageContaining("have the same name")
         .hasMessageContaining("validator = \"nobody\" names no method");
   }
@@ -321,16 +339,18 @@ class RefusedClassesTest {
   @Test
   void annotationsAndConstructorsThatDoNotFit() {
     assertThatThrownBy(() -> Registration.of(BadEffect.class, true, LintPolicy.NONE))
-        .hasMessageContaining("@SideEffect BadEffect.effect, timeout: \"soon\" is no duration");
+        .hasMessageContaining(
+            "@SideEffect BadEffect.effect, timeout: \"soon\" is not a valid duration");
     assertThatThrownBy(() -> Registration.of(Needs.class, true, LintPolicy.NONE))
-        .hasMessageContaining("has no constructor for (): it has Needs(Map)")
+        .hasMessageContaining("has no constructor for (): its constructors are Needs(Map)")
         .hasMessageContaining("register(Needs.class, …)");
     assertThat(Registration.of(Needs.class, true, LintPolicy.NONE, Map.of())).isNotNull();
   }
 
   @Test
   void anUnwovenClassWhenWeavingIsSwitchedOff() {
-    assertThatThrownBy(() -> Raftoral.node("n1").weaveAtRegistration(false).register(OneOfSeveral.class))
+    assertThatThrownBy(
+            () -> Raftoral.node("n1").weaveAtRegistration(false).register(OneOfSeveral.class))
         .isInstanceOf(ConfigurationException.class)
         .hasMessageContaining("OneOfSeveral was not woven at build time")
         .hasMessageContaining("io.raftoral.workflow.weave.WeaveMain");
@@ -356,11 +376,15 @@ class RefusedClassesTest {
   void codeThatIsNotDeterministic() {
     assertThatThrownBy(() -> Raftoral.node("n1").register(Careless.class))
         .isInstanceOf(ConfigurationException.class)
-        .hasMessageContaining("[clock] System.nanoTime() in RefusedClassesTest.Careless.elapsed (RefusedClassesTest.java:")
+        .hasMessageContaining(
+            "[clock] System.nanoTime() in RefusedClassesTest.Careless.elapsed (RefusedClassesTest.java:")
         .hasMessageContaining("use Workflow.now()");
-    assertThat(Raftoral.node("n1").lint(LintPolicy.parse("clock=off")).register(Careless.class)).isNotNull();
-    assertThat(Raftoral.node("n1").lint(LintPolicy.parse("warning")).register(Careless.class)).isNotNull();
-    assertThatThrownBy(() -> LintPolicy.parse("clocks=off")).hasMessageContaining("there is no rule \"clocks\"");
+    assertThat(Raftoral.node("n1").lint(LintPolicy.parse("clock=off")).register(Careless.class))
+        .isNotNull();
+    assertThat(Raftoral.node("n1").lint(LintPolicy.parse("warning")).register(Careless.class))
+        .isNotNull();
+    assertThatThrownBy(() -> LintPolicy.parse("clocks=off"))
+        .hasMessageContaining("unknown rule \"clocks\"");
   }
 
   @Test

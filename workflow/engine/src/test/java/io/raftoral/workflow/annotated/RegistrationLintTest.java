@@ -60,7 +60,9 @@ class RegistrationLintTest {
         .isInstanceOf(ConfigurationException.class)
         .hasMessageContaining("[clock] System.nanoTime() in RegistrationLintTest.Agent.time");
     assertThat(registered(Agent.class, LintPolicy.parse("clock=off"))).isEqualTo("Agent");
-    assertThat(LoadedShape.of(Agent.class).entry()).extracting(WorkflowShape.Method::name).isEqualTo("run");
+    assertThat(LoadedShape.of(Agent.class).entry())
+        .extracting(WorkflowShape.Method::name)
+        .isEqualTo("run");
   }
 
   private static String registered(Class<?> type, LintPolicy policy, Object... services) {
@@ -78,9 +80,11 @@ class RegistrationLintTest {
   @ParameterizedTest
   @ValueSource(strings = {"error", "io=error", "lock=off,io=error"})
   void itIsAnErrorForThoseWhoAsk(String policy) {
-    assertThatThrownBy(() -> registered(Careless.class, LintPolicy.parse(policy), (Bank) order -> order))
+    assertThatThrownBy(
+            () -> registered(Careless.class, LintPolicy.parse(policy), (Bank) order -> order))
         .isInstanceOf(ConfigurationException.class)
-        .hasMessageContaining("[io] RegistrationLintTest.Bank.charge() on what the constructor was given in")
+        .hasMessageContaining(
+            "[io] RegistrationLintTest.Bank.charge() on a constructor argument in")
         .hasMessageContaining("call it in a @SideEffect method");
   }
 
@@ -88,6 +92,7 @@ class RegistrationLintTest {
   void aStreamIsRefusedForThoseWhoAsk() {
     assertThatThrownBy(() -> registered(Flowing.class, LintPolicy.parse("error")))
         .isInstanceOf(ConfigurationException.class)
-        .hasMessageContaining("the parameter of RegistrationLintTest.Flowing.run cannot be sent as JSON: a Stream is no value");
+        .hasMessageContaining(
+            "the parameter of RegistrationLintTest.Flowing.run cannot be sent as JSON: a Stream is not serializable");
   }
 }

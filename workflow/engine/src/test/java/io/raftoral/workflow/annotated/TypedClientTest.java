@@ -199,7 +199,7 @@ class TypedClientTest {
       assertThatThrownBy(() -> run.query(Basket::closing))
           .hasMessageContaining("@Query closing assigned closed");
       assertThatThrownBy(() -> run.query(Basket::hashCode))
-          .hasMessageContaining("hashCode is no @Query method");
+          .hasMessageContaining("hashCode is not annotated as a @Query method");
 
       WorkflowRun<Basket> found = node.client().find(Basket.class, "b");
       found.signal(Basket::close);
@@ -276,7 +276,7 @@ class TypedClientTest {
           .isInstanceOf(RefusedException.class)
           .hasMessageContaining("the id of a request must be a string of 1 to 256 bytes");
       assertThatThrownBy(() -> run.signal(Parcel::close, "event-19"))
-          .hasMessageContaining("close is no @Signal method");
+          .hasMessageContaining("close is not annotated as a @Signal method");
 
       run.update(Parcel::close, "request-3");
       assertThat(run.result(PATIENCE)).isEqualTo(11_109);
@@ -527,7 +527,7 @@ class TypedClientTest {
                       (Checkout each, Order order) -> each.run(new Order("y", 2)),
                       "f",
                       new Order("x", 1)))
-          .hasMessageContaining("Checkout is started by its entry method, Checkout::run");
+          .hasMessageContaining("Checkout must be started by its entry method, Checkout::run");
       assertThatThrownBy(
               () -> client.start(Checkout::run, "g", new Order("car", 999)).result(PATIENCE))
           .isInstanceOf(WorkflowFailedException.class)

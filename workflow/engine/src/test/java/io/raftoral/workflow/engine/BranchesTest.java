@@ -276,6 +276,6 @@ class BranchesTest extends Scenarios {
         "[a, b][]");
     TestCluster three = started((context, input) -> context.all(List.of(() -> "a"), 0).toString());
     assertThat(three.describe(2, "w").failureMessage())
-        .contains("the branch concurrency must be at least 1, but is 0");
+        .contains("at least 1 branch has to run at once, not 0");
   }
 }

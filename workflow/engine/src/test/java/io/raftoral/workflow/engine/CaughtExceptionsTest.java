@@ -76,15 +76,31 @@ class CaughtExceptionsTest {
       } catch (Unavailable unavailable) {
         Throwable cause = Objects.requireNonNull(unavailable.getCause());
         Throwable root = Objects.requireNonNull(cause.getCause());
-        return unavailable.getMessage() + ", " + ((Declined) cause).code + ", " + root + ", " + root.getStackTrace()[0].getMethodName();
+        return unavailable.getMessage()
+            + ", "
+            + ((Declined) cause).code
+            + ", "
+            + root
+            + ", "
+            + root.getStackTrace()[0].getMethodName();
       } catch (Declined declined) {
-        return declined.getMessage() + ", " + declined.code + " " + declined.reason + " " + declined.waits();
+        return declined.getMessage()
+            + ", "
+            + declined.code
+            + " "
+            + declined.reason
+            + " "
+            + declined.waits();
       } catch (SQLIntegrityConstraintViolationException taken) {
         return taken.getMessage() + ", " + taken.getSQLState() + " " + taken.getErrorCode();
       } catch (Broken broken) {
         return "not to be had";
       } catch (SideEffectFailedException failed) {
-        return failed.failureType() + " " + failed.isA(IOException.class) + " " + failed.isA(IllegalStateException.class);
+        return failed.failureType()
+            + " "
+            + failed.isA(IOException.class)
+            + " "
+            + failed.isA(IllegalStateException.class);
       }
     }
 
@@ -105,7 +121,8 @@ class CaughtExceptionsTest {
   }
 
   private static TestCluster ran(String how) {
-    TestCluster three = TestCluster.of(3, Registration.of(Shop.class, true, LintPolicy.parse("warning")));
+    TestCluster three =
+        TestCluster.of(3, Registration.of(Shop.class, true, LintPolicy.parse("warning")));
     three.elect(1);
     three.settle();
     three.announceAll();
@@ -129,7 +146,8 @@ class CaughtExceptionsTest {
 
   @Test
   void itsCausesHaveTheirTypesToo() {
-    assertThat(result("unavailable")).isEqualTo("\"unavailable, 52, java.net.ConnectException: refused, fail\"");
+    assertThat(result("unavailable"))
+        .isEqualTo("\"unavailable, 52, java.net.ConnectException: refused, fail\"");
   }
 
   @Test
@@ -137,7 +155,11 @@ class CaughtExceptionsTest {
     String trace = String.valueOf(ran("lost").describe(2, "w").failureTrace());
     assertThat(trace)
         .startsWith("java.util.NoSuchElementException: lost")
-        .containsSubsequence("Shop.fail(", "Shop.run(", "Caused by: java.net.ConnectException: refused", "Shop.fail(")
+        .containsSubsequence(
+            "Shop.fail(",
+            "Shop.run(",
+            "Caused by: java.net.ConnectException: refused",
+            "Shop.fail(")
         .doesNotContain("SideEffectFailed");
   }
 
@@ -155,6 +177,6 @@ class CaughtExceptionsTest {
   void whoeverAsksForErrorsIsToldAtRegistration() {
     assertThatThrownBy(() -> Registration.of(Shop.class, true, LintPolicy.parse("error")))
         .isInstanceOf(ConfigurationException.class)
-        .hasMessageContaining("cannot keep field thread of CaughtExceptionsTest.Broken, a Thread");
+        .hasMessageContaining("cannot store field thread of CaughtExceptionsTest.Broken, a Thread");
   }
 }

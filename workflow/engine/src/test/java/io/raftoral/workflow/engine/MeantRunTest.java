@@ -207,7 +207,7 @@ class MeantRunTest {
         .isInstanceOfSatisfying(
             RefusedException.class, refused -> assertThat(refused.retryable()).isFalse())
         .hasMessageContaining(
-            "for run 1 alone needs every member of the cluster to run a newer release, which is missing on n3");
+            "for a specific run (1) needs every member of the cluster to run a newer release, which is missing on n3");
     assertThat(ask(three, end(Request.Command.ANY_RUN))).isCompleted();
   }
 }

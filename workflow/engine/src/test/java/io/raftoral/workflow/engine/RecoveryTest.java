@@ -249,7 +249,7 @@ class RecoveryTest {
         .isEmpty();
     assertThatThrownBy(() -> engine.views().list(seen.where("seen", Comparison.LESS, "true")))
         .isInstanceOf(RefusedException.class)
-        .hasMessageContaining("the value for variable seen: true has no order");
+        .hasMessageContaining("the value for variable seen: true cannot be ordered");
   }
 
   @Test

@@ -22,7 +22,12 @@ class LongWaitTest {
   private static final Duration SHORT = Duration.ofSeconds(2);
 
   private static final WorkflowType<String, String> WAITING =
-      WorkflowType.of("waiting", 1, String.class, String.class, (context, input) -> context.receive("go", String.class));
+      WorkflowType.of(
+          "waiting",
+          1,
+          String.class,
+          String.class,
+          (context, input) -> context.receive("go", String.class));
 
   @TempDir Path directory;
 
@@ -32,9 +37,11 @@ class LongWaitTest {
         RaftoralClient client = one.remote()) {
       WorkflowHandle<String> run = client.start(WAITING, "w", "");
       assertThatThrownBy(() -> run.result(SHORT))
-          .isInstanceOfSatisfying(StillRunningException.class, running -> assertThat(running.problem()).isEmpty())
-          .hasMessageContaining("it goes on");
-      CompletableFuture<String> end = CompletableFuture.supplyAsync(run::awaitResult, Thread::startVirtualThread);
+          .isInstanceOfSatisfying(
+              StillRunningException.class, running -> assertThat(running.problem()).isEmpty())
+          .hasMessageContaining("it is still running");
+      CompletableFuture<String> end =
+          CompletableFuture.supplyAsync(run::awaitResult, Thread::startVirtualThread);
       run.signal("go", "came");
       assertThat(end.join()).isEqualTo("came");
     }
@@ -44,7 +51,9 @@ class LongWaitTest {
     assertThatThrownBy(() -> client.handle("w").result(SHORT))
         .isInstanceOfSatisfying(
             StillRunningException.class,
-            running -> assertThat(running.problem().orElse("")).contains("waiting version 1 is not registered on node n1"))
+            running ->
+                assertThat(running.problem().orElse(""))
+                    .contains("waiting version 1 is not registered on node n1"))
         .hasMessageContaining("no node can run it at present");
   }
 

@@ -14,7 +14,10 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** What a plain workflow would lose, and what in its code is not deterministic, is said when it is registered. */
+/**
+ * What a plain workflow would lose, and what in its code is not deterministic, is said when it is
+ * registered.
+ */
 class RegisteredValuesTest {
   interface Animal {}
 
@@ -24,7 +27,9 @@ class RegisteredValuesTest {
               1,
               new TypeRef<List<Animal>>() {},
               new TypeRef<String>() {},
-              (context, animals) -> String.valueOf(context.sideEffect("free", BitSet.class, call -> new BitSet()).call()))
+              (context, animals) ->
+                  String.valueOf(
+                      context.sideEffect("free", BitSet.class, call -> new BitSet()).call()))
           .withQuery("later", CompletableFuture.class, (run, none) -> new CompletableFuture<>());
 
   private static final WorkflowType<String, String> FINE = FineWorkflow.TYPE;
@@ -44,10 +49,12 @@ class RegisteredValuesTest {
   void codeThatIsNotDeterministicIsAnErrorForThoseWhoAsk() {
     NodeBuilder node = Raftoral.node("n1");
     assertThat(node.register(Clock.TYPE)).isSameAs(node);
-    assertThatThrownBy(() -> Raftoral.node("n1").lint(LintPolicy.parse("clock=error")).register(Clock.TYPE))
+    assertThatThrownBy(
+            () -> Raftoral.node("n1").lint(LintPolicy.parse("clock=error")).register(Clock.TYPE))
         .isInstanceOf(ConfigurationException.class)
         .hasMessageStartingWith("workflow type clock version 1 is not deterministic:")
-        .hasMessageContaining("[clock] System.nanoTime() in RegisteredValuesTest.Clock (RegisteredValuesTest.java:")
+        .hasMessageContaining(
+            "[clock] System.nanoTime() in RegisteredValuesTest.Clock (RegisteredValuesTest.java:")
         .hasMessageContaining("use context.now()");
   }
 
@@ -64,8 +71,9 @@ class RegisteredValuesTest {
     assertThatThrownBy(() -> strict.register(LOSING))
         .isInstanceOf(ConfigurationException.class)
         .hasMessageContaining("workflow type losing version 1")
-        .hasMessageContaining("its input would be lost: RegisteredValuesTest.Animal is an interface")
+        .hasMessageContaining(
+            "its input would be lost: RegisteredValuesTest.Animal is an interface")
         .hasMessageContaining("sideEffect(…) in RegisteredValuesTest")
-        .hasMessageContaining("the answer to query later would be lost: a CompletableFuture");
+        .hasMessageContaining("the result of query later would be lost: a CompletableFuture");
   }
 }

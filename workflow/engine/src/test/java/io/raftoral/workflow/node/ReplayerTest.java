@@ -185,6 +185,6 @@ class ReplayerTest {
                     .dataDir(directory.resolve("new"))
                     .restore(export))
         .isInstanceOf(ConfigurationException.class)
-        .hasMessageContaining("no backup");
+        .hasMessageContaining("not a cluster backup");
   }
 }

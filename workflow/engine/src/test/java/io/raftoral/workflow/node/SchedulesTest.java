@@ -35,9 +35,17 @@ class SchedulesTest {
     try (TestCluster cluster = new TestCluster(directory, 3, REPORT).startAll();
         RaftoralClient remote = cluster.remote()) {
       Schedules schedules = remote.schedules();
-      schedules.create("tick", ScheduleTiming.every(Duration.ofSeconds(1)), REPORT, "x", ScheduleOptions.DEFAULT);
-      schedules.create("yearly", ScheduleTiming.cron("0 0 1 1 *", UTC), REPORT, "y", ScheduleOptions.DEFAULT);
-      assertThat(schedules.list()).extracting(ScheduleDescription::id).containsExactly("tick", "yearly");
+      schedules.create(
+          "tick",
+          ScheduleTiming.every(Duration.ofSeconds(1)),
+          REPORT,
+          "x",
+          ScheduleOptions.DEFAULT);
+      schedules.create(
+          "yearly", ScheduleTiming.cron("0 0 1 1 *", UTC), REPORT, "y", ScheduleOptions.DEFAULT);
+      assertThat(schedules.list())
+          .extracting(ScheduleDescription::id)
+          .containsExactly("tick", "yearly");
       await().until(() -> schedules.describe("tick").started() >= 1);
 
       cluster.kill(cluster.leader());
@@ -49,23 +57,27 @@ class SchedulesTest {
       schedules.backfill("yearly", from, Instant.parse("2023-01-01T00:00:00Z"));
       // One after the other: the second one begins when the first has ended.
       await().until(() -> schedules.describe("yearly").waiting() == 0);
-      assertThat(remote.handle("yearly@2021-01-01T00:00:00Z", String.class).result()).isEqualTo("y");
+      assertThat(remote.handle("yearly@2021-01-01T00:00:00Z", String.class).result())
+          .isEqualTo("y");
       assertThat(schedules.describe("yearly").started()).isEqualTo(3);
       assertThat(remote.list(RunFilter.ALL.withStarted(null, null)).runs())
           .extracting(RunSummary::type)
           .containsOnly("report");
 
       remote.restart("yearly@2021-01-01T00:00:00Z", 0);
-      assertThat(remote.handle("yearly@2021-01-01T00:00:00Z", String.class).result()).isEqualTo("y");
+      assertThat(remote.handle("yearly@2021-01-01T00:00:00Z", String.class).result())
+          .isEqualTo("y");
       assertThatThrownBy(() -> remote.restart("yearly@2021-01-01T00:00:00Z", 9))
           .isInstanceOf(RefusedException.class)
           .hasMessageContaining("from position 0 to 0");
 
       assertThatThrownBy(() -> schedules.delete("tick")).isInstanceOf(RefusedException.class);
       assertThatThrownBy(
-              () -> schedules.create("bad", ScheduleTiming.cron("x", UTC), REPORT, "y", ScheduleOptions.DEFAULT))
+              () ->
+                  schedules.create(
+                      "bad", ScheduleTiming.cron("x", UTC), REPORT, "y", ScheduleOptions.DEFAULT))
           .isInstanceOf(RefusedException.class)
-          .hasMessageContaining("not a cron expression");
+          .hasMessageContaining("not a valid cron expression");
     }
   }
 }

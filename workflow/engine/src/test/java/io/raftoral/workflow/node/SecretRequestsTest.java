@@ -141,7 +141,7 @@ class SecretRequestsTest {
                 client
                     .schedules()
                     .create("s", daily, TYPE, new Order("Bob", 1), ScheduleOptions.DEFAULT))
-        .hasMessageContaining("another schedule");
+        .hasMessageContaining("already exists");
   }
 
   @Test

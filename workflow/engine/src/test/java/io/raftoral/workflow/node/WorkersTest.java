@@ -341,7 +341,7 @@ class WorkersTest {
                         .tasks()
                         .take("raw", List.of("secret"), 1, PATIENCE, PATIENCE, () -> true))
             .isInstanceOf(PayloadException.class)
-            .hasMessageContaining("no codec here");
+            .hasMessageContaining("no value codec is configured");
         try (Worker _ =
             keyed
                 .worker()

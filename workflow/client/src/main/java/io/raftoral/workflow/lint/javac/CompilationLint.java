@@ -29,9 +29,10 @@ import javax.lang.model.element.TypeElement;
 import javax.tools.Diagnostic;
 
 /**
- * Scans the workflows of a compilation once all class files are written, those included that were compiled earlier: what
- * they call may have changed. Says nothing if the compilation has failed. A workflow with an error loses its class file, as
- * it would have with one of javac's own, so that the next build does not take it for compiled.
+ * Scans the workflows of a compilation once all class files are written, those included that were
+ * compiled earlier: what they call may have changed. Says nothing if the compilation has failed. A
+ * workflow with an error loses its class file, as it would have with one of javac's own, so that
+ * the next build does not take it for compiled.
  */
 final class CompilationLint implements TaskListener {
   private final ProcessingEnvironment environment;
@@ -72,7 +73,10 @@ final class CompilationLint implements TaskListener {
     return environment.getElementUtils().getBinaryName(type).toString().replace('.', '/');
   }
 
-  /** A lint that fails must not fail the build with it: the classes are looked at again when they are registered. */
+  /**
+   * A lint that fails must not fail the build with it: the classes are looked at again when they
+   * are registered.
+   */
   private void checkSafely() {
     try {
       check();
@@ -83,7 +87,10 @@ final class CompilationLint implements TaskListener {
           .getMessager()
           .printMessage(
               Diagnostic.Kind.WARNING,
-              "workflow classes were not checked, because the lint failed at " + e.getStackTrace()[0] + " with " + e
+              "workflow classes were not checked, because the lint failed at "
+                  + e.getStackTrace()[0]
+                  + " with "
+                  + e
                   + "; please report it. They are checked when they are registered");
     }
   }
@@ -123,7 +130,8 @@ final class CompilationLint implements TaskListener {
       ClassIndex index, ClassModel model, KnownCalls rules, SourcePlaces places, Set<String> said) {
     boolean isRefused = false;
     for (PlainCode code : PlainCode.in(index, model)) {
-      for (Finding finding : Scan.of(index, code, Application.of(ClassIndex.name(model), classes::isOwn), rules)) {
+      for (Finding finding :
+          Scan.of(index, code, Application.of(ClassIndex.name(model), classes::isOwn), rules)) {
         isRefused |= say(finding, finding.plainMessage(), places, said);
       }
     }
@@ -172,7 +180,8 @@ final class CompilationLint implements TaskListener {
     WorkflowShape shape = ShapeReader.read(index, model);
     List<WorkflowShape.Problem> problems = new ArrayList<>(shape.problems());
     problems.addAll(PayloadTypes.of(index, model));
-    problems.forEach(each -> places.say(Severity.ERROR, each.owner(), 0, each.member(), each.message()));
+    problems.forEach(
+        each -> places.say(Severity.ERROR, each.owner(), 0, each.member(), each.message()));
     boolean isRefused = !problems.isEmpty();
     String other = types.putIfAbsent(shape.name() + " version " + shape.version(), name);
     if (other != null) {
@@ -182,8 +191,13 @@ final class CompilationLint implements TaskListener {
           name,
           0,
           "",
-          "workflow " + shape.name() + " version " + shape.version() + " is " + ClassIndex.shown(other)
-              + " as well: give one of them another name or version");
+          "workflow "
+              + shape.name()
+              + " version "
+              + shape.version()
+              + " is also declared by "
+              + ClassIndex.shown(other)
+              + ": give one of them another name or version");
     }
     Scan.Result scanned = Scan.of(index, model, Application.of(name, classes::isOwn), rules);
     for (Finding finding : scanned.findings()) {

@@ -13,11 +13,12 @@ import javax.lang.model.element.TypeElement;
 import javax.tools.Diagnostic;
 
 /**
- * Checks workflow classes when they are compiled: what cannot be woven, and what is not deterministic. The option {@code
- * raftoral.lint} sets severities, as {@link LintPolicy#parse} reads them: {@code -Araftoral.lint=lock=error,locale=off}.
+ * Checks workflow classes when they are compiled: what cannot be woven, and what is not
+ * deterministic. The option {@code raftoral.lint} sets severities, as {@link LintPolicy#parse}
+ * reads them: {@code -Araftoral.lint=lock=error,locale=off}.
  *
- * <p>Since JDK 23 javac runs no processor that it was not told of: {@code -proc:full} finds this one on the class path,
- * Maven's {@code annotationProcessorPaths} anywhere.
+ * <p>Since JDK 23 javac runs no processor that it was not told of: {@code -proc:full} finds this
+ * one on the class path, Maven's {@code annotationProcessorPaths} anywhere.
  */
 public final class WorkflowProcessor extends AbstractProcessor {
   private static final String OPTION = "raftoral.lint";
@@ -37,14 +38,15 @@ public final class WorkflowProcessor extends AbstractProcessor {
       JavacTask task = JavacTask.instance(environment);
       task.addTaskListener(new CompilationLint(environment, policy));
     } catch (ConfigurationException e) {
-      environment.getMessager().printMessage(Diagnostic.Kind.ERROR, "-A" + OPTION + "=" + given + ": " + e.getMessage());
+      environment
+          .getMessager()
+          .printMessage(Diagnostic.Kind.ERROR, "-A" + OPTION + "=" + given + ": " + e.getMessage());
     } catch (IllegalArgumentException e) {
       environment
           .getMessager()
           .printMessage(
               Diagnostic.Kind.WARNING,
-              "workflow classes are not checked by this compiler, which is not javac itself; they are when they are"
-                  + " registered");
+              "workflow classes are not checked by this compiler, which is not javac; they are checked at registration");
     }
   }
 
@@ -66,12 +68,14 @@ public final class WorkflowProcessor extends AbstractProcessor {
 
   @Override
   public boolean process(Set<? extends TypeElement> annotations, RoundEnvironment round) {
-    if (!JavaRelease.RUNS_NODES && annotations.stream().anyMatch(each -> each.getSimpleName().contentEquals("DistributedWorkflow"))) {
+    if (!JavaRelease.RUNS_NODES
+        && annotations.stream()
+            .anyMatch(each -> each.getSimpleName().contentEquals("DistributedWorkflow"))) {
       processingEnv
           .getMessager()
           .printMessage(
               Diagnostic.Kind.NOTE,
-              "workflow classes are not checked by this compiler, which is older than Java 25; they are when nodes register them");
+              "workflow classes are not checked by this compiler, which is older than Java 25; they are checked at registration");
     }
     return false;
   }

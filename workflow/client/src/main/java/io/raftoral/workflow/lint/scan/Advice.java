@@ -5,16 +5,18 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
 
-/** Why a finding is a problem and what to write in its place, where that is more than its rule says. */
+/**
+ * Why a finding is a problem and what to write in its place, where that is more than its rule says.
+ */
 final class Advice {
   /** Marks a call of something that the workflow's constructor was given. */
-  static final String GIVEN = " on what the constructor was given";
+  static final String GIVEN = " on a constructor argument";
 
   /** Marks a side effect in a class that is not woven. */
-  static final String UNWOVEN = " of a class that is no workflow";
+  static final String UNWOVEN = " of a class that is not a workflow";
 
   /** Marks an annotation that only a framework's beans have a use for. */
-  static final String OF_BEANS = ", which is for beans,";
+  static final String OF_BEANS = ", which applies only to beans,";
 
   /** Marks what depends on a log level. */
   static final String AT_LEVEL = " only if ";
@@ -56,32 +58,57 @@ final class Advice {
               Rule.RANDOM,
               "Collections\\.shuffle.*",
               "use Collections.shuffle(list, new Random(Workflow.random().nextLong()))"),
-          better(Rule.RANDOM, ".*", "use Workflow.random(), which draws the same numbers on every replica"),
+          better(
+              Rule.RANDOM,
+              ".*",
+              "use Workflow.random(), which generates the same numbers on every replica"),
           better(
               Rule.CLOCK,
               "(LocalDate|LocalTime|LocalDateTime|ZonedDateTime|OffsetDateTime|Year|YearMonth)\\.now.*",
-              "use Workflow.now().atZone(ZoneId.of(\"…\")), and take what is needed of that"),
+              "use Workflow.now().atZone(ZoneId.of(\"…\")), and derive the value from it"),
           better(Rule.SUPPRESSION, "@AllowNondeterminism of.*", "write one of " + Rule.ids()),
-          better(Rule.IDENTITY, ".*enum .*", "an enum's hash code is its address: use its name() or ordinal()"),
-          better(Rule.IDENTITY, ".*an array.*", "use Arrays.toString(…) or Arrays.hashCode(…), or a list"),
-          better(Rule.ENVIRONMENT, ".*" + AT_LEVEL + ".*", "do it at every level, and only log under this condition"),
-          better(Rule.ENVIRONMENT, ".*Date\\..*|.*(Time|Timestamp|Calendar).*", "use java.time with a zone that is named"),
+          better(
+              Rule.IDENTITY,
+              ".*enum .*",
+              "an enum's hash code depends on object identity: use its name() or ordinal()"),
+          better(
+              Rule.IDENTITY,
+              ".*an array.*",
+              "use Arrays.toString(…) or Arrays.hashCode(…), or a list"),
+          better(
+              Rule.ENVIRONMENT,
+              ".*" + AT_LEVEL + ".*",
+              "do it regardless of the log level, and guard only the logging"),
+          better(
+              Rule.ENVIRONMENT,
+              ".*Date\\..*|.*(Time|Timestamp|Calendar).*",
+              "use java.time with an explicit zone"),
           better(
               Rule.THREAD,
               ".*parallel branches.*",
-              "return it from the branch, and put together what Workflow.all returns"),
-          better(Rule.THREAD, "(MDC|ThreadContext|ScopedValue)\\..*", "pass it in the workflow's input"));
+              "return it from the branch, and combine the results of Workflow.all"),
+          better(
+              Rule.THREAD,
+              "(MDC|ThreadContext|ScopedValue)\\..*",
+              "pass it in the workflow's input"));
 
   /** How the plain API calls what annotations say. */
   private static final Map<String, String> PLAIN =
       Map.of(
-          Pattern.quote(GIVEN), " on an object from outside",
-          "a field that a @Signal method sets", "a variable that a signal's handler sets",
-          "a list that a @Signal method fills", "a list that a signal's handler fills",
-          "a @SideEffect method", "a side effect",
-          "@SideEffect methods", "side effects",
-          "a @Replicated field", "a replicated variable",
-          "\\bWorkflow\\.(?=[a-z])", "context.");
+          Pattern.quote(GIVEN),
+          " on an external object",
+          "a field that a @Signal method sets",
+          "a variable that a signal's handler sets",
+          "a list that a @Signal method fills",
+          "a list that a signal's handler fills",
+          "a @SideEffect method",
+          "a side effect",
+          "@SideEffect methods",
+          "side effects",
+          "a @Replicated field",
+          "a replicated variable",
+          "\\bWorkflow\\.(?=[a-z])",
+          "context.");
 
   private Advice() {}
 
@@ -99,32 +126,33 @@ final class Advice {
 
   static String why(Finding finding) {
     if (finding.what().endsWith(UNWOVEN)) {
-      return "its annotation does nothing there, so that every replica calls it";
+      return "its annotation has no effect there, so every replica calls it";
     }
     if (finding.what().contains(OF_BEANS)) {
-      return "the workflow's objects are no beans, so that nothing comes of it";
+      return "workflow objects are not beans, so the annotation has no effect";
     }
     if (finding.what().contains(OF_EFFECT)) {
-      return "side effects run on the leader alone, so that no other replica, and no restart, finds it there";
+      return "side effects run only on the run's owner, so other replicas and replays do not see the value";
     }
     if (finding.what().contains(GIVEN)) {
-      return "every replica would call it, whatever it does, and may get another answer";
+      return "every replica would call it, and may get a different result";
     }
     if (finding.what().startsWith("@AllowNondeterminism of")) {
-      return "there is no such rule, so nothing is allowed by it";
+      return "there is no such rule, so the suppression has no effect";
     }
     if (finding.what().contains(AT_LEVEL)) {
-      return "nodes may log at other levels, and the journal would not fit their code";
+      return "nodes may have different log levels, so their replay would diverge from the journal";
     }
     return finding.what().contains("parallel branches")
-        ? "branches have threads of their own, so what is changed first differs between replicas"
+        ? "branches run on separate threads, so the order of changes differs between replicas"
         : finding.rule().why();
   }
 
   static String instead(Finding finding) {
     if (finding.what().contains(GIVEN) && finding.rule() == Rule.IO) {
-      return "call it in a @SideEffect method; what only computes is allowed by @AllowNondeterminism on its type, or by a"
-          + " line \"pure …\" in " + KnownCalls.FILE;
+      return "call it in a @SideEffect method; if it is a pure function, allow it with @AllowNondeterminism on its type, or with a"
+          + " line \"pure …\" in "
+          + KnownCalls.FILE;
     }
     return ALL.stream()
         .filter(each -> each.rule == finding.rule() && each.what.matcher(finding.what()).matches())

@@ -15,9 +15,9 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Finds what workflow code catches around side effects and cannot get as it was thrown. An exception is made anew from the
- * journal, which keeps its message and its fields as JSON; of one that holds on to a connection or an answer not all of it can be
- * had, and often not even its type.
+ * Finds what workflow code catches around side effects and cannot get as it was thrown. An
+ * exception is made anew from the journal, which keeps its message and its fields as JSON; of one
+ * that holds on to a connection or an answer not all of it can be had, and often not even its type.
  */
 final class Catches {
   private final Scan scan;
@@ -71,12 +71,23 @@ final class Catches {
                   ClassIndex.name(in.owner()),
                   line,
                   called.method().methodName().stringValue(),
-                  "catch (" + simple + ") around " + called.method().methodName() + "(…) in "
-                      + simple(ClassIndex.name(in.owner())) + "." + Suppressions.around(in.method())
-                      + ": exceptions of side effects are made anew from the journal, which cannot keep field "
-                      + field.fieldName() + " of " + simple + ", a " + simple(field.fieldType().stringValue())
-                      + "; catch SideEffectFailedException and ask it isA(" + simple
-                      + ".class), or throw an exception of your own in the @SideEffect method, with values for fields"));
+                  "catch ("
+                      + simple
+                      + ") around "
+                      + called.method().methodName()
+                      + "(…) in "
+                      + simple(ClassIndex.name(in.owner()))
+                      + "."
+                      + Suppressions.around(in.method())
+                      + ": side effect exceptions are rebuilt from the journal, which cannot store field "
+                      + field.fieldName()
+                      + " of "
+                      + simple
+                      + ", a "
+                      + simple(field.fieldType().stringValue())
+                      + "; catch SideEffectFailedException and test isA("
+                      + simple
+                      + ".class), or throw your own exception with serializable fields from the @SideEffect method"));
           return;
         }
       }
@@ -99,7 +110,9 @@ final class Catches {
     }
     ClassModel model = index.find(name);
     // What cannot be looked into is not accused.
-    if (model == null || model.flags().has(AccessFlag.ENUM) || model.findAttribute(Attributes.record()).isPresent()) {
+    if (model == null
+        || model.flags().has(AccessFlag.ENUM)
+        || model.findAttribute(Attributes.record()).isPresent()) {
       return true;
     }
     var permitted = model.findAttribute(Attributes.permittedSubclasses());
@@ -108,7 +121,8 @@ final class Catches {
           && permitted.get().permittedSubclasses().stream()
               .allMatch(each -> isValue("L" + each.asInternalName() + ";", depth + 1));
     }
-    return !model.flags().has(AccessFlag.ABSTRACT) && model.methods().stream().anyMatch(Catches::isPlainConstructor);
+    return !model.flags().has(AccessFlag.ABSTRACT)
+        && model.methods().stream().anyMatch(Catches::isPlainConstructor);
   }
 
   private static boolean isPlainConstructor(MethodModel method) {

@@ -87,8 +87,15 @@ final class Fields {
   }
 
   /** A field is read; returns what is in it. */
-  Value read(Visit visit, String owner, String name, String descriptor, @Nullable Value receiver, int line) {
-    String type = descriptor.startsWith("L") ? descriptor.substring(1, descriptor.length() - 1) : descriptor;
+  Value read(
+      Visit visit,
+      String owner,
+      String name,
+      String descriptor,
+      @Nullable Value receiver,
+      int line) {
+    String type =
+        descriptor.startsWith("L") ? descriptor.substring(1, descriptor.length() - 1) : descriptor;
     boolean isWide = descriptor.equals("J") || descriptor.equals("D");
     boolean isObject = type.length() > 1;
     Value plain = Value.known(isWide).typed(isObject ? type : "");
@@ -108,18 +115,28 @@ final class Fields {
     scan.initialize(visit, declaring, receiver == null || declaring.flags().has(AccessFlag.ENUM));
     Value content = contents.getOrDefault(key, plain);
     Value value = content.wide() == isWide ? content.typed(isObject ? type : "") : plain;
-    value = DefaultZone.is(value.nondeterminism()) && settled.contains(key) ? value.nondeterminism(null) : value;
+    value =
+        DefaultZone.is(value.nondeterminism()) && settled.contains(key)
+            ? value.nondeterminism(null)
+            : value;
     if (!content.type().isEmpty() && isObject && !scan.services().isConcrete(type)) {
       value = value.typed(content.type());
     }
-    value = reportTaint(visit, value, receiver == null ? "static field " + shown : "field " + shown);
+    value =
+        reportTaint(visit, value, receiver == null ? "static field " + shown : "field " + shown);
     if (receiver == null) {
       return readStatic(visit, declaring, field, value, "static field " + shown, isObject, line);
     }
-    String effect = visit.quiet() || Annotated.has(field, "Replicated") ? null : scan.effectsOfOthers().assigns(field, visit.in());
+    String effect =
+        visit.quiet() || Annotated.has(field, "Replicated")
+            ? null
+            : scan.effectsOfOthers().assigns(field, visit.in());
     if (effect != null) {
       visit.report(
-          Rule.REPLICATED, "read of field " + shown + Advice.OF_EFFECT + effect + "() assigns", line, true);
+          Rule.REPLICATED,
+          "read of field " + shown + Advice.OF_EFFECT + effect + "() assigns",
+          line,
+          true);
     }
     value = isObject && receiver.holder() != null ? value.held(receiver.holder()) : value;
     value = receiver.common() ? value.shared() : value;
@@ -139,20 +156,31 @@ final class Fields {
   }
 
   private Value readStatic(
-      Visit visit, ClassModel declaring, FieldModel field, Value value, String shown, boolean isObject, int line) {
-    boolean isInitializer = visit.quiet() || visit.in().method().methodName().equalsString("<clinit>");
+      Visit visit,
+      ClassModel declaring,
+      FieldModel field,
+      Value value,
+      String shown,
+      boolean isObject,
+      int line) {
+    boolean isInitializer =
+        visit.quiet() || visit.in().method().methodName().equalsString("<clinit>");
     if (!field.flags().has(AccessFlag.FINAL) && isChanged(declaring, field) && !isInitializer) {
       visit.report(Rule.STATIC_STATE, "read of " + shown + ", which is not final", line, false);
     }
     Nondeterminism nondeterminism = value.nondeterminism();
-    Value known = nondeterminism == null || DefaultZone.is(nondeterminism) ? value : value.nondeterminism(nondeterminism.named(shown));
+    Value known =
+        nondeterminism == null || DefaultZone.is(nondeterminism)
+            ? value
+            : value.nondeterminism(nondeterminism.named(shown));
     return isObject && scan.services().isMutable(known.type()) ? known.held(shown) : known;
   }
 
   /** Whether anything but its initializer assigns a static field, or may. */
   private boolean isChanged(ClassModel owner, FieldModel field) {
     String name = field.fieldName().stringValue();
-    return changed.computeIfAbsent(ClassIndex.name(owner) + "." + name, key -> findChange(owner, field, name));
+    return changed.computeIfAbsent(
+        ClassIndex.name(owner) + "." + name, key -> findChange(owner, field, name));
   }
 
   private static boolean findChange(ClassModel owner, FieldModel field, String name) {
@@ -173,7 +201,13 @@ final class Fields {
 
   /** A field is assigned, for each element of something if {@code each} says so. */
   void write(
-      Visit visit, String owner, String name, @Nullable Value receiver, Value value, int line, @Nullable Nondeterminism each) {
+      Visit visit,
+      String owner,
+      String name,
+      @Nullable Value receiver,
+      Value value,
+      int line,
+      @Nullable Nondeterminism each) {
     FieldModel field = scan.isApplication(owner) ? index.field(owner, name) : null;
     String shown = MethodCall.shown(owner) + "." + name;
     boolean isInitializer = visit.in().method().methodName().equalsString("<clinit>");
@@ -183,22 +217,40 @@ final class Fields {
       if (!isInitializer && field != null) {
         visit.report(Rule.STATIC_STATE, "assignment to static field " + shown, line, false);
       }
-    } else if (field != null && isReplicated && !scan.isWorkflow(ClassIndex.name(ClassIndex.ownerOf(field)))) {
+    } else if (field != null
+        && isReplicated
+        && !scan.isWorkflow(ClassIndex.name(ClassIndex.ownerOf(field)))) {
       visit.report(Rule.REPLICATED, "assignment to " + shown, line, false);
     } else if (receiver.holder() != null) {
       String holder = receiver.holder();
       visit.report(
-          Rule.STATIC_STATE, "assignment to field " + name + " of " + holder, line, holder.equals(Services.SHARED));
+          Rule.STATIC_STATE,
+          "assignment to field " + name + " of " + holder,
+          line,
+          holder.equals(Services.SHARED));
     } else if (receiver.common() && !isConstructor) {
-      visit.report(Rule.THREAD, "assignment to field " + name + ", which parallel branches share", line, true);
+      visit.report(
+          Rule.THREAD,
+          "assignment to field " + name + ", which parallel branches share",
+          line,
+          true);
     } else if (isReplicated && !isConstructor && each != null) {
       visit.report(each, "assignment to " + shown + " for each element of " + each.source(), line);
-    } else if (isReplicated && value.nondeterminism() != null && value.nondeterminism().degree() != Degree.BAG) {
-      visit.report(value.nondeterminism(), "assignment to " + shown + " of what depends on " + value.nondeterminism().source(), line);
+    } else if (isReplicated
+        && value.nondeterminism() != null
+        && value.nondeterminism().degree() != Degree.BAG) {
+      visit.report(
+          value.nondeterminism(),
+          "assignment to "
+              + shown
+              + " of a value that depends on "
+              + value.nondeterminism().source(),
+          line);
     }
     if (field != null) {
       // Objects without a known constructor call come from JSON, which fills their fields.
-      boolean isFromJson = isConstructor && visit.quiet() && visit.caller() != null && !visit.caller().quiet();
+      boolean isFromJson =
+          isConstructor && visit.quiet() && visit.caller() != null && !visit.caller().quiet();
       Value kept = isFromJson ? value.tainted(null) : value;
       Nondeterminism nondeterminism = kept.nondeterminism();
       if (nondeterminism != null && !isInitializer && !isConstructor) {
@@ -219,7 +271,9 @@ final class Fields {
     int dot = place.lastIndexOf('.');
     FieldModel field = index.field(place.substring(0, dot), place.substring(dot + 1));
     if (field != null) {
-      put(ClassIndex.name(ClassIndex.ownerOf(field)) + place.substring(dot), Value.ANY.tainted(taint));
+      put(
+          ClassIndex.name(ClassIndex.ownerOf(field)) + place.substring(dot),
+          Value.ANY.tainted(taint));
     }
   }
 
@@ -232,7 +286,9 @@ final class Fields {
     int dot = place.lastIndexOf('.');
     FieldModel field = index.field(place.substring(0, dot), place.substring(dot + 1));
     if (field != null) {
-      put(ClassIndex.name(ClassIndex.ownerOf(field)) + place.substring(dot), Value.ANY.nondeterminism(nondeterminism.warnOnly()));
+      put(
+          ClassIndex.name(ClassIndex.ownerOf(field)) + place.substring(dot),
+          Value.ANY.nondeterminism(nondeterminism.warnOnly()));
     }
   }
 }

@@ -17,7 +17,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** Side effects of the plain API that are described and never called, and what is caught around them and never comes. */
+/**
+ * Side effects of the plain API that are described and never called, and what is caught around them
+ * and never comes.
+ */
 final class MisusedEffects {
   private static final String EFFECT = "io/raftoral/workflow/Effect";
 
@@ -34,8 +37,13 @@ final class MisusedEffects {
     for (MethodModel method : model.methods()) {
       List<CodeElement> code = method.code().map(each -> each.elementList()).orElse(List.of());
       boolean hasEffects =
-          code.stream().anyMatch(each -> each instanceof InvokeInstruction call && call.type().stringValue().endsWith(")L" + EFFECT + ";"));
-      if (hasEffects && !Suppressions.allows(index, new Declared(model, method), Rule.SUPPRESSION)) {
+          code.stream()
+              .anyMatch(
+                  each ->
+                      each instanceof InvokeInstruction call
+                          && call.type().stringValue().endsWith(")L" + EFFECT + ";"));
+      if (hasEffects
+          && !Suppressions.allows(index, new Declared(model, method), Rule.SUPPRESSION)) {
         effects.uncalled(method, code);
         effects.uncaught(method, code);
       }
@@ -54,7 +62,11 @@ final class MisusedEffects {
       } else if (each instanceof Instruction) {
         boolean isDropped = each instanceof StackInstruction stack && stack.opcode() == Opcode.POP;
         if (isDropped && last != null && last.type().stringValue().endsWith(")L" + EFFECT + ";")) {
-          add(method, line, last.name().stringValue(), "describes a side effect that nobody calls, so that it never runs: add .call()");
+          add(
+              method,
+              line,
+              last.name().stringValue(),
+              "builds a side effect that is never called: add .call()");
         }
         last = null;
       }
@@ -65,9 +77,10 @@ final class MisusedEffects {
   private void uncaught(MethodModel method, List<CodeElement> code) {
     Map<Label, Integer> labels = UnorderedLoops.labelsOf(code);
     for (CodeElement each : code) {
-      String type = each instanceof ExceptionCatch caught && caught.catchType().isPresent()
-          ? caught.catchType().get().asInternalName()
-          : "";
+      String type =
+          each instanceof ExceptionCatch caught && caught.catchType().isPresent()
+              ? caught.catchType().get().asInternalName()
+              : "";
       if (each instanceof ExceptionCatch caught && !type.isEmpty() && !isPossible(type)) {
         int from = labels.getOrDefault(caught.tryStart(), 0);
         int line = line(code, from, labels.getOrDefault(caught.tryEnd(), 0));
@@ -77,8 +90,12 @@ final class MisusedEffects {
               method,
               line,
               "call",
-              "is in a try whose catch (" + simple + ") never gets anything: a side effect that fails throws"
-                  + " SideEffectFailedException, so catch that and ask it isA(" + simple + ".class)");
+              "is in a try whose catch ("
+                  + simple
+                  + ") never matches: a failed side effect throws"
+                  + " SideEffectFailedException, so catch that and test isA("
+                  + simple
+                  + ".class)");
         }
       }
     }
@@ -88,7 +105,10 @@ final class MisusedEffects {
     return ClassIndex.isPlatform(exception) || exception.startsWith("io/raftoral/");
   }
 
-  /** The line of the effect's call; 0 if there is none, or if something else is called that may throw anything. */
+  /**
+   * The line of the effect's call; 0 if there is none, or if something else is called that may
+   * throw anything.
+   */
   private static int line(List<CodeElement> code, int from, int to) {
     int line = 0;
     int found = 0;
@@ -114,6 +134,10 @@ final class MisusedEffects {
             ClassIndex.name(in),
             line,
             member,
-            member + "(…) in " + (around.startsWith("<") ? place : place + "." + around) + " " + what));
+            member
+                + "(…) in "
+                + (around.startsWith("<") ? place : place + "." + around)
+                + " "
+                + what));
   }
 }

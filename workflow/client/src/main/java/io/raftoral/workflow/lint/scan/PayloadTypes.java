@@ -26,8 +26,9 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds parameters, results and replicated fields that cannot be sent as JSON, by their types alone: streams, threads,
- * functions and whatever else does something instead of being something, and objects that point at each other.
+ * Finds parameters, results and replicated fields that cannot be sent as JSON, by their types
+ * alone: streams, threads, functions and whatever else does something instead of being something,
+ * and objects that point at each other.
  */
 public final class PayloadTypes {
   private static final Pattern CLASS_NAME = Pattern.compile("L([^;<]+)[;<]");
@@ -51,13 +52,20 @@ public final class PayloadTypes {
       for (MethodModel method : each.methods()) {
         if (Annotated.has(method, "SideEffect")) {
           String signature = signature(method, method.methodType().stringValue());
-          types.check(each, method.methodName().stringValue(), "result", signature.substring(signature.indexOf(')')));
+          types.check(
+              each,
+              method.methodName().stringValue(),
+              "result",
+              signature.substring(signature.indexOf(')')));
         }
       }
       for (FieldModel field : each.fields()) {
         if (Annotated.has(field, "Replicated")) {
           types.check(
-              each, field.fieldName().stringValue(), "value", signature(field, field.fieldType().stringValue()));
+              each,
+              field.fieldName().stringValue(),
+              "value",
+              signature(field, field.fieldType().stringValue()));
         }
       }
     }
@@ -73,7 +81,9 @@ public final class PayloadTypes {
 
   private void method(ClassModel workflow, WorkflowShape.@Nullable Method method) {
     Declared found =
-        method == null ? null : index.resolve(ClassIndex.name(workflow), method.name(), method.descriptor());
+        method == null
+            ? null
+            : index.resolve(ClassIndex.name(workflow), method.name(), method.descriptor());
     if (method != null && found != null) {
       String signature = signature(found.method(), method.descriptor());
       int end = signature.indexOf(')');
@@ -86,21 +96,36 @@ public final class PayloadTypes {
 
   private void check(ClassModel owner, String member, String role, String signature) {
     Matcher names = CLASS_NAME.matcher(signature);
-    String problem = names.results().map(each -> promise(each.group(1))).filter(each -> !each.isEmpty()).findFirst().orElse("");
+    String problem =
+        names
+            .results()
+            .map(each -> promise(each.group(1)))
+            .filter(each -> !each.isEmpty())
+            .findFirst()
+            .orElse("");
     boolean isPromise = !problem.isEmpty();
     problem = isPromise ? problem : find(signature, new HashSet<>(), List.of());
     if (!problem.isEmpty() && !isPromise) {
-      problem += "; use records, enums, texts, numbers, times and collections of them";
+      problem += "; use records, enums, strings, numbers, java.time types and collections of them";
     }
     for (Signature type : problem.isEmpty() ? types(signature) : List.<Signature>of()) {
-      problem = problem.isEmpty() ? Objects.requireNonNullElse(ValueTypes.problem(index, type), "") : problem;
+      problem =
+          problem.isEmpty()
+              ? Objects.requireNonNullElse(ValueTypes.problem(index, type), "")
+              : problem;
     }
     if (!problem.isEmpty()) {
       problems.add(
           new Problem(
               ClassIndex.name(owner),
               member,
-              "the " + role + " of " + MethodCall.shown(ClassIndex.name(owner)) + "." + member + " cannot be sent as JSON: "
+              "the "
+                  + role
+                  + " of "
+                  + MethodCall.shown(ClassIndex.name(owner))
+                  + "."
+                  + member
+                  + " cannot be sent as JSON: "
                   + problem));
     }
   }
@@ -108,11 +133,16 @@ public final class PayloadTypes {
   /** What is wrong with a class if its objects only promise something; empty for any other. */
   static String promise(String name) {
     return NoValues.promise(name)
-        ? "a " + MethodCall.shown(name) + " is a promise and no value: wait there for what comes, and return that"
+        ? "a "
+            + MethodCall.shown(name)
+            + " is asynchronous and cannot be serialized: wait for its result, and return that"
         : "";
   }
 
-  /** The types of a field, of a method's parameters before the closing parenthesis, or of its result from there on. */
+  /**
+   * The types of a field, of a method's parameters before the closing parenthesis, or of its result
+   * from there on.
+   */
   private static List<Signature> types(String signature) {
     return switch (signature.charAt(0)) {
       case '(' -> MethodSignature.parseFrom(signature + ")V").arguments();
@@ -127,13 +157,18 @@ public final class PayloadTypes {
     while (names.find()) {
       String name = names.group(1);
       if (NoValues.doSomething(name)) {
-        return "a " + MethodCall.shown(name) + " is no value";
+        return "a " + MethodCall.shown(name) + " is not serializable";
       }
       // A list of the same class makes a tree; one that points back to its owner makes a circle.
       boolean isBack =
-          signature.startsWith("L" + name) && around.contains(name) && !around.getLast().equals(name);
+          signature.startsWith("L" + name)
+              && around.contains(name)
+              && !around.getLast().equals(name);
       if (isBack) {
-        return MethodCall.shown(around.getLast()) + " points back to " + MethodCall.shown(name) + ", so the text would never end";
+        return MethodCall.shown(around.getLast())
+            + " refers back to "
+            + MethodCall.shown(name)
+            + ", so the JSON would be infinite";
       }
       String problem = seen.add(name) ? findInside(name, seen, around) : "";
       if (!problem.isEmpty()) {
@@ -145,7 +180,9 @@ public final class PayloadTypes {
 
   private String findInside(String name, Set<String> seen, List<String> around) {
     ClassModel model = ClassIndex.isPlatform(name) ? null : index.find(name);
-    if (model == null || model.flags().has(AccessFlag.ENUM) || model.flags().has(AccessFlag.INTERFACE)) {
+    if (model == null
+        || model.flags().has(AccessFlag.ENUM)
+        || model.flags().has(AccessFlag.INTERFACE)) {
       return "";
     }
     // Records cannot point at each other: one of them has to be there first.
@@ -160,7 +197,8 @@ public final class PayloadTypes {
               && !field.flags().has(AccessFlag.TRANSIENT)
               && !field.flags().has(AccessFlag.SYNTHETIC)
               && field.findAttribute(Attributes.runtimeVisibleAnnotations()).isEmpty();
-      String problem = isKept ? find(signature(field, field.fieldType().stringValue()), seen, inner) : "";
+      String problem =
+          isKept ? find(signature(field, field.fieldType().stringValue()), seen, inner) : "";
       if (!problem.isEmpty()) {
         return problem;
       }

@@ -15,11 +15,16 @@ import org.jspecify.annotations.Nullable;
 final class ReturnedValues {
   private static final Set<String> COLLECTIONS =
       Set.of(
-          "java/util/List", "java/util/Set", "java/util/Map", "java/util/Collections", "java/util/Arrays",
+          "java/util/List",
+          "java/util/Set",
+          "java/util/Map",
+          "java/util/Collections",
+          "java/util/Arrays",
           "java/util/Optional");
 
   /** Methods that hand on what they are given. */
-  private static final Pattern SAME = Pattern.compile("unmodifiable.*|synchronized.*|checked.*|requireNonNull.*");
+  private static final Pattern SAME =
+      Pattern.compile("unmodifiable.*|synchronized.*|checked.*|requireNonNull.*");
 
   private final Scan scan;
   private final UnorderedLoops loops;
@@ -33,7 +38,8 @@ final class ReturnedValues {
   static Value typed(String descriptor) {
     boolean isClass = descriptor.startsWith("L");
     String type = isClass ? descriptor.substring(1, descriptor.length() - 1) : descriptor;
-    return Value.known(descriptor.equals("J") || descriptor.equals("D")).typed(type.length() > 1 ? type : "");
+    return Value.known(descriptor.equals("J") || descriptor.equals("D"))
+        .typed(type.length() > 1 ? type : "");
   }
 
   /** What a method of the application returns, given what came of its code; or the new object. */
@@ -44,7 +50,10 @@ final class ReturnedValues {
         Nondeterminism nondeterminism = each.nondeterminism();
         inside =
             Nondeterminism.join(
-                inside, nondeterminism == null || nondeterminism.degree() == Degree.BAG ? null : nondeterminism.as(Degree.CHOICE));
+                inside,
+                nondeterminism == null || nondeterminism.degree() == Degree.BAG
+                    ? null
+                    : nondeterminism.as(Degree.CHOICE));
       }
       return ClassIndex.isThrowable(call.owner())
           ? result
@@ -53,7 +62,9 @@ final class ReturnedValues {
     if (known.wide() != result.wide()) {
       return result;
     }
-    if (call.name().equals("toString") && call.receiver() != null && known.nondeterminism() == null) {
+    if (call.name().equals("toString")
+        && call.receiver() != null
+        && known.nondeterminism() == null) {
       // The compiler made it of a record's components.
       Nondeterminism text = text(call.receiver());
       return result.nondeterminism(text == null ? null : text.warnOnly());
@@ -64,7 +75,9 @@ final class ReturnedValues {
 
   /** What a method of the JDK or a library returns; or the new object. */
   Value ofPlatform(MethodCall call, Value result) {
-    Value known = Nested.result(call, call.name().equals("<init>") ? created(call, result) : returned(call, result));
+    Value known =
+        Nested.result(
+            call, call.name().equals("<init>") ? created(call, result) : returned(call, result));
     Finding taint = call.receiver() == null ? null : call.receiver().taint();
     for (Value each : call.arguments()) {
       taint = taint == null ? each.taint() : taint;
@@ -75,7 +88,9 @@ final class ReturnedValues {
   private static Value created(MethodCall call, Value result) {
     // What an exception tells is for people.
     Value known = ClassIndex.isThrowable(call.owner()) ? result : IterationOrder.created(call);
-    return call.owner().equals("java/lang/Object") ? known.with(new Identity("Object", "Object")) : known;
+    return call.owner().equals("java/lang/Object")
+        ? known.with(new Identity("Object", "Object"))
+        : known;
   }
 
   private Value returned(MethodCall call, Value result) {
@@ -83,17 +98,24 @@ final class ReturnedValues {
       Value same = call.argument(0);
       return same.type().isEmpty() ? same.typed(result.type()) : same;
     }
-    Value known = result.nondeterminism(IterationOrder.result(call)).known(IterationOrder.known(call));
+    Value known =
+        result.nondeterminism(IterationOrder.result(call)).known(IterationOrder.known(call));
     for (Value each : CallRules.shown(call)) {
       boolean isList = !call.name().equals("valueOf") && each.type().startsWith("[");
-      known = known.nondeterminism(Nondeterminism.join(known.nondeterminism(), text(isList ? each.typed("") : each)));
+      known =
+          known.nondeterminism(
+              Nondeterminism.join(known.nondeterminism(), text(isList ? each.typed("") : each)));
     }
     if (call.returned().length() == 1) {
       return known;
     }
     boolean isCollection = COLLECTIONS.contains(call.owner());
     for (Value each : isCollection ? call.arguments() : List.<Value>of()) {
-      known = known.with(known.identity().join(each.type().startsWith("[") ? each.identity() : scan.identity(each)));
+      known =
+          known.with(
+              known
+                  .identity()
+                  .join(each.type().startsWith("[") ? each.identity() : scan.identity(each)));
       known = known.given() == null ? known.given(each.given()) : known;
     }
     Value receiver = call.receiver();
@@ -111,7 +133,12 @@ final class ReturnedValues {
     String reason = scan.identity(value).text();
     return reason.isEmpty()
         ? null
-        : new Nondeterminism(Rule.IDENTITY, Degree.CHOICE, "the text of " + reason, "", reason.contains(" in "));
+        : new Nondeterminism(
+            Rule.IDENTITY,
+            Degree.CHOICE,
+            "the string form of " + reason,
+            "",
+            reason.contains(" in "));
   }
 
   /** The text that values are put together to. */

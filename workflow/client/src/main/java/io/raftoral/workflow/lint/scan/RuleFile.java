@@ -10,9 +10,10 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Rules for calls, a line each: {@code clock com.acme.Ticks#now(String)}. In place of a rule, {@code pure} says that a call
- * computes its result and does nothing else. Without parentheses all methods of the name are meant, without a name all of
- * the class, and a star stands for any part of a class's name. The most exact of several lines counts.
+ * Rules for calls, a line each: {@code clock com.acme.Ticks#now(String)}. In place of a rule,
+ * {@code pure} says that a call computes its result and does nothing else. Without parentheses all
+ * methods of the name are meant, without a name all of the class, and a star stands for any part of
+ * a class's name. The most exact of several lines counts.
  */
 final class RuleFile {
   private final Map<String, List<Line>> classes = new HashMap<>();
@@ -68,9 +69,14 @@ final class RuleFile {
     String[] parts = line.split("\\s+", 2);
     Rule rule = Rule.find(parts[0]);
     boolean isPure = parts[0].equals("pure");
-    if (parts.length < 2 || rule == null && !isPure || !parts[1].matches("[\\w.$*]+(#\\w+(\\([^()]*\\))?)?")) {
+    if (parts.length < 2
+        || rule == null && !isPure
+        || !parts[1].matches("[\\w.$*]+(#\\w+(\\([^()]*\\))?)?")) {
       throw new ConfigurationException(
-          place + ": \"" + line + "\" is no rule; write one as in \"clock com.acme.Ticks#now\", with pure or one of "
+          place
+              + ": \""
+              + line
+              + "\" is not a valid rule; write one like \"clock com.acme.Ticks#now\", with pure or one of "
               + Rule.ids());
     }
     int sharp = parts[1].indexOf('#');
@@ -82,7 +88,9 @@ final class RuleFile {
         new Line(
             rule,
             type,
-            type.contains("*") ? Pattern.compile(Pattern.quote(type).replace("*", "\\E.*\\Q")) : null,
+            type.contains("*")
+                ? Pattern.compile(Pattern.quote(type).replace("*", "\\E.*\\Q"))
+                : null,
             type.replaceAll("\\*.*", ""),
             name.equals("new") ? "<init>" : name,
             open < 0 ? null : method.substring(open + 1, method.length() - 1).replace(" ", ""));
@@ -97,7 +105,10 @@ final class RuleFile {
   @Nullable Line find(String owner, String name, String descriptor) {
     Line best = null;
     for (Line each : classes.getOrDefault(owner, List.of())) {
-      best = each.isFor(name, descriptor) && (best == null || each.weight() > best.weight()) ? each : best;
+      best =
+          each.isFor(name, descriptor) && (best == null || each.weight() > best.weight())
+              ? each
+              : best;
     }
     for (Line each : best == null ? patterns : List.<Line>of()) {
       Pattern pattern = each.pattern;

@@ -11,8 +11,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Which of the things that a workflow's constructor is given are values, and which are services: code from elsewhere, that
- * may depend on the outside world.
+ * Which of the things that a workflow's constructor is given are values, and which are services:
+ * code from elsewhere, that may depend on the outside world.
  */
 final class Services {
   private static final Pattern CLASS_NAME = Pattern.compile("L([^;<]+)[;<]");
@@ -24,7 +24,7 @@ final class Services {
   private static final Pattern ATOMIC = Pattern.compile("java/util/concurrent/atomic/.*");
 
   /** What holds it that runs were given from outside. */
-  static final String SHARED = "what all runs share";
+  static final String SHARED = "an object that all runs share";
 
   private final ClassIndex index;
   private final KnownCalls calls;
@@ -36,8 +36,8 @@ final class Services {
   }
 
   /**
-   * What is known of something that workflow code was given from outside, by its class and the signature of the method. All runs
-   * share it.
+   * What is known of something that workflow code was given from outside, by its class and the
+   * signature of the method. All runs share it.
    */
   Value parameter(String type, String signature) {
     Value value = isMutable(type) ? Value.ANY.typed(type).held(SHARED) : Value.ANY.typed(type);
@@ -58,7 +58,9 @@ final class Services {
 
   /** After a cast: what came out of a collection with services may be none itself. */
   Value cast(Value value) {
-    return value.given() != null && !CONTAINER.matcher(value.type()).matches() && isValue(value.type())
+    return value.given() != null
+            && !CONTAINER.matcher(value.type()).matches()
+            && isValue(value.type())
         ? value.given(null)
         : value;
   }
@@ -104,23 +106,33 @@ final class Services {
     }
     var permitted = model.findAttribute(Attributes.permittedSubclasses());
     return permitted.isPresent()
-        && permitted.get().permittedSubclasses().stream().allMatch(each -> isValue(each.asInternalName()));
+        && permitted.get().permittedSubclasses().stream()
+            .allMatch(each -> isValue(each.asInternalName()));
   }
 
   /** Whether an object of a class may change while it is the same object. */
   boolean isMutable(String type) {
-    ClassModel model = ClassIndex.isPlatform(type) || type.startsWith("[") ? null : index.find(type);
+    ClassModel model =
+        ClassIndex.isPlatform(type) || type.startsWith("[") ? null : index.find(type);
     return !isValue(type)
         || isContainer(type)
         || CallRules.isStateful(type)
         || model != null
             && model.fields().stream()
-                .anyMatch(each -> !each.flags().has(AccessFlag.STATIC) && !each.flags().has(AccessFlag.FINAL));
+                .anyMatch(
+                    each ->
+                        !each.flags().has(AccessFlag.STATIC)
+                            && !each.flags().has(AccessFlag.FINAL));
   }
 
-  /** Whether it is a class with code to look at, rather than an interface that any class may implement. */
+  /**
+   * Whether it is a class with code to look at, rather than an interface that any class may
+   * implement.
+   */
   boolean isConcrete(String type) {
     ClassModel model = index.find(type);
-    return model != null && !model.flags().has(AccessFlag.ABSTRACT) && !model.flags().has(AccessFlag.INTERFACE);
+    return model != null
+        && !model.flags().has(AccessFlag.ABSTRACT)
+        && !model.flags().has(AccessFlag.INTERFACE);
   }
 }

@@ -1,7 +1,7 @@
 package io.raftoral.workflow.lint.scan;
 
-import io.raftoral.workflow.bytecode.ClassIndex.Declared;
 import io.raftoral.workflow.bytecode.ClassIndex;
+import io.raftoral.workflow.bytecode.ClassIndex.Declared;
 import io.raftoral.workflow.lint.Rule;
 import io.raftoral.workflow.lint.scan.Value.Degree;
 import io.raftoral.workflow.lint.scan.Value.Known;
@@ -10,7 +10,9 @@ import java.lang.classfile.Opcode;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Reports where a value that is not deterministic has an effect: in calls, decisions and results. */
+/**
+ * Reports where a value that is not deterministic has an effect: in calls, decisions and results.
+ */
 final class SinkChecks {
   private final Visit visit;
   private final Scan scan;
@@ -28,15 +30,21 @@ final class SinkChecks {
     hash(call, opcode, line, isReference);
     given(call, line);
     Value receiver = call.receiver();
-    if (receiver != null && receiver.common() && CallRules.isChange(call) && !CallRules.isForThreads(receiver, call)) {
-      visit.report(Rule.THREAD, call.shown() + " on what parallel branches share", line, true);
+    if (receiver != null
+        && receiver.common()
+        && CallRules.isChange(call)
+        && !CallRules.isForThreads(receiver, call)) {
+      visit.report(
+          Rule.THREAD, call.shown() + " on an object that parallel branches share", line, true);
     }
   }
 
   private void hash(MethodCall call, Opcode opcode, int line, boolean isReference) {
     Value receiver = call.receiver();
     boolean isOwn =
-        call.name().equals("hashCode") && call.descriptor().equals("()I") && opcode != Opcode.INVOKESPECIAL;
+        call.name().equals("hashCode")
+            && call.descriptor().equals("()I")
+            && opcode != Opcode.INVOKESPECIAL;
     if (isOwn && receiver != null) {
       boolean isUnknown = receiver.type().isEmpty() || receiver.type().equals("java/lang/Object");
       String reason = scan.identity(isUnknown ? receiver.typed(call.owner()) : receiver).hash();
@@ -49,7 +57,8 @@ final class SinkChecks {
         call.owner().equals("java/util/Objects") && call.name().startsWith("hash")
             || call.isOf("java/util/Arrays", "hashCode");
     for (Value each : isOfArguments ? call.arguments() : List.<Value>of()) {
-      String reason = each.type().startsWith("[") ? each.identity().hash() : scan.identity(each).hash();
+      String reason =
+          each.type().startsWith("[") ? each.identity().hash() : scan.identity(each).hash();
       if (!reason.isEmpty()) {
         visit.report(Rule.IDENTITY, call.shown() + " of " + reason, line, true);
       }
@@ -59,7 +68,9 @@ final class SinkChecks {
   /** Code that the constructor was given is called. */
   private void given(MethodCall call, int line) {
     Value clock = call.argument(0);
-    if (clock.given() != null && clock.type().equals("java/time/Clock") && call.name().equals("now")) {
+    if (clock.given() != null
+        && clock.type().equals("java/time/Clock")
+        && call.name().equals("now")) {
       visit.report(Rule.CLOCK, call.shown() + " of a clock" + Advice.GIVEN, line, true);
     }
     Value receiver = call.receiver();
@@ -68,15 +79,20 @@ final class SinkChecks {
     }
     Declared found = scan.index().resolve(call.owner(), call.name(), call.descriptor());
     boolean isOpen =
-        found != null && scan.isApplication(ClassIndex.name(found.owner())) && scan.services().isConcrete(call.owner());
+        found != null
+            && scan.isApplication(ClassIndex.name(found.owner()))
+            && scan.services().isConcrete(call.owner());
     boolean isAllowed =
         found != null
-            && (Suppressions.allows(found.method(), Rule.IO) || Suppressions.allows(found.owner(), Rule.IO));
+            && (Suppressions.allows(found.method(), Rule.IO)
+                || Suppressions.allows(found.owner(), Rule.IO));
     if (!isOpen && !isAllowed) {
       Rule rule =
           call.owner().matches("java/time/(Clock|InstantSource)")
               ? Rule.CLOCK
-              : call.owner().matches("java/util/(Random|SplittableRandom|random/.*)") ? Rule.RANDOM : Rule.IO;
+              : call.owner().matches("java/util/(Random|SplittableRandom|random/.*)")
+                  ? Rule.RANDOM
+                  : Rule.IO;
       visit.report(rule, call.shown() + Advice.GIVEN, line, true);
     }
   }
@@ -101,7 +117,10 @@ final class SinkChecks {
     for (Value argument : call.arguments()) {
       Nondeterminism nondeterminism = argument.nondeterminism();
       if (nondeterminism != null && nondeterminism.degree() != Degree.BAG) {
-        visit.report(nondeterminism, call.shown() + " with what depends on " + nondeterminism.source(), line);
+        visit.report(
+            nondeterminism,
+            call.shown() + " with a value that depends on " + nondeterminism.source(),
+            line);
         return;
       }
     }
@@ -118,8 +137,12 @@ final class SinkChecks {
   /** A value is returned; what leaves a loop early was chosen by the order. */
   Value returned(Value value, int line) {
     Nondeterminism each = loops.each();
-    boolean isElement = !UnorderedLoops.isSettled(value.place()) && !(value.known() instanceof Known.Constant);
-    Value known = each != null && loops.isInside() && isElement ? value.nondeterminism(each.as(Degree.CHOICE)) : value;
+    boolean isElement =
+        !UnorderedLoops.isSettled(value.place()) && !(value.known() instanceof Known.Constant);
+    Value known =
+        each != null && loops.isInside() && isElement
+            ? value.nondeterminism(each.as(Degree.CHOICE))
+            : value;
     Nondeterminism nondeterminism = known.nondeterminism();
     if (visit.caller() == null && nondeterminism != null && nondeterminism.degree() != Degree.BAG) {
       visit.report(nondeterminism, "result that depends on " + nondeterminism.source(), line);

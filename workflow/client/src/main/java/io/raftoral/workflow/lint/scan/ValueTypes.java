@@ -2,8 +2,8 @@ package io.raftoral.workflow.lint.scan;
 
 import io.raftoral.workflow.bytecode.ClassIndex;
 import io.raftoral.workflow.payload.NoValues;
-import java.lang.classfile.Attributes;
 import java.lang.classfile.AttributedElement;
+import java.lang.classfile.Attributes;
 import java.lang.classfile.ClassModel;
 import java.lang.classfile.FieldModel;
 import java.lang.classfile.MethodModel;
@@ -16,8 +16,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What class files tell about values that JSON does not bring back. Accuses only where that is sure: what has annotations of
- * Jackson's, or cannot be looked into, is trusted.
+ * What class files tell about values that JSON does not bring back. Accuses only where that is
+ * sure: what has annotations of Jackson's, or cannot be looked into, is trusted.
  */
 final class ValueTypes {
   private final ClassIndex index;
@@ -52,7 +52,8 @@ final class ValueTypes {
     if (!promise.isEmpty()) {
       return promise;
     }
-    String problem = ClassIndex.isPlatform(name) ? ofPlatform(name, arguments) : ofApplication(name);
+    String problem =
+        ClassIndex.isPlatform(name) ? ofPlatform(name, arguments) : ofApplication(name);
     for (int i = 0; problem == null && i < arguments.size(); i++) {
       problem = of(arguments.get(i));
     }
@@ -61,30 +62,38 @@ final class ValueTypes {
 
   private @Nullable String ofPlatform(String name, List<Signature> arguments) {
     if (NoValues.doSomething(name)) {
-      return simple(name) + " is no value";
+      return simple(name) + " is not serializable";
     }
     if (name.equals("java/util/Calendar") || name.equals("java/util/GregorianCalendar")) {
-      return simple(name) + " comes back without its zone; use ZonedDateTime";
+      return simple(name) + " loses its zone in JSON; use ZonedDateTime";
     }
     if (name.equals("java/util/regex/Pattern")) {
-      return "Pattern comes back without its flags; use its text, with flags such as (?i) in it";
+      return "Pattern loses its flags in JSON; use a string with inline flags such as (?i)";
     }
     if (name.equals("java/util/Optional") && isClass(arguments, "java/util/Optional")) {
-      return "an Optional in an Optional cannot be told from an empty one";
+      return "a nested Optional is indistinguishable from an empty one in JSON";
     }
-    if (name.endsWith("Map") && !arguments.isEmpty() && arguments.getFirst() instanceof Signature.ClassTypeSig key) {
+    if (name.endsWith("Map")
+        && !arguments.isEmpty()
+        && arguments.getFirst() instanceof Signature.ClassTypeSig key) {
       String named = internal(key);
       ClassModel model = ClassIndex.isPlatform(named) ? null : index.find(named);
-      if (model != null && !isTrusted(model) && !model.flags().has(AccessFlag.ENUM) && !hasText(model)) {
-        return simple(named) + " cannot be the key of a map, which is written as a text;"
-            + " annotate what names it with @JsonKey, or use a list of pairs";
+      if (model != null
+          && !isTrusted(model)
+          && !model.flags().has(AccessFlag.ENUM)
+          && !hasText(model)) {
+        return simple(named)
+            + " cannot be a map key, which JSON writes as a string;"
+            + " annotate its identifying property with @JsonKey, or use a list of pairs";
       }
     }
     return null;
   }
 
   private static boolean isClass(List<Signature> arguments, String name) {
-    return !arguments.isEmpty() && arguments.getFirst() instanceof Signature.ClassTypeSig type && internal(type).equals(name);
+    return !arguments.isEmpty()
+        && arguments.getFirst() instanceof Signature.ClassTypeSig type
+        && internal(type).equals(name);
   }
 
   private static String internal(Signature.ClassTypeSig type) {
@@ -110,7 +119,10 @@ final class ValueTypes {
 
   private @Nullable String ofApplication(String name) {
     ClassModel model = index.find(name);
-    if (model == null || !seen.add(name) || model.flags().has(AccessFlag.ENUM) || isTrusted(model)) {
+    if (model == null
+        || !seen.add(name)
+        || model.flags().has(AccessFlag.ENUM)
+        || isTrusted(model)) {
       return null;
     }
     var permitted = model.findAttribute(Attributes.permittedSubclasses());
@@ -122,8 +134,10 @@ final class ValueTypes {
           .orElse(null);
     }
     if (model.flags().has(AccessFlag.ABSTRACT)) {
-      return simple(name) + " is " + (model.flags().has(AccessFlag.INTERFACE) ? "an interface" : "abstract")
-          + ": who reads one cannot know of which class it was; make it sealed, or annotate it with @JsonTypeInfo";
+      return simple(name)
+          + " is "
+          + (model.flags().has(AccessFlag.INTERFACE) ? "an interface" : "abstract")
+          + ", so its concrete class is unknown on deserialization; make it sealed, or annotate it with @JsonTypeInfo";
     }
     var components = model.findAttribute(Attributes.record());
     if (components.isPresent()) {
@@ -146,7 +160,8 @@ final class ValueTypes {
             !field.flags().has(AccessFlag.STATIC)
                 && !field.flags().has(AccessFlag.TRANSIENT)
                 && !isTrusted(field)
-                && (field.flags().has(AccessFlag.PUBLIC) || hasGetter(model, field.fieldName().stringValue()));
+                && (field.flags().has(AccessFlag.PUBLIC)
+                    || hasGetter(model, field.fieldName().stringValue()));
         String problem = isShown ? of(type(field, field.fieldType().stringValue())) : null;
         if (problem != null) {
           return within(ClassIndex.name(each), field.fieldName().stringValue(), problem);
@@ -160,7 +175,11 @@ final class ValueTypes {
     String getter = "get" + Character.toUpperCase(field.charAt(0)) + field.substring(1);
     return index.lineage(model).stream()
         .flatMap(each -> each.methods().stream())
-        .anyMatch(each -> each.methodName().equalsString(getter) && each.flags().has(AccessFlag.PUBLIC) && !isTrusted(each));
+        .anyMatch(
+            each ->
+                each.methodName().equalsString(getter)
+                    && each.flags().has(AccessFlag.PUBLIC)
+                    && !isTrusted(each));
   }
 
   private static String within(String owner, String member, String problem) {
@@ -183,12 +202,16 @@ final class ValueTypes {
                 all ->
                     all.annotations().stream()
                         .map(each -> each.className().stringValue())
-                        .anyMatch(each -> each.startsWith("Lcom/fasterxml/jackson/") || each.startsWith("Ltools/jackson/")))
+                        .anyMatch(
+                            each ->
+                                each.startsWith("Lcom/fasterxml/jackson/")
+                                    || each.startsWith("Ltools/jackson/")))
             .orElse(false);
     return annotated
         || element instanceof ClassModel model
             && (model.methods().stream().anyMatch((MethodModel each) -> isTrusted(each))
-                || isRecord(model) && model.fields().stream().anyMatch((FieldModel each) -> isTrusted(each)));
+                || isRecord(model)
+                    && model.fields().stream().anyMatch((FieldModel each) -> isTrusted(each)));
   }
 
   private static String simple(String name) {

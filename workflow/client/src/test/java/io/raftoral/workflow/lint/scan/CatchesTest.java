@@ -12,7 +12,10 @@ import javax.tools.JavaFileObject;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What is caught around side effects and does not come as it was thrown is an error while javac compiles. */
+/**
+ * What is caught around side effects and does not come as it was thrown is an error while javac
+ * compiles.
+ */
 class CatchesTest {
   private static final Program SHOP =
       new Program(
@@ -40,7 +43,8 @@ class CatchesTest {
   @TempDir private Path directory;
 
   private List<Diagnostic<? extends JavaFileObject>> said(String... more) {
-    List<String> options = new ArrayList<>(List.of("-processor", "io.raftoral.workflow.lint.javac.WorkflowProcessor"));
+    List<String> options =
+        new ArrayList<>(List.of("-processor", "io.raftoral.workflow.lint.javac.WorkflowProcessor"));
     options.addAll(List.of(more));
     return Programs.compile(directory, List.of(SHOP), options).stream()
         .filter(each -> each.getMessage(Locale.ROOT).startsWith("catch ("))
@@ -49,19 +53,25 @@ class CatchesTest {
 
   @Test
   void anExceptionThatHoldsWhatIsNoValueIsAnErrorWhereTheEffectIsCalled() {
-    assertThat(said()).singleElement().satisfies(each -> {
-      assertThat(each.getKind()).isEqualTo(Diagnostic.Kind.ERROR);
-      assertThat(each.getLineNumber()).isEqualTo(Programs.HEAD_LINES + 14);
-      assertThat(each.getMessage(Locale.ROOT))
-          .contains("cannot keep field answer of Shop.Refused, a HttpResponse", "isA(Shop.Refused.class)");
-    });
+    assertThat(said())
+        .singleElement()
+        .satisfies(
+            each -> {
+              assertThat(each.getKind()).isEqualTo(Diagnostic.Kind.ERROR);
+              assertThat(each.getLineNumber()).isEqualTo(Programs.HEAD_LINES + 14);
+              assertThat(each.getMessage(Locale.ROOT))
+                  .contains(
+                      "cannot store field answer of Shop.Refused, a HttpResponse",
+                      "isA(Shop.Refused.class)");
+            });
     assertThat(directory.resolve("Shop.class")).doesNotExist();
   }
 
   @Test
   void whoWantsWarningsGetsOne() {
-    assertThat(said("-Araftoral.lint=warning")).singleElement().satisfies(each ->
-        assertThat(each.getKind()).isNotEqualTo(Diagnostic.Kind.ERROR));
+    assertThat(said("-Araftoral.lint=warning"))
+        .singleElement()
+        .satisfies(each -> assertThat(each.getKind()).isNotEqualTo(Diagnostic.Kind.ERROR));
     assertThat(directory.resolve("Shop.class")).exists();
   }
 }

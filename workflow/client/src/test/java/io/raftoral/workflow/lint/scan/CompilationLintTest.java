@@ -32,7 +32,8 @@ class CompilationLintTest {
     options.addAll(List.of("-Araftoral.lint=warning", "-Xmaxwarns", "1000"));
 
     Set<String> compiled = new TreeSet<>();
-    for (Diagnostic<? extends JavaFileObject> each : Programs.compile(directory, programs, options)) {
+    for (Diagnostic<? extends JavaFileObject> each :
+        Programs.compile(directory, programs, options)) {
       assertThat(each.getKind()).as(each.toString()).isNotEqualTo(Diagnostic.Kind.ERROR);
       String message = each.getMessage(Locale.ROOT);
       if (message.startsWith("[")) {
@@ -54,15 +55,26 @@ class CompilationLintTest {
 
   @Test
   void errorsOfTheLintFailTheBuildAtTheirLineAndAreFoundAgainByTheNextOne() {
-    Program clock = new Program("Late", "", "public String run() {\n  return \"\"\n    + Instant\n      .now();\n}");
+    Program clock =
+        new Program(
+            "Late", "", "public String run() {\n  return \"\"\n    + Instant\n      .now();\n}");
 
     for (int i = 0; i < 2; i++) {
-      List<Diagnostic<? extends JavaFileObject>> said = Programs.compile(directory, List.of(clock), PROCESSOR);
-      assertThat(said).filteredOn(each -> each.getKind() == Diagnostic.Kind.ERROR).singleElement().satisfies(each -> {
-        assertThat(each.getMessage(Locale.ROOT)).startsWith("[clock] Instant.now() in Late.run").contains("Workflow.now()");
-        assertThat(each.getLineNumber()).isEqualTo(Programs.HEAD_LINES + 4);
-      });
-      assertThat(directory.resolve("Late.class")).as("an error leaves no class file behind").doesNotExist();
+      List<Diagnostic<? extends JavaFileObject>> said =
+          Programs.compile(directory, List.of(clock), PROCESSOR);
+      assertThat(said)
+          .filteredOn(each -> each.getKind() == Diagnostic.Kind.ERROR)
+          .singleElement()
+          .satisfies(
+              each -> {
+                assertThat(each.getMessage(Locale.ROOT))
+                    .startsWith("[clock] Instant.now() in Late.run")
+                    .contains("Workflow.now()");
+                assertThat(each.getLineNumber()).isEqualTo(Programs.HEAD_LINES + 4);
+              });
+      assertThat(directory.resolve("Late.class"))
+          .as("an error leaves no class file behind")
+          .doesNotExist();
     }
   }
 
@@ -83,12 +95,13 @@ class CompilationLintTest {
     assertThat(Programs.compile(directory, List.of(plain), PROCESSOR))
         .filteredOn(each -> each.getKind() == Diagnostic.Kind.ERROR)
         .singleElement()
-        .satisfies(each -> {
-          assertThat(each.getMessage(Locale.ROOT))
-              .startsWith("[clock] System.nanoTime() in Plain.Stamps.now (Plain.java:")
-              .contains("called by Plain: ", "use context.now()");
-          assertThat(each.getLineNumber()).isEqualTo(Programs.HEAD_LINES + 5);
-        });
+        .satisfies(
+            each -> {
+              assertThat(each.getMessage(Locale.ROOT))
+                  .startsWith("[clock] System.nanoTime() in Plain.Stamps.now (Plain.java:")
+                  .contains("called by Plain: ", "use context.now()");
+              assertThat(each.getLineNumber()).isEqualTo(Programs.HEAD_LINES + 5);
+            });
     assertThat(directory.resolve("Plain.class")).doesNotExist();
   }
 
@@ -106,16 +119,22 @@ class CompilationLintTest {
             "",
             "public void run() {}\n}\n@DistributedWorkflow(name = \"Same\") class Other { public void run() {}");
 
-    List<Diagnostic<? extends JavaFileObject>> said = Programs.compile(directory, List.of(bad, twin), PROCESSOR);
+    List<Diagnostic<? extends JavaFileObject>> said =
+        Programs.compile(directory, List.of(bad, twin), PROCESSOR);
 
     int first = Programs.HEAD_LINES + 1;
     assertThat(said)
         .filteredOn(each -> each.getKind() == Diagnostic.Kind.ERROR)
-        .extracting(each -> each.getLineNumber() - first + " " + each.getMessage(Locale.ROOT).replaceAll("[:,].*", ""))
+        .extracting(
+            each ->
+                each.getLineNumber()
+                    - first
+                    + " "
+                    + each.getMessage(Locale.ROOT).replaceAll("[:,].*", ""))
         .containsExactlyInAnyOrder(
             "0 @Replicated Bad.one is final",
             "1 @Replicated Bad.two is a List",
-            "3 Bad has 2 methods that could be its entry",
+            "3 Bad has 2 candidate entry methods",
             "4 @SideEffect Bad.pay",
             "4 @SideEffect Bad.pay",
             "4 @SideEffect Bad.pay has a verifier",
@@ -124,14 +143,17 @@ class CompilationLintTest {
 
   @Test
   void workflowIsCheckedAgainWhenOnlyWhatItCallsIsCompiled() throws IOException {
-    Program workflow = new Program("Caller", "", "public long run() { return new Callee().now(); }");
+    Program workflow =
+        new Program("Caller", "", "public long run() { return new Callee().now(); }");
     Program harmless = new Program("Callee", "", "public long now() { return 1; }");
     Program clock = new Program("Callee", "", "public long now() { return System.nanoTime(); }");
     Programs.assertCompiles(Programs.compile(directory, List.of(workflow, harmless), PROCESSOR));
     assertThat(directory.resolve("Caller.class")).exists();
 
     List<String> options = new ArrayList<>(PROCESSOR);
-    options.addAll(List.of("-cp", System.getProperty("java.class.path") + java.io.File.pathSeparator + directory));
+    options.addAll(
+        List.of(
+            "-cp", System.getProperty("java.class.path") + java.io.File.pathSeparator + directory));
     assertThat(Programs.compile(directory, List.of(clock), options))
         .extracting(each -> each.getMessage(Locale.ROOT))
         .anyMatch(each -> each.contains("[clock] System.nanoTime() in Callee.now"));
@@ -140,7 +162,8 @@ class CompilationLintTest {
 
   @Test
   void failedCompilationIsNotScanned() {
-    Program broken = new Program("Broken", "", "public long run() { return System.nanoTime() + \"\"; }");
+    Program broken =
+        new Program("Broken", "", "public long run() { return System.nanoTime() + \"\"; }");
 
     assertThat(Programs.compile(directory, List.of(broken), PROCESSOR))
         .extracting(each -> each.getMessage(Locale.ROOT))
@@ -155,6 +178,6 @@ class CompilationLintTest {
 
     assertThat(Programs.compile(directory, List.of(fine), options))
         .extracting(each -> each.getMessage(Locale.ROOT))
-        .anyMatch(each -> each.contains("there is no rule \"clocks\""));
+        .anyMatch(each -> each.contains("unknown rule \"clocks\""));
   }
 }

@@ -38,7 +38,9 @@ class LostValuesTest {
   }
 
   private List<String> lostIn(String name) {
-    ClassIndex index = new ClassIndex(ClassSource.of(directory).or(ClassSource.of(LostValuesTest.class.getClassLoader())));
+    ClassIndex index =
+        new ClassIndex(
+            ClassSource.of(directory).or(ClassSource.of(LostValuesTest.class.getClassLoader())));
     ClassModel model = Objects.requireNonNull(index.find(name));
     return Stream.concat(
             PayloadTypes.of(index, model).stream().map(WorkflowShape.Problem::message),
@@ -59,10 +61,16 @@ class LostValuesTest {
                 @Query public Optional<Optional<String>> what() { return null; }
                 """))
         .satisfiesExactlyInAnyOrder(
-            each -> assertThat(each).contains(" of Shop.cage ").contains("Shop.Cage.animal: Shop.Animal is an interface"),
-            each -> assertThat(each).contains(" of Shop.run ").contains("a BitSet is no value"),
+            each ->
+                assertThat(each)
+                    .contains(" of Shop.cage ")
+                    .contains("Shop.Cage.animal: Shop.Animal is an interface"),
+            each -> assertThat(each).contains(" of Shop.run ").contains("a BitSet is not serializable"),
             each -> assertThat(each).contains("the result of Shop.run ").contains("ZonedDateTime"),
-            each -> assertThat(each).contains(" of Shop.find ").contains("Shop.Point cannot be the key"),
+            each ->
+                assertThat(each)
+                    .contains(" of Shop.find ")
+                    .contains("Shop.Point cannot be a map key"),
             each -> assertThat(each).contains(" of Shop.move ").contains("Shop.Animal"),
             each -> assertThat(each).contains(" of Shop.change ").contains("Iterator"),
             each -> assertThat(each).contains(" of Shop.what ").contains("Optional"));
@@ -83,9 +91,13 @@ class LostValuesTest {
                 });
                 """))
         .hasSize(6)
-        .anyMatch(each -> each.startsWith("of(…) in Shop.<clinit>") && each.contains("Animal is an interface"))
+        .anyMatch(
+            each ->
+                each.startsWith("of(…) in Shop.<clinit>")
+                    && each.contains("Animal is an interface"))
         .anyMatch(each -> each.startsWith("replicated(…)") && each.contains("Stock.free"))
-        .anyMatch(each -> each.startsWith("TypeRef(…)") && each.contains("Point cannot be the key"))
+        .anyMatch(
+            each -> each.startsWith("TypeRef(…)") && each.contains("Point cannot be a map key"))
         .anyMatch(each -> each.startsWith("receive(…)"))
         .anyMatch(each -> each.startsWith("onUpdate(…)") && each.contains("BitSet"))
         .anyMatch(each -> each.startsWith("compute(…)"));
@@ -112,7 +124,9 @@ class LostValuesTest {
 
     List<Program> programs = new ArrayList<>(Programs.read("innocent.txt"));
     Programs.assertCompiles(Programs.compile(directory, programs, List.of("-proc:none")));
-    assertThat(programs).hasSizeGreaterThan(50).allSatisfy(each -> assertThat(lostIn(each.name())).isEmpty());
+    assertThat(programs)
+        .hasSizeGreaterThan(50)
+        .allSatisfy(each -> assertThat(lostIn(each.name())).isEmpty());
   }
 
   @Test
@@ -145,22 +159,37 @@ class LostValuesTest {
                 public void run() {}
                 """))
         .satisfiesExactlyInAnyOrder(
-            each -> assertThat(each).isEqualTo("withTimeout(…) in Shop.pay describes a side effect that nobody calls, so that it never runs: add .call()"),
-            each -> assertThat(each).startsWith("call(…) in Shop.pay is in a try whose catch (Shop.Declined) never gets anything").contains("isA(Shop.Declined.class)"));
+            each ->
+                assertThat(each)
+                    .isEqualTo(
+                        "withTimeout(…) in Shop.pay builds a side effect that is never called: add .call()"),
+            each ->
+                assertThat(each)
+                    .startsWith(
+                        "call(…) in Shop.pay is in a try whose catch (Shop.Declined) never matches")
+                    .contains("isA(Shop.Declined.class)"));
   }
 
   @Test
   void whileJavacCompilesItIsAnErrorAtTheCall() {
-    String body = TYPES + "public void run() {}\nstatic void plain(WorkflowContext context) {\n  context.receive(\"a\", Animal.class);\n}";
-    List<String> processor = List.of("-processor", "io.raftoral.workflow.lint.javac.WorkflowProcessor");
+    String body =
+        TYPES
+            + "public void run() {}\nstatic void plain(WorkflowContext context) {\n  context.receive(\"a\", Animal.class);\n}";
+    List<String> processor =
+        List.of("-processor", "io.raftoral.workflow.lint.javac.WorkflowProcessor");
 
     List<Diagnostic<? extends JavaFileObject>> said =
         Programs.compile(directory, List.of(new Program("Shop", "", body)), processor);
 
-    assertThat(said).filteredOn(each -> each.getKind() == Diagnostic.Kind.ERROR).singleElement().satisfies(each -> {
-      assertThat(each.getMessage(Locale.ROOT)).contains("Animal is an interface");
-      assertThat(each.getLineNumber()).isEqualTo(Programs.HEAD_LINES + body.lines().count() - 1);
-    });
+    assertThat(said)
+        .filteredOn(each -> each.getKind() == Diagnostic.Kind.ERROR)
+        .singleElement()
+        .satisfies(
+            each -> {
+              assertThat(each.getMessage(Locale.ROOT)).contains("Animal is an interface");
+              assertThat(each.getLineNumber())
+                  .isEqualTo(Programs.HEAD_LINES + body.lines().count() - 1);
+            });
     assertThat(directory.resolve("Shop.class")).doesNotExist();
   }
 }

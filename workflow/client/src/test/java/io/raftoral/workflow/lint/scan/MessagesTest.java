@@ -10,7 +10,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Findings say how the workflow gets there, and what is meant to stand there; suppressions cover what they say. */
+/**
+ * Findings say how the workflow gets there, and what is meant to stand there; suppressions cover
+ * what they say.
+ */
 class MessagesTest {
   @TempDir private Path directory;
 
@@ -52,16 +55,23 @@ class MessagesTest {
         .singleElement()
         .asString()
         .contains(
-            "in Flow.Stamps.now (Flow.java:" + (Programs.HEAD_LINES + 2) + "), called by Flow.Prices.total, by Flow.sum,"
+            "in Flow.Stamps.now (Flow.java:"
+                + (Programs.HEAD_LINES + 2)
+                + "), called by Flow.Prices.total, by Flow.sum,"
                 + " by Flow.run: ");
   }
 
   @Test
   void aMisspeltRuleIsReported() {
-    assertThat(messages("@AllowNondeterminism(reason = \"measured\", rules = \"clocks\") public long run() { return System.nanoTime(); }"))
+    assertThat(
+            messages(
+                "@AllowNondeterminism(reason = \"measured\", rules = \"clocks\") public long run() { return System.nanoTime(); }"))
         .hasSize(2)
         .anyMatch(each -> each.contains("[clock]"))
-        .anyMatch(each -> each.contains("[suppression] @AllowNondeterminism of \"clocks\"") && each.contains("write one of clock,"));
+        .anyMatch(
+            each ->
+                each.contains("[suppression] @AllowNondeterminism of \"clocks\"")
+                    && each.contains("write one of clock,"));
   }
 
   @Test
@@ -80,17 +90,29 @@ class MessagesTest {
 
   @Test
   void aSuppressionCoversWhatTheMethodCallsIfItSaysSo() {
-    String helper = "static class Timer { long now() { return System.nanoTime(); } } public void run() { measure(); }";
-    assertThat(messages(helper + "@AllowNondeterminism(reason = \"logged\") void measure() { new Timer().now(); }")).hasSize(1);
-    assertThat(messages(helper + "@AllowNondeterminism(reason = \"logged\", callees = true) void measure() { new Timer().now(); }"))
+    String helper =
+        "static class Timer { long now() { return System.nanoTime(); } } public void run() { measure(); }";
+    assertThat(
+            messages(
+                helper
+                    + "@AllowNondeterminism(reason = \"logged\") void measure() { new Timer().now(); }"))
+        .hasSize(1);
+    assertThat(
+            messages(
+                helper
+                    + "@AllowNondeterminism(reason = \"logged\", callees = true) void measure() { new Timer().now(); }"))
         .isEmpty();
   }
 
   @Test
   void aServiceThatOnlyComputesIsAllowedOnItsType() {
-    String service = "interface Taxes { int rate(String country); } private final Taxes taxes; W(Taxes taxes) { this.taxes = taxes; }";
+    String service =
+        "interface Taxes { int rate(String country); } private final Taxes taxes; W(Taxes taxes) { this.taxes = taxes; }";
     String run = "public int run(String country) { return taxes.rate(country); }";
-    assertThat(messages(service + run)).singleElement().asString().contains("[io] Flow.Taxes.rate() on what the constructor was given");
+    assertThat(messages(service + run))
+        .singleElement()
+        .asString()
+        .contains("[io] Flow.Taxes.rate() on a constructor argument");
     assertThat(messages("@AllowNondeterminism(reason = \"a table\") " + service + run)).isEmpty();
   }
 }

@@ -22,7 +22,8 @@ class PayloadTypesTest {
   private List<String> said(String body) {
     return Programs.compile(directory, List.of(new Program("Flow", "", body)), PROCESSOR).stream()
         .filter(each -> each.getKind() == Diagnostic.Kind.ERROR)
-        .map(each -> each.getLineNumber() - Programs.HEAD_LINES + " " + each.getMessage(Locale.ROOT))
+        .map(
+            each -> each.getLineNumber() - Programs.HEAD_LINES + " " + each.getMessage(Locale.ROOT))
         .toList();
   }
 
@@ -38,7 +39,11 @@ class PayloadTypesTest {
         "static class Order { List<Line> lines; } static class Line { Order order; } public void run(Order order) {}"
       })
   void whatIsNoValueIsRefused(String body) {
-    assertThat(said(body)).singleElement().asString().startsWith("1 the ").contains("cannot be sent as JSON");
+    assertThat(said(body))
+        .singleElement()
+        .asString()
+        .startsWith("1 the ")
+        .contains("cannot be sent as JSON");
     assertThat(directory.resolve("Flow.class")).doesNotExist();
   }
 
@@ -54,15 +59,25 @@ class PayloadTypesTest {
     assertThat(said(body)).isEmpty();
   }
 
-  /** What an effect returns before it has done anything would end the workflow, or let it go on as if it had. */
+  /**
+   * What an effect returns before it has done anything would end the workflow, or let it go on as
+   * if it had.
+   */
   @ParameterizedTest
-  @ValueSource(strings = {"CompletableFuture<String>", "CompletionStage<Void>", "java.util.concurrent.Flow.Publisher<String>", "List<Future<String>>"})
+  @ValueSource(
+      strings = {
+        "CompletableFuture<String>",
+        "CompletionStage<Void>",
+        "java.util.concurrent.Flow.Publisher<String>",
+        "List<Future<String>>"
+      })
   void promisesAreToBeWaitedForWithinTheEffect(String type) {
     assertThat(said("public void run() {}\n@SideEffect\n" + type + " pay() { return null; }"))
         .singleElement()
         .asString()
         .startsWith("3 the result of Flow.pay cannot be sent as JSON: a ")
-        .endsWith(" is a promise and no value: wait there for what comes, and return that");
+        .endsWith(
+            " is asynchronous and cannot be serialized: wait for its result, and return that");
   }
 
   @Test
@@ -70,6 +85,7 @@ class PayloadTypesTest {
     assertThat(said("public void run() {}\n@SideEffect\nStream<String> lines() { return null; }"))
         .singleElement()
         .asString()
-        .startsWith("3 the result of Flow.lines cannot be sent as JSON: a Stream is no value");
+        .startsWith(
+            "3 the result of Flow.lines cannot be sent as JSON: a Stream is not serializable");
   }
 }

@@ -11,7 +11,8 @@ import org.junit.jupiter.api.Test;
 /** Applications and libraries add rules for their own calls. */
 class RuleFileTest {
   private static @Nullable Rule rule(String file, String owner, String name, String descriptor) {
-    KnownCalls.Broken broken = KnownCalls.SHIPPED.with(file, "lint.rules").broken(owner, name, descriptor);
+    KnownCalls.Broken broken =
+        KnownCalls.SHIPPED.with(file, "lint.rules").broken(owner, name, descriptor);
     return broken == null ? null : broken.rule();
   }
 
@@ -26,7 +27,8 @@ class RuleFileTest {
         pure com.acme.legacy.Dice#sides
         static-state com.acme.*Cache#get
         """;
-    assertThat(rule(file, "com/acme/Ticks", "now", "(Ljava/lang/String;[I)J")).isEqualTo(Rule.CLOCK);
+    assertThat(rule(file, "com/acme/Ticks", "now", "(Ljava/lang/String;[I)J"))
+        .isEqualTo(Rule.CLOCK);
     assertThat(rule(file, "com/acme/Ticks", "now", "()J")).isNull();
     assertThat(rule(file, "com/acme/legacy/sub/Store", "read", "()V")).isEqualTo(Rule.IO);
     assertThat(rule(file, "com/acme/legacy/Dice", "roll", "()I")).isEqualTo(Rule.RANDOM);
@@ -37,15 +39,23 @@ class RuleFileTest {
   @Test
   void anApplicationMayAllowWhatTheLintForbids() {
     assertThat(rule("", "java/lang/System", "nanoTime", "()J")).isEqualTo(Rule.CLOCK);
-    assertThat(rule("pure java.lang.System#nanoTime", "java/lang/System", "nanoTime", "()J")).isNull();
+    assertThat(rule("pure java.lang.System#nanoTime", "java/lang/System", "nanoTime", "()J"))
+        .isNull();
   }
 
   @Test
   void answersOfLibrariesAreValuesThoughTheirPackagesAreForbidden() {
     assertThat(rule("", "io/grpc/ManagedChannel", "shutdown", "()V")).isEqualTo(Rule.NETWORK);
     assertThat(rule("", "io/grpc/Status", "getCode", "()V")).isNull();
-    assertThat(rule("", "org/springframework/web/client/HttpClientErrorException$NotFound", "getStatusCode", "()V")).isNull();
-    assertThat(rule("", "org/springframework/web/client/RestClient", "get", "()V")).isEqualTo(Rule.NETWORK);
+    assertThat(
+            rule(
+                "",
+                "org/springframework/web/client/HttpClientErrorException$NotFound",
+                "getStatusCode",
+                "()V"))
+        .isNull();
+    assertThat(rule("", "org/springframework/web/client/RestClient", "get", "()V"))
+        .isEqualTo(Rule.NETWORK);
   }
 
   @Test
@@ -59,7 +69,7 @@ class RuleFileTest {
   void aLineThatCannotBeReadIsNamed() {
     assertThatThrownBy(() -> rule("\nclocks com.acme.Ticks", "a/B", "c", "()V"))
         .isInstanceOf(ConfigurationException.class)
-        .hasMessageContaining("lint.rules, line 2: \"clocks com.acme.Ticks\" is no rule")
+        .hasMessageContaining("lint.rules, line 2: \"clocks com.acme.Ticks\" is not a valid rule")
         .hasMessageContaining("clock, random");
   }
 }

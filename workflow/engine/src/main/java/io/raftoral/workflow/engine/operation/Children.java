@@ -54,7 +54,7 @@ final class Children {
       @Nullable QueueEntry queue) {
     RunInfo.checkId(id);
     if (queue != null && !queue.deduplicationKey().isEmpty()) {
-// The wording is fixed: workflow code may store this message, and replays must reproduce it.
+      // The wording is fixed: workflow code may store this message, and replays must reproduce it.
       throw new IllegalArgumentException(
           "child \""
               + id

@@ -213,7 +213,8 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
   public Effect<T> withLimit(QueueEntry entry) {
     if (!entry.deduplicationKey().isEmpty()) {
       // The wording is fixed: workflow code may store this message, and replays must reproduce it.
-throw new IllegalArgumentException("effect " + name + " has a deduplication key, which only runs can have");
+      throw new IllegalArgumentException(
+          "effect " + name + " has a deduplication key, which only runs can have");
     }
     return with(call -> call.queueEntry = entry);
   }

@@ -134,7 +134,7 @@ final class ForkJoin {
       List<? extends Callable<? extends T>> callables, int atOnce) {
     if (atOnce < 1) {
       // The wording is fixed: workflow code may store this message, and replays must reproduce it.
-throw new IllegalArgumentException("at least 1 branch has to run at once, not " + atOnce);
+      throw new IllegalArgumentException("at least 1 branch has to run at once, not " + atOnce);
     }
     if (callables.isEmpty()) {
       return List.of();
@@ -156,7 +156,7 @@ throw new IllegalArgumentException("at least 1 branch has to run at once, not " 
       Outcome.Join join, List<? extends Callable<? extends T>> callables) {
     if (callables.isEmpty()) {
       // The wording is fixed: workflow code may store this message, and replays must reproduce it.
-throw new IllegalArgumentException("there is no branch that could be decisive");
+      throw new IllegalArgumentException("there is no branch that could be decisive");
     }
     List<Task<T>> tasks = new ArrayList<>();
     int decidedBy = forkAndJoin(join, callables, tasks, MAX_BRANCHES);

@@ -68,7 +68,8 @@ final class ResultCodec<T extends @Nullable Object> {
       }
       case Result.Failure failure -> throw RunContext.toException(kind + " " + name, failure);
       // The wording is fixed: workflow code may store this message, and replays must reproduce it.
-case Result.Unknown _ -> throw new OutcomeUnknownException(
+      case Result.Unknown _ ->
+          throw new OutcomeUnknownException(
               kind
                   + " "
                   + name

@@ -607,7 +607,9 @@ public final class RunContext implements RunOfFormat {
                     + info.workflowId()
                     + " has "
                     + json.length
-                    + " bytes as JSON, more than the " + max + " that a payload may have"));
+                    + " bytes as JSON, more than the "
+                    + max
+                    + " that a payload may have"));
   }
 
   /** Returns the JSON of a stored value, decrypting it if necessary. */
@@ -655,7 +657,8 @@ public final class RunContext implements RunOfFormat {
     }
     if (hasSurrogates(name) && !StandardCharsets.UTF_8.newEncoder().canEncode(name)) {
       // The wording is fixed: workflow code may store this message, and replays must reproduce it.
-throw new IllegalArgumentException(what + " name \"" + name + "\" holds half of a surrogate pair");
+      throw new IllegalArgumentException(
+          what + " name \"" + name + "\" holds half of a surrogate pair");
     }
   }
 

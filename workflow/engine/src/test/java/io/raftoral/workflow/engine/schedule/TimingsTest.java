@@ -52,7 +52,10 @@ class TimingsTest {
         .containsExactly("2026-10-25T00:30:00Z", "2026-10-26T01:30:00Z");
     assertThat(next(ScheduleTiming.cron("0 * * * *", BERLIN), "2026-10-24T23:30:00Z", 4))
         .containsExactly(
-            "2026-10-25T00:00:00Z", "2026-10-25T01:00:00Z", "2026-10-25T02:00:00Z", "2026-10-25T03:00:00Z");
+            "2026-10-25T00:00:00Z",
+            "2026-10-25T01:00:00Z",
+            "2026-10-25T02:00:00Z",
+            "2026-10-25T03:00:00Z");
   }
 
   @Test
@@ -66,12 +69,24 @@ class TimingsTest {
 
   @Test
   void aDailyRunComesEveryDayWhereMidnightOrAWholeDayIsMissing() {
-    assertThat(next(ScheduleTiming.cron("@daily", ZoneId.of("America/Santiago")), "2026-09-05T12:00:00Z", 2))
+    assertThat(
+            next(
+                ScheduleTiming.cron("@daily", ZoneId.of("America/Santiago")),
+                "2026-09-05T12:00:00Z",
+                2))
         .containsExactly("2026-09-06T04:00:00Z", "2026-09-07T03:00:00Z");
-    assertThat(next(ScheduleTiming.cron("30 23 * * SAT", ZoneId.of("America/Nuuk")), "2026-03-28T12:00:00Z", 2))
+    assertThat(
+            next(
+                ScheduleTiming.cron("30 23 * * SAT", ZoneId.of("America/Nuuk")),
+                "2026-03-28T12:00:00Z",
+                2))
         .as("the hour before midnight is missing, and the end of the gap is on a Sunday")
         .containsExactly("2026-03-29T01:00:00Z", "2026-04-05T00:30:00Z");
-    assertThat(next(ScheduleTiming.cron("0 12 * * *", ZoneId.of("Pacific/Apia")), "2011-12-29T12:00:00Z", 3))
+    assertThat(
+            next(
+                ScheduleTiming.cron("0 12 * * *", ZoneId.of("Pacific/Apia")),
+                "2011-12-29T12:00:00Z",
+                3))
         .as("30 December was left out")
         .containsExactly("2011-12-29T22:00:00Z", "2011-12-30T10:00:00Z", "2011-12-30T22:00:00Z");
   }
@@ -113,13 +128,18 @@ class TimingsTest {
   void nicknamesAndNamesOfDaysAreUnderstood() {
     assertThat(next(ScheduleTiming.cron("@daily", BERLIN), "2026-01-01T12:00:00Z", 1))
         .containsExactly("2026-01-01T23:00:00Z");
-    assertThat(next(ScheduleTiming.cron("0 9 * * MON-FRI", ZoneId.of("UTC")), "2026-03-06T12:00:00Z", 1))
+    assertThat(
+            next(
+                ScheduleTiming.cron("0 9 * * MON-FRI", ZoneId.of("UTC")),
+                "2026-03-06T12:00:00Z",
+                1))
         .containsExactly("2026-03-09T09:00:00Z");
   }
 
   @Test
   void whatNeverComesIsSaidSo() {
-    assertThat(Timings.next(ScheduleTiming.cron("0 0 31 2 *", BERLIN), 0)).isEqualTo(Schedule.NEVER);
+    assertThat(Timings.next(ScheduleTiming.cron("0 0 31 2 *", BERLIN), 0))
+        .isEqualTo(Schedule.NEVER);
   }
 
   @Test
@@ -130,9 +150,11 @@ class TimingsTest {
     assertThatThrownBy(() -> Timings.next(new ScheduleTiming.Cron("* * * * *", "Mars/Olympus"), 0))
         .isInstanceOf(RefusedException.class)
         .hasMessageContaining("Mars/Olympus");
-    assertThatThrownBy(() -> Timings.between(ScheduleTiming.every(Duration.ofSeconds(1)), 0, 10_000, 5))
+    assertThatThrownBy(
+            () -> Timings.between(ScheduleTiming.every(Duration.ofSeconds(1)), 0, 10_000, 5))
         .hasMessageContaining("more than 5 times");
-    assertThatThrownBy(() -> Timings.between(ScheduleTiming.every(Duration.ofHours(1)), 1, 10_000, 5))
-        .hasMessageContaining("no time");
+    assertThatThrownBy(
+            () -> Timings.between(ScheduleTiming.every(Duration.ofHours(1)), 1, 10_000, 5))
+        .hasMessageContaining("no due time");
   }
 }

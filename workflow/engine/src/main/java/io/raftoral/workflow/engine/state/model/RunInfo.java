@@ -532,20 +532,17 @@ public record RunInfo(
    * @throws RefusedException with code {@code BAD_REQUEST}
    */
   public static void checkId(String id) {
-// The wording is fixed: workflow code that starts a child may store these messages, and replays must reproduce them.
+    // The wording is fixed: workflow code that starts a child may store these messages, and replays
+    // must reproduce them.
     int bytes = id.getBytes(StandardCharsets.UTF_8).length;
     if (bytes == 0 || bytes > MAX_ID_BYTES) {
       throw refused(
-          "a workflow id has 1 to "
-              + MAX_ID_BYTES
-              + " bytes of UTF-8, but this one has "
-              + bytes);
+          "a workflow id has 1 to " + MAX_ID_BYTES + " bytes of UTF-8, but this one has " + bytes);
     }
     if (!StandardCharsets.UTF_8.newEncoder().canEncode(id)) {
       // UTF-8 encoding would replace the surrogate with a question mark, and so store a different
       // ID.
-      throw refused(
-          "a workflow id is text, but \"" + id + "\" holds half of a surrogate pair");
+      throw refused("a workflow id is text, but \"" + id + "\" holds half of a surrogate pair");
     }
   }
 
