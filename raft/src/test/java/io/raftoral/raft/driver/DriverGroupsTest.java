@@ -68,7 +68,8 @@ class DriverGroupsTest {
     cluster.groupIds = GROUPS;
     Node node = cluster.start().node(1);
     cluster.ticks(60);
-    List<Outcome> busy = IntStream.range(0, 3000).mapToObj(i -> node.submit(1, "x".repeat(1000))).toList();
+    List<Outcome> busy =
+        IntStream.range(0, 3000).mapToObj(i -> node.submit(1, "x".repeat(1000))).toList();
     Outcome quiet = node.submit(2, "quiet");
     node.pump();
     assertThat(quiet.timesTold).isEqualTo(1);
@@ -103,10 +104,12 @@ class DriverGroupsTest {
     ListMachine machine = new ListMachine(List.of(1L));
     GroupConfig mine = GroupConfig.defaults(1, List.of(1L), new Random(1));
     driver.open(5, mine, machine);
-    assertThatThrownBy(() -> driver.open(5, mine, machine)).hasMessageContaining("group 5 is already open");
+    assertThatThrownBy(() -> driver.open(5, mine, machine))
+        .hasMessageContaining("group 5 is already open");
     assertThatThrownBy(() -> driver.open(0, mine, machine)).hasMessageContaining("not positive");
     GroupConfig foreign = GroupConfig.of(RaftConfig.defaults(2), List.of(1L), new Random(1));
-    assertThatThrownBy(() -> driver.open(6, foreign, machine)).hasMessageContaining("configured for node 2");
+    assertThatThrownBy(() -> driver.open(6, foreign, machine))
+        .hasMessageContaining("configured for node 2");
     driver.pump();
     assertThatThrownBy(() -> driver.open(6, mine, machine)).hasMessageContaining("too late");
   }

@@ -65,7 +65,8 @@ class LostValuesTest {
                 assertThat(each)
                     .contains(" of Shop.cage ")
                     .contains("Shop.Cage.animal: Shop.Animal is an interface"),
-            each -> assertThat(each).contains(" of Shop.run ").contains("a BitSet is not serializable"),
+            each ->
+                assertThat(each).contains(" of Shop.run ").contains("a BitSet is not serializable"),
             each -> assertThat(each).contains("the result of Shop.run ").contains("ZonedDateTime"),
             each ->
                 assertThat(each)
