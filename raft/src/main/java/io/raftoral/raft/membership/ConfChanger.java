@@ -8,12 +8,12 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * Computes the configuration that a change leads to: pure functions from {@link ConfState} to
- * {@link ConfState}.
+ * Computes the configuration that results from a membership change, as pure functions from one
+ * {@link ConfState} to the next.
  *
- * <p>A simple change moves at most one voter, so that any majority before it meets any majority
- * after it. Everything else goes through a joint configuration, in which a majority of both halves
- * must agree:
+ * <p>A simple change adds or removes at most one voter, so that every old majority overlaps every
+ * new majority. Any other change uses a joint configuration, in which decisions need a majority of
+ * both the incoming and the outgoing voters:
  *
  * <pre>
  *   voters 1 2 3                enterJoint(ADD_VOTER 4, REMOVE 3, ADD_LEARNER 2)
@@ -21,14 +21,14 @@ import java.util.TreeSet;
  *   voters 1 4, learners 2
  * </pre>
  *
- * <p>A voter that is demoted keeps voting in the outgoing half until the joint configuration is
- * left, which is why it waits in {@code learnersNext}: no member may be voter and learner at once.
+ * <p>A demoted voter remains an outgoing voter until the joint configuration is left. It is listed
+ * in {@code learnersNext} until then, because no member may be both a voter and a learner.
  */
 public final class ConfChanger {
 
   private ConfChanger() {}
 
-  /** A change that leads to no valid configuration. */
+  /** Thrown when a membership change would produce an invalid configuration. */
   public static final class InvalidChangeException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
@@ -38,9 +38,9 @@ public final class ConfChanger {
   }
 
   /**
-   * What {@code change} leads to, whichever kind it is.
+   * Returns the configuration that results from any kind of membership change.
    *
-   * @throws InvalidChangeException if it leads nowhere from here
+   * @throws InvalidChangeException if the change is invalid for the given configuration
    */
   public static ConfState apply(ConfState from, ConfChange change) {
     return switch (kindOf(change)) {
@@ -68,15 +68,15 @@ public final class ConfChanger {
     };
   }
 
-  /** Whether {@code change} asks to leave a joint configuration. */
+  /** Returns whether {@code change} is a request to leave a joint configuration. */
   public static boolean leavesJoint(ConfChange change) {
     return kindOf(change) == ChangeKind.LEAVE_JOINT;
   }
 
   /**
-   * Carries out changes of which at most one touches the set of voters.
+   * Returns the configuration that results from a simple change, which affects at most one voter.
    *
-   * @throws InvalidChangeException if more than one voter changes, none is left, or the
+   * @throws InvalidChangeException if more than one voter changes, no voter remains, or the
    *     configuration is joint
    */
   public static ConfState simple(ConfState from, List<Change> changes) {
@@ -123,7 +123,8 @@ public final class ConfChanger {
   }
 
   /**
-   * Lets the incoming half rule alone.
+   * Returns the configuration that results from leaving a joint configuration, in which only the
+   * incoming voters remain voters.
    *
    * @throws InvalidChangeException if the configuration is not joint
    */

@@ -12,20 +12,23 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * What findings do.
+ * Sets the severity of each rule of the determinism lint: whether its findings are ignored, logged
+ * or rejected.
  *
- * @param severities by rule; all of them
- * @param strict rules whose errors were asked for: they refuse at registration what an older
- *     release accepted
+ * @param severities the severity of every rule
+ * @param strict the rules that were explicitly set to {@link Severity#ERROR}; at registration, they
+ *     also reject code that an older release accepted
  */
 public record LintPolicy(Map<Rule, Severity> severities, Set<Rule> strict) {
-  /** Every rule as the table has it. */
+  /** The policy in which every rule has its default severity. */
   public static final LintPolicy DEFAULT = new LintPolicy(Map.of(), Set.of());
 
-  /** Nothing is looked for. */
+  /** The policy that disables all rules. */
   public static final LintPolicy NONE = DEFAULT.withAll(Severity.OFF);
 
-  /** Gives rules that are not named their usual severity, and copies the map. */
+  /**
+   * Creates a policy in which the rules that are missing from the map have their default severity.
+   */
   public LintPolicy {
     EnumMap<Rule, Severity> all = new EnumMap<>(Rule.class);
     for (Rule rule : Rule.values()) {
@@ -36,21 +39,22 @@ public record LintPolicy(Map<Rule, Severity> severities, Set<Rule> strict) {
     strict = Set.copyOf(strict);
   }
 
-  /** Severities by rule, none of them asked for. */
+  /** Creates a policy with the given severities and no strict rules. */
   public LintPolicy(Map<Rule, Severity> severities) {
     this(severities, Set.of());
   }
 
-  /** What a finding of this rule does. */
+  /** Returns the severity of a rule's findings. */
   public Severity severity(Rule rule) {
     return severities.getOrDefault(rule, rule.severity());
   }
 
   /**
-   * What a finding does when a class is registered: at most a warning if release 0.1.0 did not see
-   * it, unless errors were asked for. A service that runs comes up after an upgrade.
+   * Returns the severity of a finding when a class is registered. A finding that release 0.1.0 did
+   * not detect is at most a warning unless its rule is strict, so that a working service still
+   * starts after an upgrade.
    *
-   * @param isRecent whether that release did not see it
+   * @param isRecent whether release 0.1.0 did not detect the finding
    */
   public Severity atRegistration(Rule rule, boolean isRecent) {
     Severity severity = severity(rule);
@@ -59,14 +63,14 @@ public record LintPolicy(Map<Rule, Severity> severities, Set<Rule> strict) {
         : severity;
   }
 
-  /** The same for all rules. */
+  /** Returns a policy that gives all rules the same severity. */
   public LintPolicy withAll(Severity severity) {
     return new LintPolicy(
         Arrays.stream(Rule.values()).collect(Collectors.toMap(rule -> rule, rule -> severity)),
         severity == Severity.ERROR ? EnumSet.allOf(Rule.class) : Set.of());
   }
 
-  /** No errors, only warnings. */
+  /** Returns a copy in which all errors are downgraded to warnings. */
   public LintPolicy warningsOnly() {
     EnumMap<Rule, Severity> changed = new EnumMap<>(severities);
     changed.replaceAll(
@@ -74,7 +78,7 @@ public record LintPolicy(Map<Rule, Severity> severities, Set<Rule> strict) {
     return new LintPolicy(changed);
   }
 
-  /** Another severity for one rule. */
+  /** Returns a copy with the given severity for one rule. */
   public LintPolicy with(Rule rule, Severity severity) {
     EnumMap<Rule, Severity> changed = new EnumMap<>(severities);
     changed.put(rule, severity);
@@ -87,10 +91,10 @@ public record LintPolicy(Map<Rule, Severity> severities, Set<Rule> strict) {
   }
 
   /**
-   * Settings as text: {@code off}, {@code warning} or {@code error} for all rules, or {@code
-   * rule=severity}, several of them separated by commas.
+   * Parses a policy from a comma-separated list of settings. Each setting is either {@code
+   * rule=severity}, or one of {@code off}, {@code warning} and {@code error} for all rules.
    *
-   * @throws ConfigurationException if it is something else
+   * @throws ConfigurationException if a rule or severity is unknown
    */
   public static LintPolicy parse(String text) {
     LintPolicy policy = DEFAULT;

@@ -4,33 +4,36 @@ import java.util.Arrays;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** What makes workflow code non-deterministic: why, and what to write instead. */
+/**
+ * A rule of the determinism lint. Each rule describes a source of nondeterminism in workflow code,
+ * why it is a problem, and what to use instead.
+ */
 public enum Rule {
-  /** Reading a clock. */
+  /** Reading the system clock. */
   CLOCK(
       "clock",
       Severity.ERROR,
       "each replica and each replay reads a different time",
       "use Workflow.now(); to measure a duration, subtract two of its results"),
-  /** Randomness. */
+  /** Generating random values. */
   RANDOM(
       "random",
       Severity.ERROR,
       "each replica generates a different number",
       "use Workflow.randomUuid(), Workflow.compute(\"draw\", …), or a java.util.Random with a fixed seed"),
-  /** Threads of its own. */
+  /** Creating threads. */
   THREAD(
       "thread",
       Severity.ERROR,
       "a workflow has one thread, and thread interleaving differs between replicas",
       "do the work sequentially, or in a @SideEffect method"),
-  /** Executors and asynchronous stages. */
+  /** Using executors or asynchronous stages. */
   ASYNC(
       "async",
       Severity.ERROR,
       "the work runs outside the workflow thread, in an order that differs between replicas",
       "call @SideEffect methods, which need not be deterministic"),
-  /** Waiting for a while. */
+  /** Sleeping without a durable timer. */
   SLEEP(
       "sleep",
       Severity.ERROR,
@@ -42,79 +45,82 @@ public enum Rule {
       Severity.ERROR,
       "it waits for another thread, which behaves differently on each replica",
       "use a @SideEffect method, which blocks until its outcome is recorded"),
-  /** Files, databases, standard input. */
+  /** Accessing files, databases or standard input. */
   IO(
       "io",
       Severity.ERROR,
       "every replica would perform the I/O, and may get a different result",
       "move it into a @SideEffect method, which runs only on the run's owner and whose outcome is replicated"),
-  /** The network. */
+  /** Accessing the network. */
   NETWORK(
       "network",
       Severity.ERROR,
       "every replica would send the request, and may get a different response",
       "move it into a @SideEffect method, which runs only on the run's owner and whose outcome is replicated"),
-  /** Environment, system properties, machine, default locale and zone. */
+  /**
+   * Reading environment variables, system properties, host details, or the default locale or time
+   * zone.
+   */
   ENVIRONMENT(
       "environment",
       Severity.ERROR,
       "it differs from machine to machine",
       "pass it in the workflow's input, or read it once with Workflow.compute(\"setting\", …)"),
-  /** Formatting that depends on the machine's language. */
+  /** Formatting with the default locale. */
   LOCALE(
       "locale",
       Severity.WARNING,
       "the default locale differs from machine to machine",
       "specify the locale: Locale.ROOT"),
-  /** Identity hash codes. */
+  /** Using identity hash codes. */
   IDENTITY(
       "identity",
       Severity.ERROR,
       "the default hashCode() and toString() depend on object identity, which differs between replicas",
       "use a record, implement hashCode() and toString(), or compare by a key of your own"),
-  /** Iterating what has no order. */
+  /** Iterating over an unordered collection. */
   UNORDERED(
       "unordered",
       Severity.ERROR,
       "its iteration order differs between JVMs",
       "use LinkedHashMap, LinkedHashSet, TreeMap, TreeSet or a list, or sort the elements first"),
-  /** Static state that changes. */
+  /** Using mutable static state. */
   STATIC_STATE(
       "static-state",
       Severity.ERROR,
       "it is shared by all runs on a node and is not replicated",
       "keep it in a @Replicated field, or make it final and immutable"),
-  /** Replicated fields of other objects. */
+  /** Declaring replicated fields outside the workflow class and its superclasses. */
   REPLICATED(
       "replicated",
       Severity.ERROR,
       "only the fields of the workflow's own object, superclasses included, are replicated: this one is not",
       "move the field into the workflow class, or remove @Replicated and assign the whole object to a field there"),
-  /** Locks. */
+  /** Using locks. */
   LOCK(
       "lock",
       Severity.WARNING,
       "a workflow has one thread, and a lock held across a durable operation stays locked until the operation is committed",
       "remove it, or move the code that needs the lock into a @SideEffect method"),
-  /** Reflection. */
+  /** Using reflection. */
   REFLECTION(
       "reflection",
       Severity.WARNING,
       "reflection results and their order differ between JVMs, and the lint cannot check the invoked code",
       "call it directly, or in a @SideEffect method"),
-  /** The garbage collector. */
+  /** Depending on garbage collection. */
   COLLECTOR(
       "gc",
       Severity.ERROR,
       "it depends on when this JVM collects garbage",
       "keep an ordinary reference"),
-  /** Ending the process. */
+  /** Exiting the process. */
   EXIT(
       "exit",
       Severity.ERROR,
       "it would terminate the JVM on every node",
       "throw an exception to fail the run"),
-  /** A suppression that says nothing. */
+  /** Suppressing a finding without giving a reason. */
   SUPPRESSION(
       "suppression",
       Severity.WARNING,
@@ -133,32 +139,32 @@ public enum Rule {
     this.instead = instead;
   }
 
-  /** The rule of this id, or null. */
+  /** Returns the rule with the given ID, or null if there is none. */
   public static @Nullable Rule find(String id) {
     return Arrays.stream(values()).filter(each -> each.id.equals(id)).findFirst().orElse(null);
   }
 
-  /** All ids, for messages. */
+  /** Returns the comma-separated IDs of all rules, for error messages. */
   public static String ids() {
     return Arrays.stream(values()).map(Rule::id).collect(Collectors.joining(", "));
   }
 
-  /** What it is called in settings, suppressions and messages. */
+  /** Returns the rule's ID, as used in settings, suppressions and messages. */
   public String id() {
     return id;
   }
 
-  /** What a finding does unless it is configured. */
+  /** Returns the rule's default severity. */
   public Severity severity() {
     return severity;
   }
 
-  /** Why it is a problem. */
+  /** Returns an explanation of why code that violates this rule is a problem. */
   public String why() {
     return why;
   }
 
-  /** What to write in its place. */
+  /** Returns advice on what to use instead. */
   public String instead() {
     return instead;
   }
