@@ -104,9 +104,11 @@ public final class ConfChanger {
   }
 
   /**
-   * Makes the present voters the outgoing half and carries out the changes on the incoming half.
+   * Returns a joint configuration in which the current voters are outgoing, and the changes are
+   * applied to the incoming voters.
    *
-   * @throws InvalidChangeException if the configuration is already joint, or a half has no voter
+   * @throws InvalidChangeException if the configuration is already joint, or either set of voters
+   *     is empty
    */
   public static ConfState enterJoint(ConfState from, boolean autoLeave, List<Change> changes) {
     if (isJoint(from)) {
