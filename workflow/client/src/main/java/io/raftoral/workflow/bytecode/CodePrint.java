@@ -3,6 +3,7 @@ package io.raftoral.workflow.bytecode;
 import java.lang.classfile.ClassFile;
 import java.lang.classfile.constantpool.ClassEntry;
 import java.lang.classfile.constantpool.PoolEntry;
+import java.lang.classfile.constantpool.Utf8Entry;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -10,6 +11,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.regex.Pattern;
 import java.util.zip.CRC32C;
 
 /**
@@ -30,6 +32,12 @@ public final class CodePrint {
    * com.example}.
    */
   private static final int COMMON_NAMES = 2;
+
+  /**
+   * A class name in a descriptor or a generic signature. The type of a payload that the code only
+   * passes on, and the types of its fields, may appear nowhere else.
+   */
+  private static final Pattern TYPE_IN_SIGNATURE = Pattern.compile("L([^;<>():.\\[ ]{1,512}+)[;<]");
 
   private static final ClassValue<Integer> KNOWN =
       new ClassValue<>() {
@@ -83,6 +91,7 @@ public final class CodePrint {
   /** Adds a class file to the hash, and says which classes it names. */
   private static List<String> referred(ClassSource source, String name, CRC32C hash) {
     List<String> names = new ArrayList<>();
+    List<String> inSignatures = new ArrayList<>();
     try {
       byte[] bytes = source.bytes(name);
       if (bytes != null) {
@@ -90,6 +99,11 @@ public final class CodePrint {
         for (PoolEntry entry : ClassFile.of().parse(bytes).constantPool()) {
           if (entry instanceof ClassEntry named) {
             names.add(named.asInternalName());
+          } else if (entry instanceof Utf8Entry text) {
+            TYPE_IN_SIGNATURE
+                .matcher(text.stringValue())
+                .results()
+                .forEach(type -> inSignatures.add(type.group(1)));
           }
         }
       }
@@ -98,6 +112,7 @@ public final class CodePrint {
       // just not compared.
       hash.update(name.length());
     }
+    names.addAll(inSignatures);
     return names;
   }
 

@@ -2,9 +2,14 @@ package io.raftoral.workflow.bytecode;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftoral.workflow.bytecode.shipping.Carrier;
+import io.raftoral.workflow.bytecode.shipping.Shipment;
+import io.raftoral.workflow.bytecode.shipping.Speed;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.List;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class CodePrintTest {
@@ -19,7 +24,8 @@ class CodePrintTest {
     Replaced(byte[] bytes) throws ReflectiveOperationException, IOException {
       super(CodePrintTest.class.getClassLoader());
       unreadable.close();
-      code = defineClass(Code.class.getName(), bytes, 0, bytes.length).getConstructor().newInstance();
+      code =
+          defineClass(Code.class.getName(), bytes, 0, bytes.length).getConstructor().newInstance();
     }
 
     @Override
@@ -30,12 +36,42 @@ class CodePrintTest {
 
   private static byte[] bytes() {
     return Objects.requireNonNull(
-        ClassSource.of(CodePrintTest.class.getClassLoader()).bytes(Code.class.getName().replace('.', '/')));
+        ClassSource.of(CodePrintTest.class.getClassLoader())
+            .bytes(Code.class.getName().replace('.', '/')));
   }
 
   @Test
   void codeWhoseFilesCanBeReadNoMoreHasAnotherPrintAndRunsAllTheSame() throws Exception {
     assertThat(CodePrint.of(new Code())).isEqualTo(CodePrint.of(new Code()));
     assertThat(CodePrint.of(new Replaced(bytes()).code)).isNotEqualTo(CodePrint.of(new Code()));
+  }
+
+  @Test
+  void aTypeThatIsNamedOnlyInSignaturesChangesThePrint() throws Exception {
+    for (Class<?> changed : List.of(Shipment.class, Speed.class)) {
+      String file = changed.getName().replace('.', '/') + ".class";
+      ClassLoader otherBuild =
+          new ClassLoader(getClass().getClassLoader()) {
+            @Override
+            public Class<?> findClass(String name) {
+              byte[] bytes =
+                  Objects.requireNonNull(ClassSource.of(getParent()).bytes(name.replace('.', '/')));
+              return defineClass(name, bytes, 0, bytes.length);
+            }
+
+            @Override
+            public Class<?> loadClass(String name) throws ClassNotFoundException {
+              return name.equals(Carrier.class.getName()) ? findClass(name) : super.loadClass(name);
+            }
+
+            @Override
+            public @Nullable InputStream getResourceAsStream(String name) {
+              return super.getResourceAsStream(name.equals(file) ? "java/lang/Void.class" : name);
+            }
+          };
+      assertThat(CodePrint.ofClass(otherBuild.loadClass(Carrier.class.getName())))
+          .as(changed.getSimpleName())
+          .isNotEqualTo(CodePrint.ofClass(Carrier.class));
+    }
   }
 }

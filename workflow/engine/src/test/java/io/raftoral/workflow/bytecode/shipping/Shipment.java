@@ -1,0 +1,6 @@
+package io.raftoral.workflow.bytecode.shipping;
+
+import java.util.List;
+
+/** Names {@link Speed} only in a generic signature. */
+public record Shipment(List<Speed> legs) {}
