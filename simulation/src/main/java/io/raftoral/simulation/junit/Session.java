@@ -226,6 +226,7 @@ final class Session {
   }
 
   private void restartWith(int node, List<WorkflowType<?, ?>> types) {
+    flushState(node);
     setup.deployed.put(node, types);
     mistakes.deployed(types);
     control.kill(node);
@@ -237,6 +238,20 @@ final class Session {
         () ->
             IntStream.rangeClosed(1, size)
                 .allMatch(each -> !isConnected(each) || applied(each) >= end));
+  }
+
+  /**
+   * Keeps the next process from replaying runs that have finished, which its code need not support.
+   * A real node loads no shadows until it has caught up; a simulated one does.
+   */
+  private void flushState(int node) {
+    long end = control.committed();
+    await(
+        "node " + node + " to catch up",
+        () -> control.active() == 0 || !isConnected(node) || applied(node) >= end);
+    if (control.isUp(node)) {
+      engine(node).makeDurable();
+    }
   }
 
   /** Whether the node is up and, if there is a leader, not partitioned from it. */

@@ -128,4 +128,19 @@ class DeployTest {
         .hasMessageContaining("DeployTest.java")
         .hasMessageContaining("changed(");
   }
+
+  @Test
+  void aDeploymentDoesNotReplayFinishedRuns() {
+    WorkflowType<String, String> before = type(1, (context, text) -> "old " + context.now());
+    for (Owners owners : List.of(Owners.LEADER, Owners.EVERY_NODE)) {
+      try (SimulatedCluster cluster =
+          SimulatedCluster.of(3).owners(owners).register(before).build().open()) {
+        assertThat(cluster.start(before, "finished", "").result()).startsWith("old");
+        cluster.deploy(type(1, (context, text) -> "new"));
+        assertThat(cluster.start(before, "young", "").result()).isEqualTo("new");
+        cluster.rollBack();
+        cluster.restartAll();
+      }
+    }
+  }
 }
