@@ -7,6 +7,7 @@ import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 
@@ -17,6 +18,9 @@ import tools.jackson.core.JacksonException;
  */
 public final class UnknownProperties {
   private static final UnknownProperties NONE = new UnknownProperties(Map.of());
+
+  /** Bounds the quadratic search for the elements of a set that encoding has sorted. */
+  private static final int MAX_SEARCHED_ELEMENTS = 1_000;
 
   /** The values by their paths, which consist of property names and list indexes. */
   private final Map<List<Object>, Object> values;
@@ -134,9 +138,47 @@ public final class UnknownProperties {
         && elements.size() == targetElements.size()
         && (isParameterList || known.equals(target))) {
       for (int i = 0; i < elements.size(); i++) {
-        merge(elements.get(i), knownElements.get(i), targetElements.get(i), false);
+        int at = isParameterList ? i : indexAfterEncoding(elements.get(i), i, knownElements);
+        if (at >= 0) {
+          merge(elements.get(i), knownElements.get(at), targetElements.get(at), false);
+        }
       }
     }
+  }
+
+  /**
+   * Returns where an element is after decoding and encoding, which sorts sets. An element that is
+   * not found was only normalized, and keeps its index. Returns -1 if the list is too long to
+   * search.
+   */
+  private static int indexAfterEncoding(Object element, int index, List<?> known) {
+    if (hasSameSharedProperties(element, known.get(index))) {
+      return index;
+    }
+    return known.size() > MAX_SEARCHED_ELEMENTS
+        ? -1
+        : IntStream.range(0, known.size())
+            .filter(other -> hasSameSharedProperties(element, known.get(other)))
+            .findFirst()
+            .orElse(index);
+  }
+
+  private static boolean hasSameSharedProperties(Object original, Object known) {
+    Map<String, Object> properties = JsonTrees.properties(original);
+    Map<String, Object> knownProperties = JsonTrees.properties(known);
+    if (properties != null && knownProperties != null) {
+      return knownProperties.entrySet().stream()
+          .allMatch(
+              each ->
+                  hasSameSharedProperties(
+                      properties.getOrDefault(each.getKey(), each.getValue()), each.getValue()));
+    }
+    if (original instanceof List<?> elements && known instanceof List<?> knownElements) {
+      return elements.size() == knownElements.size()
+          && IntStream.range(0, elements.size())
+              .allMatch(i -> hasSameSharedProperties(elements.get(i), knownElements.get(i)));
+    }
+    return original.equals(known);
   }
 
   /**

@@ -14,6 +14,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -117,6 +118,23 @@ class PropertyEvolutionTest {
         .isEqualTo(previous.replace("'cursor':1", "'cursor':2"));
     assertThat(carryOver(Batch.class, previous, new Batch(2, List.of(new Line("milk")))))
         .isEqualTo("{'cursor':2,'lines':[{'item':'milk'}],'rate':0.1000000000000000000010}");
+  }
+
+  record Gift(String item) implements Comparable<Gift> {
+    @Override
+    public int compareTo(Gift other) {
+      return item.compareTo(other.item);
+    }
+  }
+
+  record Basket(Set<Gift> gifts) {}
+
+  @Test
+  void unknownPropertiesStayWithTheirElementsWhenASetIsSorted() {
+    String previous = "{'gifts':[{'item':'tea','for':'Ann'},{'item':'cup','for':'Bob'}]}";
+    assertThat(
+            carryOver(Basket.class, previous, new Basket(Set.of(new Gift("tea"), new Gift("cup")))))
+        .isEqualTo("{'gifts':[{'for':'Bob','item':'cup'},{'for':'Ann','item':'tea'}]}");
   }
 
   @Test

@@ -7,9 +7,11 @@ import io.raftoral.workflow.EncryptionKeys;
 import io.raftoral.workflow.IdReuse;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.WorkflowCode;
+import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
@@ -17,22 +19,31 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Values that a run takes over from another run are encrypted with the current key, so that the old key can be removed. */
+/**
+ * Values that a run takes over from another run are encrypted with the current key, so that the old
+ * key can be removed.
+ */
 class CarriedValuesKeyTest extends QueueScenarios {
   private static final EncryptionKeys OLD = EncryptionKeys.NONE.withEncrypting("k1", new byte[32]);
   private static final EncryptionKeys BOTH = OLD.withEncrypting("k2", new byte[16]);
   private static final EncryptionKeys NEW = EncryptionKeys.NONE.withEncrypting("k2", new byte[16]);
 
-  /** Continues as new on each signal "next", until its value is "last". Then returns the value of the signal "note". */
+  /**
+   * Continues as new on each signal "next", until its value is "last". Then returns the value of
+   * the signal "note".
+   */
   private static final WorkflowCode<String, String> LOOP =
-      (context, input) -> input.equals("last") ? context.receive("go", String.class) + context.receive("note", String.class)
-          : context.continueAsNew(context.receive("next", String.class));
+      (context, input) ->
+          input.equals("last")
+              ? context.receive("go", String.class) + context.receive("note", String.class)
+              : context.continueAsNew(context.receive("next", String.class));
 
   private final AtomicReference<EncryptionKeys> keys = new AtomicReference<>(OLD);
   private final Envelopes envelopes = Envelopes.of(AesGcm.of(keys::get));
 
   private TestCluster start(int format, WorkflowCode<String, String> code, String input) {
-    TestCluster three = TestCluster.unopened(3, config -> config.withEnvelopes(envelopes), type(code), CHILD);
+    TestCluster three =
+        TestCluster.unopened(3, config -> config.withEnvelopes(envelopes), type(code), CHILD);
     three.node(3).format = format;
     cluster.set(three.open());
     three.elect(1);
@@ -47,12 +58,15 @@ class CarriedValuesKeyTest extends QueueScenarios {
   }
 
   private static String history(TestCluster three) {
-    return Objects.requireNonNull(three.engine(three.leader()).views().history("w", "")).entries().toString();
+    return Objects.requireNonNull(three.engine(three.leader()).views().history("w", ""))
+        .entries()
+        .toString();
   }
 
   private void assertResult(TestCluster three, String expected) {
     assertThat(status(three, "w")).isEqualTo(RunStatus.COMPLETED);
-    assertThat(envelopes.show(String.valueOf(three.describe(three.leader(), "w").result()))).isEqualTo("\"" + expected + "\"");
+    assertThat(envelopes.show(String.valueOf(three.describe(three.leader(), "w").result())))
+        .isEqualTo("\"" + expected + "\"");
     assertReplicasAgree(three);
   }
 
@@ -68,7 +82,8 @@ class CarriedValuesKeyTest extends QueueScenarios {
     make(trouble, three);
 
     accepted(three, start("w", "first", null));
-    assertThat(send(three, start("w", "other", null)).exceptionNow()).hasMessageContaining("with another input");
+    assertThat(send(three, start("w", "other", null)).exceptionNow())
+        .hasMessageContaining("with another input");
     signal(three, "go", "was ");
     assertResult(three, "was kept");
   }
@@ -142,9 +157,16 @@ class CarriedValuesKeyTest extends QueueScenarios {
               if (input.equals("first")) {
                 return context.continueAsNew("in");
               }
-              String all = input + context.sideEffect("call", String.class, _ -> "-effect" + calls.incrementAndGet()).call();
+              String all =
+                  input
+                      + context
+                          .sideEffect(
+                              "call", String.class, _ -> "-effect" + calls.incrementAndGet())
+                          .call();
               all += context.receive("kept", String.class) + context.receive("again", String.class);
-              return all + context.receive("go", String.class) + context.receive("pending", String.class);
+              return all
+                  + context.receive("go", String.class)
+                  + context.receive("pending", String.class);
             },
             "first");
     signal(three, "kept", "-kept");
@@ -168,7 +190,9 @@ class CarriedValuesKeyTest extends QueueScenarios {
             Format.NEWEST,
             (context, input) -> {
               var child = context.startChild(CHILD, "child", "done");
-              return context.receive("go", String.class) + context.receive("note", String.class) + child.result();
+              return context.receive("go", String.class)
+                  + context.receive("note", String.class)
+                  + child.result();
             },
             "in");
     signal(three, "note", "b");
@@ -184,21 +208,94 @@ class CarriedValuesKeyTest extends QueueScenarios {
   @Test
   void reusingTheIdOfAFinishedChildUsesTheCurrentKeyOnceItsParentHasFinished() {
     TestCluster three =
-        start(Format.NEWEST, (context, input) -> context.startChild(CHILD, "child", "done").result() + context.receive("go", String.class), "in");
+        start(
+            Format.NEWEST,
+            (context, input) ->
+                context.startChild(CHILD, "child", "done").result()
+                    + context.receive("go", String.class),
+            "in");
     keys.set(BOTH);
     long awaited = three.describe(1, "child").summary().run();
     accepted(three, reuseChildId());
-    assertThat(three.describe(1, "child").summary().run()).as("while the parent is open").isEqualTo(awaited);
+    assertThat(three.describe(1, "child").summary().run())
+        .as("while the parent is open")
+        .isEqualTo(awaited);
 
     signal(three, "go", "!");
     // An unrelated run under the parent's ID does not await the child.
-    accepted(three, new Request.StartAgain(new Request.Start(CHILD.name(), 0, "w", json("\"wait\"")), requestId(), IdReuse.IF_ENDED, "", new byte[0]));
+    accepted(
+        three,
+        new Request.StartAgain(
+            new Request.Start(CHILD.name(), 0, "w", json("\"wait\"")),
+            requestId(),
+            IdReuse.IF_ENDED,
+            "",
+            new byte[0]));
     accepted(three, reuseChildId());
     assertThat(three.describe(1, "child").summary().run()).isGreaterThan(awaited);
     assertThat(three.describe(1, "child").input()).startsWith("encrypted(k2:");
   }
 
   private Request.StartAgain reuseChildId() {
-    return new Request.StartAgain(new Request.Start(CHILD.name(), 0, "child", json("\"done\"")), requestId(), IdReuse.IF_ENDED, "", new byte[0]);
+    return new Request.StartAgain(
+        new Request.Start(CHILD.name(), 0, "child", json("\"done\"")),
+        requestId(),
+        IdReuse.IF_ENDED,
+        "",
+        new byte[0]);
+  }
+
+  record Batch(int number, int retries) {}
+
+  /** Starts a run with this input, removes the input's key, and lets the run continue as new. */
+  private TestCluster continueWithoutTheInputsKey(Class<?> firstBuild, String input) {
+    TestCluster one =
+        TestCluster.unopened(1, config -> config.withEnvelopes(envelopes), batches(firstBuild));
+    cluster.set(one.open());
+    one.elect(1);
+    one.settle();
+    one.announceAll();
+    accepted(one, new Request.Start("w", 0, "w", json(input)));
+    one.crash(1);
+    one.node(1).registered = List.of(batches(Batch.class));
+    one.restart(1);
+    one.elect(1);
+    one.settle();
+    one.announceAll();
+    keys.set(NEW);
+    signal(one, "next", "");
+    return one;
+  }
+
+  private static <T> WorkflowType<T, String> batches(Class<T> inputType) {
+    return WorkflowType.of(
+        "w",
+        1,
+        inputType,
+        String.class,
+        (context, _) ->
+            context.receive("next", String.class) + context.continueAsNew(new Batch(2, 0)));
+  }
+
+  @Test
+  void anInputWithUnknownPropertiesNeedsItsKeyToContinueAsNew() {
+    TestCluster one = continueWithoutTheInputsKey(Batch.class, "{\"number\":1,\"tenant\":\"a\"}");
+    assertThat(one.describe(1, "w").summary().status()).isEqualTo(RunStatus.RUNNING);
+    assertThat(one.describe(1, "w").problem()).contains("k1");
+
+    keys.set(BOTH);
+    one.advance(60_000);
+    assertThat(one.describe(1, "w").input()).startsWith("encrypted(k2:");
+    assertThat(envelopes.show(one.describe(1, "w").input()))
+        .isEqualTo("{\"number\":2,\"retries\":0,\"tenant\":\"a\"}");
+  }
+
+  record FirstBatch(int number) {}
+
+  @Test
+  void anInputWhoseClassHasGainedAPropertyContinuesWithoutItsKey() {
+    TestCluster one = continueWithoutTheInputsKey(FirstBatch.class, "{\"number\":1}");
+    assertThat(envelopes.show(one.describe(1, "w").input()))
+        .isEqualTo("{\"number\":2,\"retries\":0}");
   }
 }

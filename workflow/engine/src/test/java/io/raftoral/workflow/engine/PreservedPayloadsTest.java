@@ -9,6 +9,7 @@ import io.raftoral.workflow.IdReuse;
 import io.raftoral.workflow.OverlapPolicy;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.QueueLimits;
+import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.ScheduleTiming;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.WorkflowType;
@@ -270,5 +271,40 @@ class PreservedPayloadsTest {
     resumeQueue(cluster);
     cluster.signal("a", "ship", "'EXPRESS'");
     assertThat(cluster.describe("a").result()).isEqualTo("\"EXPRESS\"");
+  }
+
+  @Test
+  void aPendingSignalWaitsEvenIfTheChangedTypeIsOutsideTheFingerprint() {
+    DeployedCluster cluster = new DeployedCluster(OwnersMode.LEADER, build(NewShipping.class));
+    // As if the enum were in a library.
+    cluster.three.fingerprints = type -> 1;
+    cluster.deploy(build(NewShipping.class));
+    pauseQueue(cluster);
+    IDS.forEach(id -> enqueue(cluster, id, "''", "ship", "'EXPRESS'"));
+    cluster.deploy(build(OldShipping.class));
+    resumeQueue(cluster);
+    cluster.assertAllBlocked("cannot read the pending signal ship");
+    cluster.deploy(build(NewShipping.class));
+    cluster.assertAllCompleted("'EXPRESS'");
+  }
+
+  @Test
+  void anOldNodeRejectsANewEnumConstant() {
+    DeployedCluster cluster =
+        new DeployedCluster(
+            OwnersMode.LEADER,
+            build(OldShipping.class),
+            WorkflowType.of("quote", 1, OldSpeed.class, String.class, (context, speed) -> ""));
+    cluster.start("a", "''");
+    for (Request.Command request :
+        List.of(
+            new Request.Start("quote", 0, "b", json("'EXPRESS'")),
+            new Request.Signal("a", cluster.nextRequestId(), "ship", json("'EXPRESS'"), false))) {
+      assertThat(cluster.send(request).exceptionNow())
+          .isInstanceOfSatisfying(
+              RefusedException.class,
+              refused -> assertThat(refused.code()).isEqualTo(RefusedException.Code.BAD_REQUEST))
+          .hasMessageContaining("EXPRESS");
+    }
   }
 }

@@ -797,10 +797,13 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
 
     private Result toResult(Execution<T> ran) {
       Throwable thrown = ran.thrown();
-      return thrown == null
-          ? encodeResult("what effect " + name + " returned", ran.value())
-          : classifyFailure(
-              logFailure(thrown), ran.timedOut() || ran.cancelled(), isInterruptOrTimeout(thrown));
+      if (thrown != null) {
+        return classifyFailure(
+            logFailure(thrown), ran.timedOut() || ran.cancelled(), isInterruptOrTimeout(thrown));
+      }
+      Result result = encodeResult("what effect " + name + " returned", ran.value());
+      RemoteBody<T> offered = remote;
+      return offered == null ? result : offered.withUnknownProperties(result);
     }
 
     private static LatencyRecorder.EffectEnd classifyEnd(Result result, boolean timedOut) {

@@ -11,6 +11,7 @@ import io.raftoral.workflow.engine.replica.Incarnation;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import io.raftoral.workflow.engine.task.TaskBoard;
 import io.raftoral.workflow.payload.Envelopes;
+import io.raftoral.workflow.payload.UnknownProperties;
 import io.raftoral.workflow.wire.Result;
 import io.raftoral.workflow.wire.SealedResults;
 import io.raftoral.workflow.wire.TaskExecution;
@@ -18,6 +19,7 @@ import io.raftoral.workflow.wire.TaskProtocol;
 import io.raftoral.workflow.wire.TaskReport;
 import java.io.InterruptedIOException;
 import java.nio.channels.ClosedByInterruptException;
+import java.util.Arrays;
 import java.util.Objects;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
@@ -76,6 +78,9 @@ final class RemoteBody<T extends @Nullable Object> implements EffectBody<T>, Aut
    */
   private volatile @Nullable String lost;
 
+  /** The JSON of the value that the worker returned; null until it has been accepted. */
+  private volatile byte @Nullable [] returned;
+
   /**
    * Offers the attempt to workers. The input counts towards the run's memory until {@link #close}.
    *
@@ -105,6 +110,24 @@ final class RemoteBody<T extends @Nullable Object> implements EffectBody<T>, Aut
   /** Returns the reason for a timeout that the loss of the worker has caused, or null. */
   @Nullable String timeoutReason() {
     return lost;
+  }
+
+  /**
+   * Adds the properties that only the worker knows to this build's encoding of its result, because
+   * a later build may need them. They are dropped if they would exceed the payload limit.
+   */
+  Result withUnknownProperties(Result encoded) {
+    byte[] original = returned;
+    if (original == null
+        || !(encoded instanceof Result.Value value)
+        || Arrays.equals(original, value.json())) {
+      return encoded;
+    }
+    byte[] merged =
+        UnknownProperties.carryOver(context.payloads(), type.resultType(), original, value.json());
+    return merged.length > maxPayloadBytes() || Arrays.equals(merged, value.json())
+        ? encoded
+        : new Result.Value(merged);
   }
 
   @Override
@@ -243,8 +266,10 @@ final class RemoteBody<T extends @Nullable Object> implements EffectBody<T>, Aut
     try {
       report.counts().forEach(effect.counts()::add);
       if (result instanceof Result.Value value) {
-        return (T)
-            context.payloads().decode("the result of " + type, type.resultType(), value.json());
+        T decoded =
+            (T) context.payloads().decode("the result of " + type, type.resultType(), value.json());
+        returned = value.json();
+        return decoded;
       }
       checkFailure((Result.Failure) result);
     } catch (Incarnation.ThreadDiscarded discarded) {

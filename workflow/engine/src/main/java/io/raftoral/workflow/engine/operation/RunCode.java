@@ -28,7 +28,6 @@ import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Result;
 import java.lang.reflect.Type;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeoutException;
@@ -56,7 +55,7 @@ public final class RunCode implements RunProgram {
   /**
    * If false, {@code continueAsNew} does not read the input again, and so does not need its key.
    */
-  private volatile boolean inputMayHaveUnknownProperties;
+  private volatile boolean inputHasUnknownProperties;
 
   public RunCode(RunServices services, RunInfo info) {
     this.services = services;
@@ -234,7 +233,7 @@ public final class RunCode implements RunProgram {
    * different input.
    */
   private byte[] withUnknownProperties(ContinueAsNew next, Type inputType, Branch branch) {
-    if (!inputMayHaveUnknownProperties || !next.value().type().equals(inputType)) {
+    if (!inputHasUnknownProperties || !next.value().type().equals(inputType)) {
       return next.input();
     }
     byte[] merged =
@@ -248,18 +247,19 @@ public final class RunCode implements RunProgram {
     try {
       Object input =
           context.payloads().decode("the input of " + info.workflowId(), inputType, json);
-      inputMayHaveUnknownProperties =
-          info.format() >= Format.FOURTH && !encodesAs(json, input, inputType, context);
+      inputHasUnknownProperties =
+          info.format() >= Format.FOURTH && hasUnknownProperties(json, input, inputType, context);
       return input;
     } catch (PayloadException unreadable) {
       throw new UnreadableHistory(context, "the run's input", unreadable.getMessage()).block();
     }
   }
 
-  private static boolean encodesAs(
+  private static boolean hasUnknownProperties(
       byte[] json, @Nullable Object input, Type inputType, RunContext context) {
     try {
-      return Arrays.equals(json, context.payloads().encode("the input", inputType, input));
+      return !UnknownProperties.of(json, context.payloads().encode("the input", inputType, input))
+          .isEmpty();
     } catch (PayloadException notEncodable) {
       return false;
     }

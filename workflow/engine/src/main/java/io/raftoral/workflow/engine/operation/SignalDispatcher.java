@@ -2,6 +2,8 @@ package io.raftoral.workflow.engine.operation;
 
 import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.workflow.PayloadException;
+import io.raftoral.workflow.SignalTypes;
+import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.engine.cluster.WorkflowTypes;
 import io.raftoral.workflow.engine.replica.BranchScope;
 import io.raftoral.workflow.engine.replica.Incarnation;
@@ -165,7 +167,7 @@ final class SignalDispatcher {
       try {
         var _ = decode(entry, type, entry.strict() && !entry.validated());
       } catch (PayloadException malformed) {
-        if (entry.validated() && mayBeFromAnotherBuild()) {
+        if (entry.validated() && (isDeclared(entry.name()) || mayBeFromAnotherBuild())) {
           throw new UnreadableHistory(
                   context, "the pending signal " + entry.name(), malformed.getMessage())
               .block();
@@ -185,6 +187,19 @@ final class SignalDispatcher {
       }
     }
     return new Outcome.Received(entry);
+  }
+
+  /**
+   * A signal that a workflow class declares has one type, so only another build can have validated
+   * an unreadable value. This holds even if the type is in a library that fingerprints omit.
+   */
+  private boolean isDeclared(String signal) {
+    RunInfo run = context.info();
+    WorkflowType<?, ?> type =
+        context.services().capabilities().types().find(run.type(), run.version());
+    return type != null
+        && type.code() instanceof SignalTypes known
+        && known.signalType(signal) != null;
   }
 
   /**

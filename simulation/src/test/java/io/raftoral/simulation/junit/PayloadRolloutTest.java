@@ -1,0 +1,155 @@
+package io.raftoral.simulation.junit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.fasterxml.jackson.annotation.JsonAlias;
+import io.raftoral.workflow.PayloadException;
+import io.raftoral.workflow.RetryPolicy;
+import io.raftoral.workflow.TaskType;
+import io.raftoral.workflow.TypeRef;
+import io.raftoral.workflow.WorkflowFailedException;
+import io.raftoral.workflow.WorkflowType;
+import java.time.Duration;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+/** Changes to the types of task results, updates and inputs while runs are open. */
+class PayloadRolloutTest {
+  private static final Duration MOMENT = Duration.ofSeconds(1);
+
+  record Parcel(String id) {}
+
+  record TrackedParcel(String id, @Nullable String tracking) {}
+
+  record RenamedParcel(@Nullable String reference) {}
+
+  record AliasedParcel(@JsonAlias("id") String reference) {}
+
+  enum OldState {
+    BOOKED
+  }
+
+  enum NewState {
+    BOOKED,
+    WAITLISTED
+  }
+
+  private static <T> TaskType<String, T> booking(Class<T> result) {
+    return TaskType.of("book", String.class, result).withRetry(RetryPolicy.NONE);
+  }
+
+  private static <T> WorkflowType<String, String> withTask(Class<T> result) {
+    return WorkflowType.of(
+        "order",
+        1,
+        String.class,
+        String.class,
+        (context, input) ->
+            context.task(booking(result), input).call() + context.receive("go", String.class));
+  }
+
+  private static <T> SimulatedCluster withWorker(
+      WorkflowType<?, ?> type, Class<T> result, T value) {
+    return SimulatedCluster.of(3)
+        .register(type)
+        .worker(worker -> worker.handle(booking(result), (input, effect) -> value))
+        .build()
+        .open();
+  }
+
+  @Test
+  void aTaskResultKeepsAFieldThatOnlyTheWorkerHas() {
+    WorkflowType<String, String> older = withTask(Parcel.class);
+    TrackedParcel parcel = new TrackedParcel("p1", "T-7");
+    try (SimulatedCluster cluster = withWorker(older, TrackedParcel.class, parcel)) {
+      assertThat(finish(cluster.start(older, "before", ""))).isEqualTo(new Parcel("p1").toString());
+      SimulatedRun<String> run = cluster.start(older, "across", "");
+      cluster.advance(MOMENT);
+      cluster.deploy(withTask(TrackedParcel.class));
+      assertThat(finish(run)).isEqualTo(parcel.toString());
+    }
+  }
+
+  @Test
+  void aTaskResultWithAnEnumConstantThatTheOwnerLacksFailsTheTask() {
+    WorkflowType<String, String> older = withTask(OldState.class);
+    try (SimulatedCluster cluster = withWorker(older, NewState.class, NewState.WAITLISTED)) {
+      assertThatThrownBy(cluster.start(older, "a", "")::result)
+          .isInstanceOf(WorkflowFailedException.class)
+          .hasMessageContaining(PayloadException.class.getSimpleName());
+    }
+  }
+
+  private static <T> WorkflowType<String, String> withUpdate(
+      Class<T> type, Function<T, String> id) {
+    return WorkflowType.of(
+        "order",
+        1,
+        String.class,
+        String.class,
+        (context, input) -> {
+          StringBuilder ids = new StringBuilder();
+          context.onUpdate(
+              "add",
+              TypeRef.<T>of(type),
+              TypeRef.<T>of(type),
+              parcel -> {},
+              parcel -> {
+                ids.append(id.apply(parcel));
+                return parcel;
+              });
+          context.receive("go", String.class);
+          return ids.toString();
+        });
+  }
+
+  @Test
+  void anUpdateMayGainAFieldInItsArgumentAndResult() {
+    WorkflowType<String, String> older = withUpdate(Parcel.class, Parcel::id);
+    try (SimulatedCluster cluster = SimulatedCluster.of(3).register(older).build().open()) {
+      SimulatedRun<String> run = cluster.start(older, "a", "");
+      run.update("add", Parcel.class, new Parcel("1"));
+      cluster.deploy(withUpdate(TrackedParcel.class, TrackedParcel::id));
+      TrackedParcel tracked = new TrackedParcel("2", "T-7");
+      assertThat(run.update("add", TrackedParcel.class, tracked)).isEqualTo(tracked);
+      cluster.rollBack();
+      assertThat(finish(run)).isEqualTo("12");
+    }
+  }
+
+  private static <T> WorkflowType<T, String> withInput(Class<T> type) {
+    return WorkflowType.of(
+        "order",
+        1,
+        type,
+        String.class,
+        (context, input) ->
+            input + " " + context.receive("parcel", type) + context.receive("go", String.class));
+  }
+
+  private static String afterRenaming(Class<?> renamed) {
+    WorkflowType<Parcel, String> older = withInput(Parcel.class);
+    try (SimulatedCluster cluster = SimulatedCluster.of(3).register(older).build().open()) {
+      SimulatedRun<String> run = cluster.start(older, "a", new Parcel("1"));
+      run.signal("parcel", new Parcel("2"));
+      cluster.advance(MOMENT);
+      cluster.deploy(withInput(renamed));
+      return finish(run);
+    }
+  }
+
+  @Test
+  void aRenamedPropertyOfAnInputOrASignalIsMissingUnlessItHasAnAlias() {
+    assertThat(afterRenaming(RenamedParcel.class))
+        .isEqualTo(new RenamedParcel(null) + " " + new RenamedParcel(null));
+    assertThat(afterRenaming(AliasedParcel.class))
+        .isEqualTo(new AliasedParcel("1") + " " + new AliasedParcel("2"));
+  }
+
+  private static String finish(SimulatedRun<String> run) {
+    run.signal("go", "");
+    return run.result();
+  }
+}
