@@ -11,6 +11,7 @@ import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowContext;
+import io.raftoral.workflow.WorkflowFailedException;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.SideEffect;
@@ -18,6 +19,8 @@ import io.raftoral.workflow.engine.cluster.Deployments.PendingMarker;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BooleanSupplier;
+import java.util.function.IntSupplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -310,6 +313,108 @@ class MarkerRolloutTest {
       assertThat(cluster.engine(3).views().deployments().fullyDeployedBuilds())
           .containsExactly(second, first);
       assertThatThrownBy(cluster::rollBack).hasMessageContaining("no deployment to roll back");
+    }
+  }
+
+  private String shipInBranches(WorkflowContext context, IntSupplier fee) {
+    return String.join(
+        ", ",
+        context.all(
+            List.of("a", "b"),
+            1,
+            parcel -> {
+              int taken = fee.getAsInt();
+              if (taken > 0) {
+                call(context, "fee");
+              }
+              return context.receive("paid " + parcel, String.class) + taken;
+            }));
+  }
+
+  @ParameterizedTest
+  @MethodSource("owners")
+  void branchesThatWereForkedBeforeTheRolloutKeepTheOldPath(Owners owners) {
+    WorkflowType<String, String> before = order((context, id) -> shipInBranches(context, () -> 0));
+    try (SimulatedCluster cluster = open(owners, before)) {
+      SimulatedRun<String> old = cluster.start(before, "old", "");
+      cluster.advance(MOMENT);
+      cluster.deploy(
+          order((context, id) -> shipInBranches(context, () -> context.version("fee", 1))));
+      SimulatedRun<String> young = cluster.start(before, "young", "");
+      for (String parcel : List.of("a", "b")) {
+        old.signal("paid " + parcel, parcel);
+        young.signal("paid " + parcel, parcel);
+        cluster.killLeader();
+        cluster.restartAll();
+      }
+      assertThat(old.result()).isEqualTo("a0, b0");
+      assertThat(young.result()).isEqualTo("a1, b1");
+      assertThat(effects).containsExactly("fee young", "fee young");
+    }
+  }
+
+  private String refundIfCancelled(WorkflowContext context, BooleanSupplier apologize) {
+    return context.saga(
+        saga -> {
+          saga.compensateWith(
+              () -> {
+                if (apologize.getAsBoolean()) {
+                  call(context, "apologize");
+                }
+                context.receive("returned", String.class);
+                call(context, "refund");
+              });
+          return ship(context, 0);
+        });
+  }
+
+  @ParameterizedTest
+  @MethodSource("owners")
+  void aMarkerInACompensationAppliesOnlyIfTheCompensationStartsAfterTheRollout(Owners owners) {
+    try (SimulatedCluster cluster =
+        open(owners, order((context, id) -> refundIfCancelled(context, () -> false)))) {
+      SimulatedRun<String> early = cluster.start(unmarked, "early", "");
+      SimulatedRun<String> late = cluster.start(unmarked, "late", "");
+      cluster.advance(MOMENT);
+      early.cancel("too slow");
+      cluster.advance(MOMENT);
+      cluster.deploy(
+          order((context, id) -> refundIfCancelled(context, () -> context.changed("apology"))));
+      cluster.advance(MOMENT);
+      late.cancel("too slow");
+      for (SimulatedRun<String> run : List.of(late, early)) {
+        run.signal("returned", "");
+        assertThatThrownBy(run::result).isInstanceOf(WorkflowFailedException.class);
+      }
+      assertThat(effects).containsExactly("apologize late", "refund late", "refund early");
+    }
+  }
+
+  @ParameterizedTest
+  @MethodSource("owners")
+  void aMemberThatIsDownDelaysTheMarker(Owners owners) {
+    try (SimulatedCluster cluster = open(owners, unmarked)) {
+      cluster.kill("n3");
+      cluster.deployTo(List.of("n1", "n2"), marked);
+      List<SimulatedRun<String>> during = start(cluster, "during");
+      cluster.deployTo(List.of("n3"), marked);
+      List<SimulatedRun<String>> after = start(cluster, "after");
+
+      assertThat(finish(during)).containsOnly("fee 0");
+      assertThat(finish(after)).containsOnly("fee 1");
+    }
+  }
+
+  @ParameterizedTest
+  @MethodSource("owners")
+  void anOldRunThatIsRestartedBeforeTheMarkerTakesIt(Owners owners) {
+    try (SimulatedCluster cluster = open(owners, unmarked)) {
+      SimulatedRun<String> run = cluster.start(unmarked, "old", "");
+      cluster.advance(MOMENT);
+      cluster.deploy(marked);
+      cluster.client().restart("old", 1);
+      assertThat(finish(List.of(run))).containsExactly("fee 1");
+      assertThat(effects).containsExactly("charge old", "fee1 old");
     }
   }
 }

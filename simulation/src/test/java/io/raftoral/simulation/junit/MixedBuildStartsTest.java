@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.raftoral.workflow.IdReuse;
 import io.raftoral.workflow.Owners;
 import io.raftoral.workflow.RefusedException;
+import io.raftoral.workflow.RunFilter;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.ScheduleOptions;
 import io.raftoral.workflow.ScheduleTiming;
@@ -245,6 +246,67 @@ class MixedBuildStartsTest {
       cluster.deployTo(List.of("n3"), V2);
       run.signal("next", "eve");
       assertThat(run.result()).isEqualTo("v2 eve");
+    }
+  }
+
+  @ParameterizedTest
+  @MethodSource("owners")
+  void aChildFallsBackToTheVersionThatAllMembersHave(Owners owners) {
+    WorkflowType<String, String> parent =
+        WorkflowType.of(
+            "parent",
+            1,
+            String.class,
+            String.class,
+            (context, name) ->
+                context.startChild(V2, context.workflowId() + "/child", name).result());
+    try (SimulatedCluster cluster =
+        SimulatedCluster.of(3).owners(owners).register(parent, V1).build().open()) {
+      cluster.deployTo(List.of("n1", "n2"), V2);
+      MarkerRolloutTest.lead(cluster, 1);
+      assertThat(
+              IntStream.range(0, 6).mapToObj(i -> cluster.start(parent, "p" + i, "ann").result()))
+          .containsOnly("v1 ann");
+      cluster.deployTo(List.of("n3"), V2);
+      assertThat(cluster.start(parent, "later", "ann").result()).isEqualTo("v2 ann");
+    }
+  }
+
+  @ParameterizedTest
+  @MethodSource("owners")
+  void aParentThatWaitsForItsChildsTypeContinuesWithTheOldCodeAfterARollback(Owners owners) {
+    WorkflowType<String, String> before =
+        WorkflowType.of(
+            "parent",
+            1,
+            String.class,
+            String.class,
+            (context, text) -> context.receive("go", String.class));
+    try (SimulatedCluster cluster = mixed(owners, true, before, parent(), NEW_TYPE)) {
+      List<SimulatedRun<String>> parents =
+          IntStream.range(0, 6).mapToObj(i -> cluster.start(before, "p" + i, "x")).toList();
+      cluster.advance(Duration.ofSeconds(3));
+      cluster.rollBack();
+      parents.forEach(run -> run.signal("go", "no child"));
+      assertThat(parents.stream().map(SimulatedRun::result)).containsOnly("no child");
+    }
+  }
+
+  @ParameterizedTest
+  @MethodSource("owners")
+  void aScheduleOfATypeThatIsRolledBackStaysAndDoesNotFire(Owners owners) {
+    WorkflowType<String, Boolean> job = job(1, String.class);
+    try (SimulatedCluster cluster = mixed(owners, true, V1, job)) {
+      cluster
+          .client()
+          .schedules()
+          .put("nightly", EVERY_TEN_SECONDS, job, "x", ScheduleOptions.DEFAULT);
+      cluster.rollBack();
+      cluster.advance(Duration.ofSeconds(30));
+      assertThat(cluster.client().list(RunFilter.ALL).runs()).isEmpty();
+      assertThat(cluster.client().schedules().list()).hasSize(1);
+      cluster.client().schedules().delete("nightly");
+      assertThat(cluster.client().schedules().list()).isEmpty();
     }
   }
 }

@@ -252,6 +252,8 @@ class InterfaceTest {
     JsonNode cluster = console.get("/cluster").json();
     assertThat(cluster.get("leader").asString()).isEqualTo("n1");
     assertThat(cluster.get("nodes")).hasSize(1);
+    assertThat(cluster.at("/nodes/0/build/id").asString()).isNotEmpty();
+    assertThat(cluster.at("/nodes/0/build/replayCheck").asString()).isIn("checking", "skipped");
     assertThat(cluster.at("/nodes/0/labels").valueStream().map(JsonNode::asString))
         .containsExactly("eu", "gpu");
   }

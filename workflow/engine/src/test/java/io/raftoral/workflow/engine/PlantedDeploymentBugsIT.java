@@ -42,8 +42,16 @@ class PlantedDeploymentBugsIT {
   void theNamedTestFindsTheBug(String bug, String method, long constant, String test)
       throws ReflectiveOperationException {
     String[] target = method.split("#", -1);
+    // Without this control, a test that cannot run in such a loader would seem to find every bug.
+    run(test, new PatchingLoader("", "", 0));
+    assertThatThrownBy(
+            () -> run(test, new PatchingLoader(PACKAGE + target[0], target[1], constant)), bug)
+        .cause()
+        .isInstanceOf(AssertionError.class);
+  }
+
+  private static void run(String test, ClassLoader loader) throws ReflectiveOperationException {
     String[] name = test.split("#", -1);
-    ClassLoader loader = new PatchingLoader(PACKAGE + target[0], target[1], constant);
     Class<?> testClass = loader.loadClass(PACKAGE + "engine." + name[0]);
     Constructor<?> constructor = testClass.getDeclaredConstructor();
     Method testMethod =
@@ -57,10 +65,7 @@ class PlantedDeploymentBugsIT {
         Arrays.stream(testMethod.getParameterTypes())
             .map(mode -> mode.isEnum() ? mode.getEnumConstants()[0] : false)
             .toArray();
-    Object instance = constructor.newInstance();
-    assertThatThrownBy(() -> testMethod.invoke(instance, arguments), bug)
-        .cause()
-        .isInstanceOf(AssertionError.class);
+    testMethod.invoke(constructor.newInstance(), arguments);
   }
 
   private static final class PatchingLoader extends ClassLoader {

@@ -350,4 +350,24 @@ class ToleratedChangesTest {
     assertThat(cluster.describe("old").divergences()).isEmpty();
     assertThat(cluster.describe("young").divergences()).hasSize(2);
   }
+
+  @DistributedWorkflow(name = "Configured")
+  static class Reworded {
+    public String run(String input) {
+      mail("support@shop");
+      return Workflow.receive("ship", String.class);
+    }
+
+    @SideEffect
+    void mail(String from) {}
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void anArgumentThatChangesWithTheCodeRaisesNoAlert(OwnersMode owners) {
+    DeployedCluster cluster =
+        rollOutAndBack(owners, build(Configured.class, "old@shop"), build(Reworded.class));
+    cluster.assertAllCompleted("'shipped'");
+    cluster.assertNoAlert();
+  }
 }
