@@ -1,0 +1,125 @@
+package io.raftoral.spring.ai.manual;
+
+
+import io.raftoral.agents.LargeMedia;
+import io.raftoral.agents.scripted.ScriptedProvider;
+import io.raftoral.agents.scripted.ScriptedReply;
+import io.raftoral.simulation.junit.Disaster;
+import io.raftoral.simulation.junit.SimulatedCluster;
+import io.raftoral.spring.ai.DurableChat;
+import io.raftoral.spring.ai.Transcript;
+import io.raftoral.workflow.RaftoralClient;
+import io.raftoral.workflow.ReplicatedList;
+import io.raftoral.workflow.Workflow;
+import io.raftoral.workflow.annotation.DistributedWorkflow;
+import io.raftoral.workflow.annotation.SideEffect;
+import io.raftoral.workflow.annotation.Signal;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.springframework.ai.chat.client.ChatClient;
+import org.springframework.ai.chat.client.advisor.MessageChatMemoryAdvisor;
+import org.springframework.ai.chat.memory.ChatMemory;
+import org.springframework.ai.chat.model.ChatModel;
+import org.springframework.ai.tool.annotation.Tool;
+
+/** The examples of docs/agents.md for Spring AI. */
+interface AgentsPage {
+record Order(String id, int cents) {}
+
+interface Shop {
+List<Order> orders(String customer);
+
+String refund(String order, int cents, String key);
+}
+
+@DistributedWorkflow
+public class SupportAgent {
+  private final ChatClient chat;
+  private final Shop shop;
+  private final ReplicatedList<String> approved = new ReplicatedList<>("approved");
+
+  public SupportAgent(ChatClient.Builder chat, Shop shop) { this.chat = chat.build(); this.shop = shop; }
+
+  public @Nullable String run(String question) { return chat.prompt(question).tools(this).call().content(); }
+
+  @Signal public void approve(String order) { approved.add(order); }
+
+  @Tool(description = "The customer's orders") @SideEffect List<Order> orders(String customer) { return shop.orders(customer); }
+
+  @Tool(description = "Pays money back")
+  String refund(String order, int cents) {
+    return Workflow.await(() -> approved.contains(order), Duration.ofDays(3)) ? pay(order, cents) : "refused";
+  }
+
+  @SideEffect String pay(String order, int cents) { return shop.refund(order, cents, "refund-" + order); }
+}
+
+default @Nullable String ask(RaftoralClient client, String question) {
+String answer = client.start(SupportAgent::run, "question-17", question).result();
+return answer;
+}
+
+@DistributedWorkflow
+public class Talk {
+  private static final String ID = "talk";
+  private final ChatClient chat;
+  private final ChatMemory memory;
+
+  public Talk(ChatClient.Builder chat, ChatMemory memory) {
+    this.chat = chat.defaultAdvisors(MessageChatMemoryAdvisor.builder(memory).build()).build();
+    this.memory = memory;
+  }
+
+  public String run(Transcript before) {
+    memory.add(ID, before.messages());
+    Optional<String> question = Workflow.receive("ask", String.class, Duration.ofDays(30));
+    if (question.isEmpty()) return "over";
+    chat.prompt(question.get()).advisors(with -> with.param(ChatMemory.CONVERSATION_ID, ID)).call().content();
+    return Workflow.continueAsNew(Transcript.of(memory.get(ID)));
+  }
+}
+
+@DistributedWorkflow
+class Painter {
+public String run(String photo) { return photo; }
+}
+
+default byte[] paint(RaftoralClient client, LargeMedia media, byte[] bytes) {
+String photo = media.put(bytes);
+byte[] painted = media.get(client.start(Painter::run, "p-1", photo).result());
+return painted;
+}
+
+default ScriptedProvider script() {
+ScriptedProvider provider =
+    ScriptedProvider.start(
+        ScriptedReply.tool("orders", "{\"customer\": \"ada\"}"),
+        ScriptedReply.text("You have two orders.").after(ScriptedReply.error(429).withRetryAfter(Duration.ofSeconds(20))));
+return provider;
+}
+
+/** Supplies the fields that the test's initializer reads. */
+abstract class Fixture {
+final ChatModel model;
+final Shop shop;
+
+Fixture(ChatModel model, Shop shop) { this.model = model; this.shop = shop; }
+}
+
+abstract class Simulation extends Fixture {
+Simulation(ChatModel model, Shop shop) { super(model, shop); }
+
+@RegisterExtension
+final SimulatedCluster cluster =
+    SimulatedCluster.of(3).register(SupportAgent.class, DurableChat.DEFAULT.clients(ChatClient.builder(model)), shop).effectsMayBlock().build();
+
+@Test
+void survives() {
+  cluster.everyStepOf(SupportAgent::run, "s-1", "I want my money back").survives(Disaster.LEADER_CRASH);
+}
+}
+}

@@ -1,0 +1,5 @@
+/** Compile-only sources of the manual's Java examples; see {@code JavaExamplesTest}. */
+@NullMarked
+package io.raftoral.spring.ai.manual;
+
+import org.jspecify.annotations.NullMarked;
