@@ -20,80 +20,107 @@ import java.util.Optional;
 
 /** The examples of docs/annotations.md. */
 interface AnnotationsPage {
-record Order(String account, String card) {}
+  record Order(String account, String card) {}
 
-record Receipt(String id) {}
+  record Receipt(String id) {}
 
-interface Bank {
-Receipt charge(Order order, String card, String key);
+  interface Bank {
+    Receipt charge(Order order, String card, String key);
 
-Receipt charge(Order order, String key);
+    Receipt charge(Order order, String key);
 
-Receipt transfer(Order order, String key);
+    Receipt transfer(Order order, String key);
 
-Optional<Receipt> find(String key);
-}
+    Optional<Receipt> find(String key);
+  }
 
-@DistributedWorkflow(version = 2)
-public class Checkout {
-  private final Bank bank;
-  @Replicated private int attempts;
-  @Replicated private String card = "";
+  @DistributedWorkflow(version = 2)
+  public class Checkout {
+    private final Bank bank;
+    @Replicated private int attempts;
+    @Replicated private String card = "";
 
-  public Checkout(Bank bank) { this.bank = bank; }
+    public Checkout(Bank bank) {
+      this.bank = bank;
+    }
 
-  public Receipt run(Order order) {
-    card = order.card();
-    while (true) {
-      attempts++;
-      String tried = card;
-      try {
-        return charge(order, tried);
-      } catch (CardDeclinedException e) {
-        if (attempts == 5) throw e;
-        Workflow.await(() -> !card.equals(tried), Duration.ofMinutes(10));
+    public Receipt run(Order order) {
+      card = order.card();
+      while (true) {
+        attempts++;
+        String tried = card;
+        try {
+          return charge(order, tried);
+        } catch (CardDeclinedException e) {
+          if (attempts == 5) throw e;
+          Workflow.await(() -> !card.equals(tried), Duration.ofMinutes(10));
+        }
       }
+    }
+
+    @SideEffect(timeout = "10s")
+    private Receipt charge(Order order, String from) {
+      return bank.charge(order, from, Workflow.operationKey());
+    }
+
+    @Signal
+    public void useCard(String other) {
+      card = other;
+    }
+
+    @Query
+    public int attempts() {
+      return attempts;
     }
   }
 
-  @SideEffect(timeout = "10s")
-  private Receipt charge(Order order, String from) { return bank.charge(order, from, Workflow.operationKey()); }
+  default List<Object> call(NodeBuilder builder, RaftoralClient client, Bank bank, Order order) {
+    builder.register(Checkout.class, bank);
 
-  @Signal public void useCard(String other) { card = other; }
-  @Query public int attempts() { return attempts; }
-}
+    TypedRun<Checkout, Receipt> run = client.start(Checkout::run, "order-42", order);
+    run.signal(Checkout::useCard, "another card");
+    run.signal(Checkout::useCard, "event-17", "another card");
+    int attempts = run.query(Checkout::attempts);
+    Receipt receipt = run.result();
 
-default List<Object> call(NodeBuilder builder, RaftoralClient client, Bank bank, Order order) {
-builder.register(Checkout.class, bank);
+    client.find(Checkout.class, "order-42").signal(Checkout::useCard, "another card");
+    return List.of(attempts, receipt);
+  }
 
-TypedRun<Checkout, Receipt> run = client.start(Checkout::run, "order-42", order);
-run.signal(Checkout::useCard, "another card");
-run.signal(Checkout::useCard, "event-17", "another card");
-int attempts = run.query(Checkout::attempts);
-Receipt receipt = run.result();
+  @DistributedWorkflow
+  class Payment {
+    private final Bank bank;
 
-client.find(Checkout.class, "order-42").signal(Checkout::useCard, "another card");
-return List.of(attempts, receipt);
-}
+    Payment(Bank bank) {
+      this.bank = bank;
+    }
 
-@DistributedWorkflow
-class Payment {
-private final Bank bank;
+    public List<Receipt> run(Order order) {
+      return List.of(transfer(order), charge(order));
+    }
 
-Payment(Bank bank) { this.bank = bank; }
+    @SideEffect(
+        delivery = AT_MOST_ONCE,
+        verify = "find",
+        retry = @Retry(attempts = 3, backoff = "1s"),
+        totalTimeout = "10m")
+    private Receipt transfer(Order order) {
+      return bank.transfer(order, Workflow.idempotencyKey());
+    }
 
-public List<Receipt> run(Order order) { return List.of(transfer(order), charge(order)); }
+    Verified<Receipt> find(Order order) {
+      return bank.find(Workflow.idempotencyKey())
+          .map(Verified::happened)
+          .orElse(Verified.unknown());
+    }
 
-@SideEffect(delivery = AT_MOST_ONCE, verify = "find", retry = @Retry(attempts = 3, backoff = "1s"), totalTimeout = "10m")
-private Receipt transfer(Order order) { return bank.transfer(order, Workflow.idempotencyKey()); }
+    @SideEffect(limit = "bank", limitKey = "accountOf")
+    private Receipt charge(Order order) {
+      return bank.charge(order, Workflow.operationKey());
+    }
 
-Verified<Receipt> find(Order order) {
-  return bank.find(Workflow.idempotencyKey()).map(Verified::happened).orElse(Verified.unknown());
-}
-
-@SideEffect(limit = "bank", limitKey = "accountOf")
-private Receipt charge(Order order) { return bank.charge(order, Workflow.operationKey()); }
-
-String accountOf(Order order) { return order.account(); }
-}
+    String accountOf(Order order) {
+      return order.account();
+    }
+  }
 }

@@ -1,6 +1,5 @@
 package io.raftoral.examples.manual;
 
-
 import io.raftoral.examples.manual.AnnotationsPage.Checkout;
 import io.raftoral.workflow.AesGcm;
 import io.raftoral.workflow.NodeBuilder;
@@ -16,43 +15,47 @@ import org.junit.jupiter.api.Test;
 
 /** The examples of docs/deployments.md. */
 abstract class DeploymentsPage {
-static final class StubBank {}
+  static final class StubBank {}
 
-abstract void checkFraud(WorkflowContext context);
+  abstract void checkFraud(WorkflowContext context);
 
-void patch(WorkflowContext context) {
-if (context.changed("fraud-check")) {
-  checkFraud(context);
-}
-}
+  void patch(WorkflowContext context) {
+    if (context.changed("fraud-check")) {
+      checkFraud(context);
+    }
+  }
 
-NodeBuilder enforceReplayCheck(String name) {
-return Raftoral.node(name).replayCheck(ReplayCheck.ENFORCE);
-}
+  NodeBuilder enforceReplayCheck(String name) {
+    return Raftoral.node(name).replayCheck(ReplayCheck.ENFORCE);
+  }
 
-@Test
-void openOrdersSurviveThisBuild() {
-  Replayer.ofBackup(Path.of("production.backup"))
-      .valueCodec(AesGcm.withKeysIn(Path.of("keys")))
-      .register(Checkout.class, new StubBank())
-      .assertCompatible();
-}
+  @Test
+  void openOrdersSurviveThisBuild() {
+    Replayer.ofBackup(Path.of("production.backup"))
+        .valueCodec(AesGcm.withKeysIn(Path.of("keys")))
+        .register(Checkout.class, new StubBank())
+        .assertCompatible();
+  }
 
-void replayExport() {
-Replayer.ofExport(Path.of("order-17.run")).register(Checkout.class, new StubBank()).assertCompatible();
-}
+  void replayExport() {
+    Replayer.ofExport(Path.of("order-17.run"))
+        .register(Checkout.class, new StubBank())
+        .assertCompatible();
+  }
 
-@DistributedWorkflow(suspendOn = {NullPointerException.class, ClassCastException.class})
-static class Screening {
-public void run() {
-if (!Workflow.nextEffectIs("charge")) {
-  screen();
-}
-charge();
-}
+  @DistributedWorkflow(suspendOn = {NullPointerException.class, ClassCastException.class})
+  static class Screening {
+    public void run() {
+      if (!Workflow.nextEffectIs("charge")) {
+        screen();
+      }
+      charge();
+    }
 
-@SideEffect void screen() {}
+    @SideEffect
+    void screen() {}
 
-@SideEffect void charge() {}
-}
+    @SideEffect
+    void charge() {}
+  }
 }

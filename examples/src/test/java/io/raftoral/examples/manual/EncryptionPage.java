@@ -1,6 +1,5 @@
 package io.raftoral.examples.manual;
 
-
 import io.raftoral.workflow.AesGcm;
 import io.raftoral.workflow.ClientOptions;
 import io.raftoral.workflow.NodeBuilder;
@@ -12,10 +11,11 @@ import java.util.List;
 
 /** The examples of docs/encryption.md. */
 interface EncryptionPage {
-default List<Object> configure(List<String> addresses) {
-ValueCodec codec = AesGcm.withKeysIn(Path.of("/run/secrets/keys"));
-NodeBuilder builder = Raftoral.node("n1").valueCodec(codec);
-RaftoralClient client = RaftoralClient.connect(ClientOptions.of(addresses).withValueCodec(codec));
-return List.of(builder, client);
-}
+  default List<Object> configure(List<String> addresses) {
+    ValueCodec codec = AesGcm.withKeysIn(Path.of("/run/secrets/keys"));
+    NodeBuilder builder = Raftoral.node("n1").valueCodec(codec);
+    RaftoralClient client =
+        RaftoralClient.connect(ClientOptions.of(addresses).withValueCodec(codec));
+    return List.of(builder, client);
+  }
 }

@@ -1,6 +1,5 @@
 package io.raftoral.examples.manual;
 
-
 import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.TaskType;
 import io.raftoral.workflow.WorkflowContext;
@@ -9,13 +8,14 @@ import java.util.List;
 
 /** The examples of examples/python/README.md. */
 interface PythonWorkerPage {
-record Book(List<String> pages) {}
+  record Book(List<String> pages) {}
 
-static final TaskType<Book, Integer> COUNT_WORDS = TaskType.of("count-words", Book.class, Integer.class)
-    .withRetry(RetryPolicy.exponential(5, Duration.ofSeconds(1)));
+  static final TaskType<Book, Integer> COUNT_WORDS =
+      TaskType.of("count-words", Book.class, Integer.class)
+          .withRetry(RetryPolicy.exponential(5, Duration.ofSeconds(1)));
 
-default int count(WorkflowContext context, Book book) {
-int words = context.task(COUNT_WORDS, book).call();
-return words;
-}
+  default int count(WorkflowContext context, Book book) {
+    int words = context.task(COUNT_WORDS, book).call();
+    return words;
+  }
 }

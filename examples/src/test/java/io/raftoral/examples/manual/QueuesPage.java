@@ -1,6 +1,5 @@
 package io.raftoral.examples.manual;
 
-
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.RaftoralClient;
@@ -12,32 +11,46 @@ import java.time.Duration;
 
 /** The examples of docs/queues.md. */
 interface QueuesPage {
-record Order(String customer, String account) {}
+  record Order(String customer, String account) {}
 
-interface Bank { String charge(Order order); }
+  interface Bank {
+    String charge(Order order);
+  }
 
-default void startInQueue(RaftoralClient client, Order order) {
-client.queues().put("payments",
-    QueueLimits.atMost(50)
-        .withRate(200, Duration.ofSeconds(1))
-        .withRunningPerKey(1));
+  default void startInQueue(RaftoralClient client, Order order) {
+    client
+        .queues()
+        .put(
+            "payments",
+            QueueLimits.atMost(50).withRate(200, Duration.ofSeconds(1)).withRunningPerKey(1));
 
-StartOptions options = StartOptions.DEFAULT.withQueue(QueueEntry.in("payments").withKey(order.customer()));
-client.with(options).start(Checkout::run, "order-42", order);
-}
+    StartOptions options =
+        StartOptions.DEFAULT.withQueue(QueueEntry.in("payments").withKey(order.customer()));
+    client.with(options).start(Checkout::run, "order-42", order);
+  }
 
-@DistributedWorkflow(name = "QueuedCheckout")
-class Checkout {
-private final Bank bank;
+  @DistributedWorkflow(name = "QueuedCheckout")
+  class Checkout {
+    private final Bank bank;
 
-Checkout(Bank bank) { this.bank = bank; }
+    Checkout(Bank bank) {
+      this.bank = bank;
+    }
 
-public String run(Order order) { return charge(order); }
+    public String run(Order order) {
+      return charge(order);
+    }
 
-@SideEffect(limit = "bank") private String charge(Order order) { return bank.charge(order); }
-}
+    @SideEffect(limit = "bank")
+    private String charge(Order order) {
+      return bank.charge(order);
+    }
+  }
 
-default void limitSideEffect(WorkflowContext context, Bank bank, Order order) {
-context.sideEffect("charge", String.class, call -> bank.charge(order)).withLimit(QueueEntry.in("bank").withKey(order.account())).call();
-}
+  default void limitSideEffect(WorkflowContext context, Bank bank, Order order) {
+    context
+        .sideEffect("charge", String.class, call -> bank.charge(order))
+        .withLimit(QueueEntry.in("bank").withKey(order.account()))
+        .call();
+  }
 }

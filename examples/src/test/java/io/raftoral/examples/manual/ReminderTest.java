@@ -13,10 +13,15 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** The first example of docs/testing.md, which is a complete test. */
 class ReminderTest {
   static final WorkflowType<String, String> REMINDER =
-      WorkflowType.of("reminder", 1, String.class, String.class, (context, text) -> {
-        context.sleep(Duration.ofDays(30));
-        return "remember: " + text;
-      });
+      WorkflowType.of(
+          "reminder",
+          1,
+          String.class,
+          String.class,
+          (context, text) -> {
+            context.sleep(Duration.ofDays(30));
+            return "remember: " + text;
+          });
 
   @RegisterExtension
   final SimulatedCluster cluster = SimulatedCluster.of(3).register(REMINDER).build();

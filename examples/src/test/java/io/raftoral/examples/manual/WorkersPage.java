@@ -1,6 +1,5 @@
 package io.raftoral.examples.manual;
 
-
 import io.raftoral.simulation.junit.SimulatedCluster;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RetryPolicy;
@@ -13,34 +12,47 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The examples of docs/workers.md. */
 interface WorkersPage {
-record Order(String id) {}
+  record Order(String id) {}
 
-record Pdf(String name) {}
+  record Pdf(String name) {}
 
-interface Renderer { Pdf render(Order order, String key); }
+  interface Renderer {
+    Pdf render(Order order, String key);
+  }
 
-static final TaskType<Order, Pdf> RENDER = TaskType.of("render", Order.class, Pdf.class)
-    .withRetry(RetryPolicy.exponential(5, Duration.ofSeconds(1)));
+  static final TaskType<Order, Pdf> RENDER =
+      TaskType.of("render", Order.class, Pdf.class)
+          .withRetry(RetryPolicy.exponential(5, Duration.ofSeconds(1)));
 
-WorkflowType<Order, Pdf> INVOICE = WorkflowType.of("invoice", 1, Order.class, Pdf.class, (context, order) -> {
-Pdf pdf = context.task(RENDER, order).withTimeout(Duration.ofMinutes(2)).call();
-return pdf;
-});
+  WorkflowType<Order, Pdf> INVOICE =
+      WorkflowType.of(
+          "invoice",
+          1,
+          Order.class,
+          Pdf.class,
+          (context, order) -> {
+            Pdf pdf = context.task(RENDER, order).withTimeout(Duration.ofMinutes(2)).call();
+            return pdf;
+          });
 
-default void startWorker(Renderer renderer) {
-RaftoralClient client = RaftoralClient.connect(List.of("localhost:7101"), Duration.ofSeconds(30));
-Worker worker = client.worker()
-    .handle(RENDER, (order, effect) -> renderer.render(order, effect.operationKey()))
-    .concurrency(8)
-    .start();
-Runtime.getRuntime().addShutdownHook(new Thread(() -> worker.close(Duration.ofSeconds(25))));
-}
+  default void startWorker(Renderer renderer) {
+    RaftoralClient client =
+        RaftoralClient.connect(List.of("localhost:7101"), Duration.ofSeconds(30));
+    Worker worker =
+        client
+            .worker()
+            .handle(RENDER, (order, effect) -> renderer.render(order, effect.operationKey()))
+            .concurrency(8)
+            .start();
+    Runtime.getRuntime().addShutdownHook(new Thread(() -> worker.close(Duration.ofSeconds(25))));
+  }
 
-class Simulation {
-@RegisterExtension
-final SimulatedCluster cluster = SimulatedCluster.of(3)
-    .register(INVOICE)
-    .worker(worker -> worker.handle(RENDER, (order, effect) -> new Pdf(order.id())))
-    .build();
-}
+  class Simulation {
+    @RegisterExtension
+    final SimulatedCluster cluster =
+        SimulatedCluster.of(3)
+            .register(INVOICE)
+            .worker(worker -> worker.handle(RENDER, (order, effect) -> new Pdf(order.id())))
+            .build();
+  }
 }

@@ -1,6 +1,5 @@
 package io.raftoral.langchain4j.manual;
 
-
 import dev.langchain4j.agent.tool.Tool;
 import dev.langchain4j.agentic.AgenticServices;
 import dev.langchain4j.agentic.UntypedAgent;
@@ -15,43 +14,68 @@ import java.util.Map;
 
 /** The examples of docs/agents.md for LangChain4j. */
 interface AgentsPage {
-interface Shop { List<String> orders(String customer); }
+  interface Shop {
+    List<String> orders(String customer);
+  }
 
-interface Library {}
+  interface Library {}
 
-interface Researcher {}
+  interface Researcher {}
 
-interface Writer {}
+  interface Writer {}
 
-@DistributedWorkflow
-class SupportAgent {
-private final Shop shop;
-private final Assistant assistant;
+  @DistributedWorkflow
+  class SupportAgent {
+    private final Shop shop;
+    private final Assistant assistant;
 
-interface Assistant { String answer(String question); }
+    interface Assistant {
+      String answer(String question);
+    }
 
-public SupportAgent(ChatModel model, Shop shop) {
-  this.shop = shop;
-  assistant = DurableServices.DEFAULT.builder(Assistant.class, model, this, shop).chatMemory(MessageWindowChatMemory.withMaxMessages(20)).build();
-}
+    public SupportAgent(ChatModel model, Shop shop) {
+      this.shop = shop;
+      assistant =
+          DurableServices.DEFAULT
+              .builder(Assistant.class, model, this, shop)
+              .chatMemory(MessageWindowChatMemory.withMaxMessages(20))
+              .build();
+    }
 
-public String run(String question) { return assistant.answer(question); }
+    public String run(String question) {
+      return assistant.answer(question);
+    }
 
-@Tool("The customer's orders") @SideEffect List<String> orders(String customer) { return shop.orders(customer); }
-}
+    @Tool("The customer's orders")
+    @SideEffect
+    List<String> orders(String customer) {
+      return shop.orders(customer);
+    }
+  }
 
-@DistributedWorkflow
-class Newsroom {
-private final UntypedAgent agents;
+  @DistributedWorkflow
+  class Newsroom {
+    private final UntypedAgent agents;
 
-@AllowNondeterminism(reason = "the agents' models and tools are recorded")
-public Newsroom(ChatModel model, Library library) {
-  DurableServices durable = DurableServices.DEFAULT;
-  var researcher = AgenticServices.agentBuilder(Researcher.class).chatModel(durable.model(model)).tools(durable.tools(library)).build();
-  var writer = AgenticServices.agentBuilder(Writer.class).chatModel(durable.model(model)).build();
-  agents = AgenticServices.sequenceBuilder().subAgents(researcher, writer).outputKey("story").build();
-}
+    @AllowNondeterminism(reason = "the agents' models and tools are recorded")
+    public Newsroom(ChatModel model, Library library) {
+      DurableServices durable = DurableServices.DEFAULT;
+      var researcher =
+          AgenticServices.agentBuilder(Researcher.class)
+              .chatModel(durable.model(model))
+              .tools(durable.tools(library))
+              .build();
+      var writer =
+          AgenticServices.agentBuilder(Writer.class).chatModel(durable.model(model)).build();
+      agents =
+          AgenticServices.sequenceBuilder()
+              .subAgents(researcher, writer)
+              .outputKey("story")
+              .build();
+    }
 
-public String run(String topic) { return String.valueOf(agents.invoke(Map.of("topic", topic))); }
-}
+    public String run(String topic) {
+      return String.valueOf(agents.invoke(Map.of("topic", topic)));
+    }
+  }
 }

@@ -1,6 +1,5 @@
 package io.raftoral.spring.ai.manual;
 
-
 import io.raftoral.agents.LargeMedia;
 import io.raftoral.agents.scripted.ScriptedProvider;
 import io.raftoral.agents.scripted.ScriptedReply;
@@ -28,98 +27,132 @@ import org.springframework.ai.tool.annotation.Tool;
 
 /** The examples of docs/agents.md for Spring AI. */
 interface AgentsPage {
-record Order(String id, int cents) {}
+  record Order(String id, int cents) {}
 
-interface Shop {
-List<Order> orders(String customer);
+  interface Shop {
+    List<Order> orders(String customer);
 
-String refund(String order, int cents, String key);
-}
-
-@DistributedWorkflow
-public class SupportAgent {
-  private final ChatClient chat;
-  private final Shop shop;
-  private final ReplicatedList<String> approved = new ReplicatedList<>("approved");
-
-  public SupportAgent(ChatClient.Builder chat, Shop shop) { this.chat = chat.build(); this.shop = shop; }
-
-  public @Nullable String run(String question) { return chat.prompt(question).tools(this).call().content(); }
-
-  @Signal public void approve(String order) { approved.add(order); }
-
-  @Tool(description = "The customer's orders") @SideEffect List<Order> orders(String customer) { return shop.orders(customer); }
-
-  @Tool(description = "Pays money back")
-  String refund(String order, int cents) {
-    return Workflow.await(() -> approved.contains(order), Duration.ofDays(3)) ? pay(order, cents) : "refused";
+    String refund(String order, int cents, String key);
   }
 
-  @SideEffect String pay(String order, int cents) { return shop.refund(order, cents, "refund-" + order); }
-}
+  @DistributedWorkflow
+  public class SupportAgent {
+    private final ChatClient chat;
+    private final Shop shop;
+    private final ReplicatedList<String> approved = new ReplicatedList<>("approved");
 
-default @Nullable String ask(RaftoralClient client, String question) {
-String answer = client.start(SupportAgent::run, "question-17", question).result();
-return answer;
-}
+    public SupportAgent(ChatClient.Builder chat, Shop shop) {
+      this.chat = chat.build();
+      this.shop = shop;
+    }
 
-@DistributedWorkflow
-public class Talk {
-  private static final String ID = "talk";
-  private final ChatClient chat;
-  private final ChatMemory memory;
+    public @Nullable String run(String question) {
+      return chat.prompt(question).tools(this).call().content();
+    }
 
-  public Talk(ChatClient.Builder chat, ChatMemory memory) {
-    this.chat = chat.defaultAdvisors(MessageChatMemoryAdvisor.builder(memory).build()).build();
-    this.memory = memory;
+    @Signal
+    public void approve(String order) {
+      approved.add(order);
+    }
+
+    @Tool(description = "The customer's orders")
+    @SideEffect
+    List<Order> orders(String customer) {
+      return shop.orders(customer);
+    }
+
+    @Tool(description = "Pays money back")
+    String refund(String order, int cents) {
+      return Workflow.await(() -> approved.contains(order), Duration.ofDays(3))
+          ? pay(order, cents)
+          : "refused";
+    }
+
+    @SideEffect
+    String pay(String order, int cents) {
+      return shop.refund(order, cents, "refund-" + order);
+    }
   }
 
-  public String run(Transcript before) {
-    memory.add(ID, before.messages());
-    Optional<String> question = Workflow.receive("ask", String.class, Duration.ofDays(30));
-    if (question.isEmpty()) return "over";
-    chat.prompt(question.get()).advisors(with -> with.param(ChatMemory.CONVERSATION_ID, ID)).call().content();
-    return Workflow.continueAsNew(Transcript.of(memory.get(ID)));
+  default @Nullable String ask(RaftoralClient client, String question) {
+    String answer = client.start(SupportAgent::run, "question-17", question).result();
+    return answer;
   }
-}
 
-@DistributedWorkflow
-class Painter {
-public String run(String photo) { return photo; }
-}
+  @DistributedWorkflow
+  public class Talk {
+    private static final String ID = "talk";
+    private final ChatClient chat;
+    private final ChatMemory memory;
 
-default byte[] paint(RaftoralClient client, LargeMedia media, byte[] bytes) {
-String photo = media.put(bytes);
-byte[] painted = media.get(client.start(Painter::run, "p-1", photo).result());
-return painted;
-}
+    public Talk(ChatClient.Builder chat, ChatMemory memory) {
+      this.chat = chat.defaultAdvisors(MessageChatMemoryAdvisor.builder(memory).build()).build();
+      this.memory = memory;
+    }
 
-default ScriptedProvider script() {
-ScriptedProvider provider =
-    ScriptedProvider.start(
-        ScriptedReply.tool("orders", "{\"customer\": \"ada\"}"),
-        ScriptedReply.text("You have two orders.").after(ScriptedReply.error(429).withRetryAfter(Duration.ofSeconds(20))));
-return provider;
-}
+    public String run(Transcript before) {
+      memory.add(ID, before.messages());
+      Optional<String> question = Workflow.receive("ask", String.class, Duration.ofDays(30));
+      if (question.isEmpty()) return "over";
+      chat.prompt(question.get())
+          .advisors(with -> with.param(ChatMemory.CONVERSATION_ID, ID))
+          .call()
+          .content();
+      return Workflow.continueAsNew(Transcript.of(memory.get(ID)));
+    }
+  }
 
-/** Supplies the fields that the test's initializer reads. */
-abstract class Fixture {
-final ChatModel model;
-final Shop shop;
+  @DistributedWorkflow
+  class Painter {
+    public String run(String photo) {
+      return photo;
+    }
+  }
 
-Fixture(ChatModel model, Shop shop) { this.model = model; this.shop = shop; }
-}
+  default byte[] paint(RaftoralClient client, LargeMedia media, byte[] bytes) {
+    String photo = media.put(bytes);
+    byte[] painted = media.get(client.start(Painter::run, "p-1", photo).result());
+    return painted;
+  }
 
-abstract class Simulation extends Fixture {
-Simulation(ChatModel model, Shop shop) { super(model, shop); }
+  default ScriptedProvider script() {
+    ScriptedProvider provider =
+        ScriptedProvider.start(
+            ScriptedReply.tool("orders", "{\"customer\": \"ada\"}"),
+            ScriptedReply.text("You have two orders.")
+                .after(ScriptedReply.error(429).withRetryAfter(Duration.ofSeconds(20))));
+    return provider;
+  }
 
-@RegisterExtension
-final SimulatedCluster cluster =
-    SimulatedCluster.of(3).register(SupportAgent.class, DurableChat.DEFAULT.clients(ChatClient.builder(model)), shop).effectsMayBlock().build();
+  /** Supplies the fields that the test's initializer reads. */
+  abstract class Fixture {
+    final ChatModel model;
+    final Shop shop;
 
-@Test
-void survives() {
-  cluster.everyStepOf(SupportAgent::run, "s-1", "I want my money back").survives(Disaster.LEADER_CRASH);
-}
-}
+    Fixture(ChatModel model, Shop shop) {
+      this.model = model;
+      this.shop = shop;
+    }
+  }
+
+  abstract class Simulation extends Fixture {
+    Simulation(ChatModel model, Shop shop) {
+      super(model, shop);
+    }
+
+    @RegisterExtension
+    final SimulatedCluster cluster =
+        SimulatedCluster.of(3)
+            .register(
+                SupportAgent.class, DurableChat.DEFAULT.clients(ChatClient.builder(model)), shop)
+            .effectsMayBlock()
+            .build();
+
+    @Test
+    void survives() {
+      cluster
+          .everyStepOf(SupportAgent::run, "s-1", "I want my money back")
+          .survives(Disaster.LEADER_CRASH);
+    }
+  }
 }

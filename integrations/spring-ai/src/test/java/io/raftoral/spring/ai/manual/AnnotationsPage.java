@@ -1,6 +1,5 @@
 package io.raftoral.spring.ai.manual;
 
-
 import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.SideEffect;
@@ -9,46 +8,66 @@ import org.springframework.web.client.HttpClientErrorException;
 
 /** The examples of docs/annotations.md that need Spring's HTTP client. */
 interface AnnotationsPage {
-record Order(String id) {}
+  record Order(String id) {}
 
-record Receipt(String id) { static final Receipt DECLINED = new Receipt("declined"); }
+  record Receipt(String id) {
+    static final Receipt DECLINED = new Receipt("declined");
+  }
 
-interface BankClient { Receipt post(Order order); }
+  interface BankClient {
+    Receipt post(Order order);
+  }
 
-final class Declined extends Exception {
-private static final long serialVersionUID = 1;
+  final class Declined extends Exception {
+    private static final long serialVersionUID = 1;
 
-Declined(int status, @Nullable String message) { super(status + " " + message); }
-}
+    Declined(int status, @Nullable String message) {
+      super(status + " " + message);
+    }
+  }
 
-@DistributedWorkflow
-class TestsTheRecordedType {
-private final BankClient client;
+  @DistributedWorkflow
+  class TestsTheRecordedType {
+    private final BankClient client;
 
-TestsTheRecordedType(BankClient client) { this.client = client; }
+    TestsTheRecordedType(BankClient client) {
+      this.client = client;
+    }
 
-public Receipt run(Order order) {
-try {
-  return charge(order);
-} catch (SideEffectFailedException e) {
-  if (e.isA(HttpClientErrorException.class)) return Receipt.DECLINED;
-  throw e;
-}
-}
+    public Receipt run(Order order) {
+      try {
+        return charge(order);
+      } catch (SideEffectFailedException e) {
+        if (e.isA(HttpClientErrorException.class)) return Receipt.DECLINED;
+        throw e;
+      }
+    }
 
-@SideEffect Receipt charge(Order order) { return client.post(order); }
-}
+    @SideEffect
+    Receipt charge(Order order) {
+      return client.post(order);
+    }
+  }
 
-@DistributedWorkflow
-class TranslatesTheException {
-private final BankClient client;
+  @DistributedWorkflow
+  class TranslatesTheException {
+    private final BankClient client;
 
-TranslatesTheException(BankClient client) { this.client = client; }
+    TranslatesTheException(BankClient client) {
+      this.client = client;
+    }
 
-public Receipt run(Order order) throws Declined { return charge(order); }
+    public Receipt run(Order order) throws Declined {
+      return charge(order);
+    }
 
-@SideEffect Receipt charge(Order order) throws Declined {
-  try { return client.post(order); } catch (HttpClientErrorException e) { throw new Declined(e.getStatusCode().value(), e.getMessage()); }
-}
-}
+    @SideEffect
+    Receipt charge(Order order) throws Declined {
+      try {
+        return client.post(order);
+      } catch (HttpClientErrorException e) {
+        throw new Declined(e.getStatusCode().value(), e.getMessage());
+      }
+    }
+  }
 }

@@ -1,6 +1,5 @@
 package io.raftoral.spring.boot.manual;
 
-
 import io.raftoral.transactions.StartDispatcher;
 import io.raftoral.transactions.Transactions;
 import io.raftoral.workflow.NodeBuilder;
@@ -16,89 +15,112 @@ import org.springframework.transaction.annotation.Transactional;
 
 /** The examples of docs/transactions.md. */
 interface TransactionsPage {
-record Order(String id, int cents) {}
+  record Order(String id, int cents) {}
 
-record Receipt(String id, int cents) {}
+  record Receipt(String id, int cents) {}
 
-interface Payments { Receipt pay(Order order); }
-
-interface Orders { void save(Order order); }
-
-void insert(Connection connection, Order order) throws SQLException;
-
-@DistributedWorkflow
-public class Checkout {
-  private final Transactions transactions;
-
-  public Checkout(Transactions transactions) { this.transactions = transactions; }
-
-  public Receipt run(Order order) { return book(order); }
-
-  @SideEffect(retry = @Retry(attempts = 5, backoff = "1s"))
-  private Receipt book(Order order) {
-    return transactions.once(Receipt.class, connection -> {
-      try (PreparedStatement insert = connection.prepareStatement("INSERT INTO payments (order_id, cents) VALUES (?, ?)")) {
-        insert.setString(1, order.id());
-        insert.setInt(2, order.cents());
-        insert.executeUpdate();
-      }
-      return new Receipt(order.id(), order.cents());
-    });
+  interface Payments {
+    Receipt pay(Order order);
   }
-}
 
-default void register(NodeBuilder builder, DataSource dataSource) {
-Transactions transactions = Transactions.of(dataSource);
-transactions.createTables();
-builder.register(Checkout.class, transactions);
-}
+  interface Orders {
+    void save(Order order);
+  }
 
-default Transactions isolate(Transactions transactions) {
-Transactions serializable = transactions.withIsolation(Connection.TRANSACTION_SERIALIZABLE);
-return serializable;
-}
+  void insert(Connection connection, Order order) throws SQLException;
 
-default void startFromTransaction(Transactions transactions, Order order) {
-transactions.inTransaction(connection -> {
-  insert(connection, order);
-  transactions.start(Checkout::run, "order-" + order.id(), order);
-  return null;
-});
-}
+  @DistributedWorkflow
+  public class Checkout {
+    private final Transactions transactions;
 
-default StartDispatcher dispatch(Transactions transactions, RaftoralNode node) {
-StartDispatcher starts = transactions.dispatch(node.client());
-return starts;
-}
+    public Checkout(Transactions transactions) {
+      this.transactions = transactions;
+    }
 
-@DistributedWorkflow
-class Booking {
-private final Transactions transactions;
-private final Payments payments;
+    public Receipt run(Order order) {
+      return book(order);
+    }
 
-Booking(Transactions transactions, Payments payments) { this.transactions = transactions; this.payments = payments; }
+    @SideEffect(retry = @Retry(attempts = 5, backoff = "1s"))
+    private Receipt book(Order order) {
+      return transactions.once(
+          Receipt.class,
+          connection -> {
+            try (PreparedStatement insert =
+                connection.prepareStatement(
+                    "INSERT INTO payments (order_id, cents) VALUES (?, ?)")) {
+              insert.setString(1, order.id());
+              insert.setInt(2, order.cents());
+              insert.executeUpdate();
+            }
+            return new Receipt(order.id(), order.cents());
+          });
+    }
+  }
 
-public Receipt run(Order order) { return book(order); }
+  default void register(NodeBuilder builder, DataSource dataSource) {
+    Transactions transactions = Transactions.of(dataSource);
+    transactions.createTables();
+    builder.register(Checkout.class, transactions);
+  }
 
-@SideEffect private Receipt book(Order order) {
-  return transactions.once(Receipt.class, connection -> payments.pay(order));
-}
-}
+  default Transactions isolate(Transactions transactions) {
+    Transactions serializable = transactions.withIsolation(Connection.TRANSACTION_SERIALIZABLE);
+    return serializable;
+  }
 
-class OrderService {
-private final Transactions transactions;
-private final Orders orders;
+  default void startFromTransaction(Transactions transactions, Order order) {
+    transactions.inTransaction(
+        connection -> {
+          insert(connection, order);
+          transactions.start(Checkout::run, "order-" + order.id(), order);
+          return null;
+        });
+  }
 
-OrderService(Transactions transactions, Orders orders) { this.transactions = transactions; this.orders = orders; }
+  default StartDispatcher dispatch(Transactions transactions, RaftoralNode node) {
+    StartDispatcher starts = transactions.dispatch(node.client());
+    return starts;
+  }
 
-@Transactional public void order(Order order) {
-  orders.save(order);
-  transactions.start(Checkout::run, "order-" + order.id(), order);
-}
-}
+  @DistributedWorkflow
+  class Booking {
+    private final Transactions transactions;
+    private final Payments payments;
 
-default Transactions nameCluster(DataSource dataSource) {
-Transactions transactions = Transactions.of(dataSource).withCluster("shop");
-return transactions;
-}
+    Booking(Transactions transactions, Payments payments) {
+      this.transactions = transactions;
+      this.payments = payments;
+    }
+
+    public Receipt run(Order order) {
+      return book(order);
+    }
+
+    @SideEffect
+    private Receipt book(Order order) {
+      return transactions.once(Receipt.class, connection -> payments.pay(order));
+    }
+  }
+
+  class OrderService {
+    private final Transactions transactions;
+    private final Orders orders;
+
+    OrderService(Transactions transactions, Orders orders) {
+      this.transactions = transactions;
+      this.orders = orders;
+    }
+
+    @Transactional
+    public void order(Order order) {
+      orders.save(order);
+      transactions.start(Checkout::run, "order-" + order.id(), order);
+    }
+  }
+
+  default Transactions nameCluster(DataSource dataSource) {
+    Transactions transactions = Transactions.of(dataSource).withCluster("shop");
+    return transactions;
+  }
 }
