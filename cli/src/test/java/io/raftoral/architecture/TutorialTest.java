@@ -8,7 +8,10 @@ import java.nio.file.Path;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The tutorial shows the files of a project that the build compiles and tests against the packaged artifacts. */
+/**
+ * The tutorial shows the files of a project that the build compiles and tests against the packaged
+ * artifacts.
+ */
 class TutorialTest {
   private static final Path ROOT = Path.of(System.getProperty("raftoral.root"));
 
@@ -16,6 +19,8 @@ class TutorialTest {
   @ValueSource(
       strings = {
         "pom.xml",
+        "settings.gradle.kts",
+        "build.gradle.kts",
         "src/main/java/com/example/tutorial/Checkout.java",
         "src/main/java/com/example/tutorial/Main.java",
         "src/test/java/com/example/tutorial/CheckoutTest.java"
@@ -23,6 +28,7 @@ class TutorialTest {
   void thePageShowsEachFileInFull(String file) throws IOException {
     String source = Files.readString(ROOT.resolve("examples/services/tutorial").resolve(file));
 
-    assertThat(Files.readString(ROOT.resolve("docs/tutorial.md"))).contains("`" + file + "`", source);
+    assertThat(Files.readString(ROOT.resolve("docs/tutorial.md")))
+        .contains("`" + file + "`", source);
   }
 }

@@ -1,0 +1,24 @@
+plugins { application }
+
+repositories {
+  mavenCentral()
+  mavenLocal()
+}
+
+dependencies {
+  implementation("io.raftoral:raftoral-workflow:0.4.0-SNAPSHOT")
+  runtimeOnly("org.slf4j:slf4j-simple:2.0.17")
+  testImplementation("io.raftoral:raftoral-simulation:0.4.0-SNAPSHOT")
+  testImplementation("org.junit.jupiter:junit-jupiter:5.14.1")
+  testRuntimeOnly("org.junit.platform:junit-platform-launcher")
+}
+
+application {
+  mainClass = "com.example.tutorial.Main"
+  applicationDefaultJvmArgs = listOf(
+    "--enable-native-access=ALL-UNNAMED",
+    "--sun-misc-unsafe-memory-access=allow",
+    "-Dorg.slf4j.simpleLogger.defaultLogLevel=error")
+}
+
+tasks.test { useJUnitPlatform() }
