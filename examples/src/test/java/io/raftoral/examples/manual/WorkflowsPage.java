@@ -369,7 +369,8 @@ interface WorkflowsPage {
     }
   }
 
-  @SuppressWarnings("NullAway") // The page omits the nullness bounds, which applications do not need.
+  @SuppressWarnings(
+      "NullAway") // The page omits the nullness bounds, which applications do not need.
   final class Tenants implements ClientInterceptor, WorkflowInterceptor {
     @Override
     public <T> T intercept(ClientCall call, Supplier<T> next) {
