@@ -1,5 +1,5 @@
-# Twelve pods of one image: three nodes, each with a disk and a name of its own, and nine clients, or as many as there is work for.
-# docs/kubernetes.md says what may be done to which. Without the last two objects the nodes serve all requests.
+# Deploys one image without Helm: three nodes, and 9 to 30 clients that serve HTTP requests and scale on CPU usage.
+# Without the last two objects, the nodes serve all requests. See docs/kubernetes.md.
 apiVersion: v1
 kind: Service
 metadata:

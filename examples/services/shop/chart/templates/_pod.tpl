@@ -1,0 +1,124 @@
+{{/* The pod template of nodes and workers. It ends inside spec, so that the caller can add fields. */}}
+{{- define "shop.pod" -}}
+{{- $values := .root.Values -}}
+{{- $node := eq .role "node" -}}
+{{- $own := ternary $values.nodes $values.workers $node -}}
+{{- /* The shutdown steps run in sequence. The last 15 s are for transferring leadership and closing. */ -}}
+{{- $tasks := and $node $values.workers.enabled | ternary 0 $values.shutdown.tasksSeconds -}}
+{{- $sideEffects := ternary $values.shutdown.sideEffectsSeconds 0 $node -}}
+{{- $preStop := ternary $values.shutdown.preStopSeconds 0 $node -}}
+{{- $grace := add $preStop $values.shutdown.requestsSeconds $tasks $sideEffects 15 -}}
+metadata:
+  labels:
+    {{- include "shop.labels" . | nindent 4 }}
+  annotations:
+    prometheus.io/scrape: "true"
+    prometheus.io/port: "8081"
+    prometheus.io/path: /actuator/prometheus
+spec:
+  terminationGracePeriodSeconds: {{ $grace }}
+  automountServiceAccountToken: false
+  {{- /* Spring would read the variables of a Service named raftoral-peers as properties. */}}
+  enableServiceLinks: false
+  securityContext:
+    runAsNonRoot: true
+    runAsUser: 1000
+    runAsGroup: 1000
+    fsGroup: 1000
+    fsGroupChangePolicy: OnRootMismatch
+    seccompProfile: { type: RuntimeDefault }
+  {{- with $values.image.pullSecrets }}
+  imagePullSecrets:
+    {{- range . }}
+    - name: {{ quote . }}
+    {{- end }}
+  {{- end }}
+  {{- with $own.nodeSelector }}
+  nodeSelector:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+  {{- with $own.tolerations }}
+  tolerations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+  containers:
+    - name: {{ .role }}
+      image: {{ include "shop.image" . | quote }}
+      imagePullPolicy: {{ $values.image.pullPolicy }}
+      securityContext:
+        allowPrivilegeEscalation: false
+        readOnlyRootFilesystem: true
+        capabilities: { drop: [ALL] }
+      env:
+        {{- include "shop.env" . | nindent 8 }}
+        {{- with $values.env }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+      ports:
+        - { name: http, containerPort: 8080 }
+        - { name: management, containerPort: 8081 }
+        {{- if $node }}
+        - { name: raftoral, containerPort: 7101 }
+        {{- end }}
+      {{- if $node }}
+      lifecycle:
+        preStop: { sleep: { seconds: {{ $preStop }} } }
+      {{- end }}
+      {{- /* A node opens its store before it responds, which takes longer for a large one. */}}
+      startupProbe:
+        httpGet: { path: /actuator/health/liveness, port: management }
+        periodSeconds: 2
+        timeoutSeconds: 2
+        failureThreshold: 150
+      livenessProbe:
+        httpGet: { path: /actuator/health/liveness, port: management }
+        periodSeconds: 10
+        timeoutSeconds: 5
+      readinessProbe:
+        httpGet: { path: /actuator/health/readiness, port: management }
+        periodSeconds: 2
+        timeoutSeconds: 2
+      resources:
+        {{- toYaml $own.resources | nindent 8 }}
+      volumeMounts:
+        {{- /* RocksDB unpacks its native library there, and Tomcat keeps its work directory there. */}}
+        - { name: tmp, mountPath: /tmp }
+        {{- if $node }}
+        - { name: data, mountPath: /data }
+        {{- end }}
+        {{- if $values.tls.secretName }}
+        - { name: tls, mountPath: /secrets/tls, readOnly: true }
+        {{- end }}
+        {{- if $values.encryption.secretName }}
+        - { name: encryption, mountPath: /secrets/encryption, readOnly: true }
+        {{- end }}
+  volumes:
+    - { name: tmp, emptyDir: {} }
+    {{- with $values.tls.secretName }}
+    - name: tls
+      secret:
+        secretName: {{ quote . }}
+        defaultMode: 288 {{- /* 0440 */}}
+        {{- /* Workers get no node keys, and no pod gets the CA's key if the Secret contains it. */}}
+        items:
+          - { key: ca.pem, path: ca.pem }
+          {{- if $node }}
+          {{- range $i := until (int $values.nodes.count) }}
+          {{- $name := printf "%s-%d" $.root.Release.Name $i }}
+          - { key: {{ $name }}.pem, path: {{ $name }}.pem }
+          - { key: {{ $name }}.key, path: {{ $name }}.key }
+          {{- end }}
+          {{- else }}
+          - { key: client.pem, path: client.pem }
+          - { key: client.key, path: client.key }
+          {{- end }}
+    {{- end }}
+    {{- with $values.encryption.secretName }}
+    - name: encryption
+      secret:
+        secretName: {{ quote . }}
+        defaultMode: 288 {{- /* 0440 */}}
+        items:
+          - { key: keys, path: keys }
+    {{- end }}
+{{- end }}

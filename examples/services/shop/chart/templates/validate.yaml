@@ -1,0 +1,44 @@
+{{- /* Rules that involve several values, for which a schema could not give a useful message. */ -}}
+
+{{- if not (regexMatch "^[a-z]([-a-z0-9]{0,50}[a-z0-9])?$" .Release.Name) }}
+{{- fail "The release name is used in host names: use up to 52 lower-case letters, digits and hyphens, starting with a letter." }}
+{{- end }}
+
+{{- if eq (empty .Values.tls.secretName) (empty .Values.tls.insecure) }}
+{{- fail "Set either tls.secretName, to use mutual TLS, or tls.insecure=true, to use plaintext." }}
+{{- end }}
+
+{{- with .Values.workers }}
+{{- if .enabled }}
+{{- if and (ne .autoscaler "none") (gt (int .minReplicas) (int .maxReplicas)) }}
+{{- fail "workers.minReplicas must not exceed workers.maxReplicas." }}
+{{- end }}
+{{- if and (eq .autoscaler "hpa") (eq (int .minReplicas) 0) }}
+{{- fail "A HorizontalPodAutoscaler cannot scale to zero. Raise workers.minReplicas, or set workers.autoscaler=keda." }}
+{{- end }}
+{{- if and (eq .autoscaler "keda") (not .prometheusUrl) }}
+{{- fail "Set workers.prometheusUrl to the Prometheus server that KEDA should query." }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- /* Spring ignores case and underscores when it maps a variable to a property. */ -}}
+{{- $reserved := list "RAFTORALPEERS" "RAFTORALJOIN" "RAFTORALINSECURE" }}
+{{- range $role := list "node" "worker" }}
+{{- range include "shop.env" (dict "root" $ "role" $role) | fromYamlArray }}
+{{- $reserved = append $reserved (replace "_" "" .name) }}
+{{- end }}
+{{- end }}
+{{- range .Values.env }}
+{{- if has (replace "_" "" .name | upper) $reserved }}
+{{- fail (printf "Remove %s from env: the chart manages this variable." .name) }}
+{{- end }}
+{{- end }}
+
+{{- /* Data directories record the initial members, so the peer list must never change. lookup finds nothing in `helm template`. */ -}}
+{{- $deployed := lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name }}
+{{- if and $deployed (not .Values.nodes.join) }}
+{{- if ne (dig "metadata" "annotations" "raftoral.io/initial-members" "" $deployed) (toString .Values.nodes.count) }}
+{{- fail "nodes.count differs from the initial members, or the membership has changed. Use `raftoral cluster add` or `remove`, and set nodes.join=true from then on." }}
+{{- end }}
+{{- end }}
