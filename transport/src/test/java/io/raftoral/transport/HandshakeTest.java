@@ -90,7 +90,7 @@ class HandshakeTest {
         peer().setRole(Role.ROLE_CLIENT).setCluster("prod"),
         CloseCode.CLOSE_CODE_WRONG_CLUSTER,
         "'prod'");
-    assertRefused(peer().setCluster(""), CloseCode.CLOSE_CODE_WRONG_CLUSTER, "want 'test'");
+    assertRefused(peer().setCluster(""), CloseCode.CLOSE_CODE_WRONG_CLUSTER, "expected 'test'");
   }
 
   @Test
@@ -126,7 +126,7 @@ class HandshakeTest {
     assertRefused(
         peer().setTargetId(3).setTargetName("n3"),
         CloseCode.CLOSE_CODE_WRONG_NODE,
-        "wants n3 (id 3) but this is n1");
+        "expects n3 (id 3) but this is n1");
   }
 
   @Test

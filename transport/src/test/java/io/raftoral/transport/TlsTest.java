@@ -226,7 +226,7 @@ class TlsTest {
     first.transport.updatePeers(
         new TreeMap<>(Map.of(3L, new PeerAddress("n3", "127.0.0.1", second.port()))));
     String reason =
-        "the certificate belongs to node n2 of cluster 'test', want node n3 of cluster 'test'";
+        "the certificate belongs to node n2 of cluster 'test', expected node n3 of cluster 'test'";
     await()
         .untilAsserted(
             () ->

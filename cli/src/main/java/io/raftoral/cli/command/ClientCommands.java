@@ -96,7 +96,7 @@ public final class ClientCommands {
 
   @Command(
       name = "workflow",
-      description = "Start, signal, query and manage workflows.",
+      description = "Manage workflows: start, signal, query and repair them.",
       synopsisSubcommandLabel = "COMMAND",
       mixinStandardHelpOptions = true)
   private static final class WorkflowGroup extends Group {}

@@ -72,6 +72,6 @@ final class QueueRows {
       return "";
     }
     Duration age = Duration.between(oldest, Instant.now());
-    return Durations.text(Duration.ofSeconds(Math.max(0, age.toSeconds())));
+    return age.toSeconds() < 1 ? "0s" : Durations.text(Duration.ofSeconds(age.toSeconds()));
   }
 }

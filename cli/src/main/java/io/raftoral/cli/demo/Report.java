@@ -130,7 +130,7 @@ final class Report {
     }
     screen.table(table);
     screen.line(
-        "Calls repeated around the kill have the same idempotency key and take effect once.",
+        "Repeated calls have the same idempotency key, and take effect once.",
         Tone.FAINT);
   }
 
@@ -167,7 +167,7 @@ final class Report {
     }
     screen.table(table);
     screen.line(
-        "The last three columns count side effects before the kill, during failover, and after it.",
+        "The last three columns count side effects by phase of the failover.",
         Tone.FAINT);
   }
 

@@ -132,7 +132,7 @@ class QueueCommandsTest {
         .contains(
             "waiting   1 of at most 1000000, oldest for ",
             "first, since ",
-            "second of mia, since ");
+            "second with key mia, since ");
     await()
         .until(() -> json("queue", "describe", "calls").path("begunPerSecond").doubleValue() > 0);
     assertThat(run("queue", "describe", "calls"))

@@ -113,7 +113,7 @@ class OrdersFileTest {
 
     assertThatThrownBy(() -> OrdersFile.read(file))
         .hasMessageContaining(":1:")
-        .hasMessageContaining("no UTF-8 text");
+        .hasMessageContaining("not valid UTF-8");
   }
 
   @Test

@@ -30,7 +30,7 @@ class StartOptionsTest {
     StartOptions full2 = StartOptions.DEFAULT.withHeader("ab", most);
     assertThatThrownBy(() -> full2.withHeader("c", ""))
         .isInstanceOf(ConfigurationException.class)
-        .hasMessageContaining("these [ab, c] have 16385; move large values into the run's input");
+        .hasMessageContaining("but [ab, c] have 16385; move large values into the run's input");
   }
 
   @Test

@@ -78,13 +78,13 @@ class ProtocolClientTest {
     RaftoralClient client = new ProtocolClient(nobody, Duration.ofSeconds(1), List.of(), null);
     Map<String, ThrowingCallable> calls =
         Map.of(
-            "workflowId is null", () -> client.start("order", null, "{}"),
-            "type is null", () -> client.start((String) null, "o-1", "{}"),
-            "name is null", () -> client.signal("o-1", null, "r-1", "{}"),
-            "requestId is null", () -> client.signal("o-1", "paid", null, "{}"),
-            "reason is null", () -> client.cancel("o-1", null, "r-1"));
+            "workflowId must not be null", () -> client.start("order", null, "{}"),
+            "type must not be null", () -> client.start((String) null, "o-1", "{}"),
+            "name must not be null", () -> client.signal("o-1", null, "r-1", "{}"),
+            "requestId must not be null", () -> client.signal("o-1", "paid", null, "{}"),
+            "reason must not be null", () -> client.cancel("o-1", null, "r-1"));
     calls.forEach((message, call) -> assertThatThrownBy(call).isInstanceOf(NullPointerException.class).hasMessageStartingWith(message));
-    assertThatThrownBy(() -> client.describe(null)).hasMessageStartingWith("workflowId is null");
-    assertThatThrownBy(() -> client.start("order", null, "{}", StartOptions.DEFAULT.withRequestId("r"))).hasMessageStartingWith("workflowId is null");
+    assertThatThrownBy(() -> client.describe(null)).hasMessageStartingWith("workflowId must not be null");
+    assertThatThrownBy(() -> client.start("order", null, "{}", StartOptions.DEFAULT.withRequestId("r"))).hasMessageStartingWith("workflowId must not be null");
   }
 }

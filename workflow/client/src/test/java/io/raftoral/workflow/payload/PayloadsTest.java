@@ -236,9 +236,9 @@ class PayloadsTest {
             "\"{\\\"steps\\\": 1}\"",
                 "$Steps: expected PayloadsTest$Steps, but found a string: it is JSON inside a string, so remove the outer quotes",
             "\"hello\"", "$Steps: expected PayloadsTest$Steps, but found a string",
-            "[1]", "$Steps: a list stands where PayloadsTest$Steps belongs",
-            "5", "$Steps: a number stands where PayloadsTest$Steps belongs",
-            "{\"steps\": {\"a\": 1}}", "$Steps, field steps: an object stands where int belongs",
+            "[1]", "$Steps: expected PayloadsTest$Steps, but found a list",
+            "5", "$Steps: expected PayloadsTest$Steps, but found a number",
+            "{\"steps\": {\"a\": 1}}", "$Steps, field steps: expected int, but found an object",
             "{\"steps\": \"many\"}",
                 "$Steps, field steps: Cannot deserialize value of type `int` from String \"many\": not a valid `int` value");
     messages.forEach(

@@ -138,7 +138,7 @@ class CompilationLintTest {
             "4 @SideEffect Bad.pay",
             "4 @SideEffect Bad.pay",
             "4 @SideEffect Bad.pay has a verifier",
-            "-1 workflow Same version 1 is Other as well");
+            "-1 workflow Same version 1 is also declared by Other");
   }
 
   @Test

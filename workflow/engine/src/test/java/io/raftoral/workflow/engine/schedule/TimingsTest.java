@@ -152,7 +152,7 @@ class TimingsTest {
         .hasMessageContaining("Mars/Olympus");
     assertThatThrownBy(
             () -> Timings.between(ScheduleTiming.every(Duration.ofSeconds(1)), 0, 10_000, 5))
-        .hasMessageContaining("more than 5 times");
+        .hasMessageContaining("more than 5 due times");
     assertThatThrownBy(
             () -> Timings.between(ScheduleTiming.every(Duration.ofHours(1)), 1, 10_000, 5))
         .hasMessageContaining("no due time");
