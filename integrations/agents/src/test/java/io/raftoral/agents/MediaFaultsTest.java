@@ -190,7 +190,7 @@ class MediaFaultsTest {
     assertThatThrownBy(() -> MediaStore.directory(directory).get("../media"))
         .hasMessageContaining("64 hexadecimal digits");
     assertThatThrownBy(() -> media.put(new byte[LargeMedia.MAX_BYTES + 1]))
-        .hasMessageContaining("may have 67108864");
+        .hasMessageContaining("the limit is 67108864");
   }
 
   @Test

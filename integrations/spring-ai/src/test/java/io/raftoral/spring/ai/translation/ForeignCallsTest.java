@@ -97,7 +97,7 @@ class ForeignCallsTest {
 
   @Test
   void aToolThatAsksOnAndOnIsStoppedByTheBudget() {
-    assertThatThrownBy(client.start(Writer::run, "w", "on and on")::result).hasMessageContaining("with 3 of 3 calls");
+    assertThatThrownBy(client.start(Writer::run, "w", "on and on")::result).hasMessageContaining("(3 of 3 calls)");
     assertThat(PROVIDER.requests()).hasSize(MAX_CALLS);
   }
 
