@@ -26,8 +26,8 @@ import picocli.CommandLine.TypeConversionException;
     name = "outages",
     mixinStandardHelpOptions = true,
     description = {
-      "Kill, freeze or partition one of three processes, and measure the time until its workflows and the"
-          + " other nodes' workflows resume.",
+      "Measure outages: kill, freeze or partition one of three processes, and time how long its workflows and the"
+          + " other nodes' workflows take to resume.",
       "Partitions require Linux and permission to create network namespaces."
     })
 final class OutagesCommand implements Callable<Integer> {

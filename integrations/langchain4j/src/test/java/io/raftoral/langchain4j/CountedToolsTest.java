@@ -154,7 +154,7 @@ class CountedToolsTest {
 
   @Test
   void aToolThatAsksOnAndOnIsStoppedByTheBudget() {
-    assertThatThrownBy(cluster.start(Writer::run, "w", "on and on")::result).hasMessageContaining("with 3 of 3 calls");
+    assertThatThrownBy(cluster.start(Writer::run, "w", "on and on")::result).hasMessageContaining("(3 of 3 calls)");
     assertThat(provider.requests()).hasSize(MAX_CALLS);
   }
 
@@ -166,7 +166,7 @@ class CountedToolsTest {
 
   @Test
   void aRestartRepeatsTheToolThatTheBudgetHasStopped() {
-    assertThatThrownBy(cluster.start(Writer::run, "w", "on and on")::result).hasMessageContaining("with 3 of 3 calls");
+    assertThatThrownBy(cluster.start(Writer::run, "w", "on and on")::result).hasMessageContaining("(3 of 3 calls)");
     cluster.client().restart("w", cluster.client().restartPoint("w"));
     assertThatThrownBy(cluster.client().handle("w", String.class)::result)
         .hasMessageContaining("tool translate failed: " + BudgetExceededException.class.getName());
