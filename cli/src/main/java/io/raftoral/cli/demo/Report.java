@@ -129,9 +129,7 @@ final class Report {
               Cell.of(calls.executions() - calls.effective())));
     }
     screen.table(table);
-    screen.line(
-        "Repeated calls have the same idempotency key, and take effect once.",
-        Tone.FAINT);
+    screen.line("Repeated calls have the same idempotency key, and take effect once.", Tone.FAINT);
   }
 
   /** Who did what, before the kill, while the dead node's workflows waited, and after. */
@@ -166,9 +164,7 @@ final class Report {
               Cell.of(after)));
     }
     screen.table(table);
-    screen.line(
-        "The last three columns count side effects by phase of the failover.",
-        Tone.FAINT);
+    screen.line("The last three columns count side effects by phase of the failover.", Tone.FAINT);
   }
 
   private String reigns(String node) {

@@ -123,21 +123,42 @@ class CountedToolsTest {
           request ->
               request.lastMessage().equals(QUESTION)
                   ? text("oui")
-                  : request.turn() == 0 ? tool("translate", "{\"way\": \"" + request.lastMessage() + "\"}") : text("done"));
+                  : request.turn() == 0
+                      ? tool("translate", "{\"way\": \"" + request.lastMessage() + "\"}")
+                      : text("done"));
   private final List<ModelAnswer> told = new CopyOnWriteArrayList<>();
   private final DurableServices durable =
       new DurableServices(
-          ModelCalls.DEFAULT.withBudgets(new Budgets(Prices.NONE, new Budget(MAX_CALLS, 0, null), null)).withListener(told::add),
+          ModelCalls.DEFAULT
+              .withBudgets(new Budgets(Prices.NONE, new Budget(MAX_CALLS, 0, null), null))
+              .withListener(told::add),
           ToolCalls.AT_MOST_ONCE);
 
   /** One for the whole application. */
-  private final ChatModel model = durable.counted(OpenAiChatModel.builder().baseUrl(provider.baseUrl()).apiKey("none").modelName("m").build());
+  private final ChatModel model =
+      durable.counted(
+          OpenAiChatModel.builder()
+              .baseUrl(provider.baseUrl())
+              .apiKey("none")
+              .modelName("m")
+              .build());
 
   private final Translator translator =
-      new Translator(model, durable.counted(OpenAiStreamingChatModel.builder().baseUrl(provider.baseUrl()).apiKey("none").modelName("m").build()));
+      new Translator(
+          model,
+          durable.counted(
+              OpenAiStreamingChatModel.builder()
+                  .baseUrl(provider.baseUrl())
+                  .apiKey("none")
+                  .modelName("m")
+                  .build()));
 
   @RegisterExtension
-  final SimulatedCluster cluster = SimulatedCluster.of(3).register(Writer.class, durable, model, translator).effectsMayBlock().build();
+  final SimulatedCluster cluster =
+      SimulatedCluster.of(3)
+          .register(Writer.class, durable, model, translator)
+          .effectsMayBlock()
+          .build();
 
   @AfterEach
   void close() {
@@ -149,12 +170,15 @@ class CountedToolsTest {
   void eachRequestCountsOnce(String way) {
     assertThat(cluster.start(Writer::run, "w", way).result()).isEqualTo("done");
     assertThat(provider.requests()).hasSize(3);
-    assertThat(told).hasSize(3).allSatisfy(answer -> assertThat(answer.tokens().total()).isPositive());
+    assertThat(told)
+        .hasSize(3)
+        .allSatisfy(answer -> assertThat(answer.tokens().total()).isPositive());
   }
 
   @Test
   void aToolThatAsksOnAndOnIsStoppedByTheBudget() {
-    assertThatThrownBy(cluster.start(Writer::run, "w", "on and on")::result).hasMessageContaining("(3 of 3 calls)");
+    assertThatThrownBy(cluster.start(Writer::run, "w", "on and on")::result)
+        .hasMessageContaining("(3 of 3 calls)");
     assertThat(provider.requests()).hasSize(MAX_CALLS);
   }
 
@@ -166,10 +190,13 @@ class CountedToolsTest {
 
   @Test
   void aRestartRepeatsTheToolThatTheBudgetHasStopped() {
-    assertThatThrownBy(cluster.start(Writer::run, "w", "on and on")::result).hasMessageContaining("(3 of 3 calls)");
+    assertThatThrownBy(cluster.start(Writer::run, "w", "on and on")::result)
+        .hasMessageContaining("(3 of 3 calls)");
     cluster.client().restart("w", cluster.client().restartPoint("w"));
     assertThatThrownBy(cluster.client().handle("w", String.class)::result)
         .hasMessageContaining("tool translate failed: " + BudgetExceededException.class.getName());
-    assertThat(provider.requests()).as("the first answer, and twice the two calls of the tool").hasSize(5);
+    assertThat(provider.requests())
+        .as("the first answer, and twice the two calls of the tool")
+        .hasSize(5);
   }
 }

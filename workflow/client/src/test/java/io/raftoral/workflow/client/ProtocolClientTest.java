@@ -31,8 +31,13 @@ class ProtocolClientTest {
     sizes.add(filter.pageSize());
     int from = filter.pageToken().isEmpty() ? 0 : Integer.parseInt(filter.pageToken());
     List<RunSummary> found =
-        IntStream.range(from, Math.min(100, from + EXAMINED)).filter(run -> run >= 85).limit(filter.pageSize()).mapToObj(ProtocolClientTest::run).toList();
-    int next = found.size() == filter.pageSize() ? (int) found.getLast().run() + 1 : from + EXAMINED;
+        IntStream.range(from, Math.min(100, from + EXAMINED))
+            .filter(run -> run >= 85)
+            .limit(filter.pageSize())
+            .mapToObj(ProtocolClientTest::run)
+            .toList();
+    int next =
+        found.size() == filter.pageSize() ? (int) found.getLast().run() + 1 : from + EXAMINED;
     return new RunPage(found, next < 100 ? String.valueOf(next) : "");
   }
 
@@ -47,7 +52,9 @@ class ProtocolClientTest {
   @Test
   void aPageIsFullThoughTheNodeFindsNothingAtFirst() {
     RunPage first = list(8, "", Duration.ofDays(1));
-    assertThat(first.runs()).extracting(RunSummary::run).containsExactly(85L, 86L, 87L, 88L, 89L, 90L, 91L, 92L);
+    assertThat(first.runs())
+        .extracting(RunSummary::run)
+        .containsExactly(85L, 86L, 87L, 88L, 89L, 90L, 91L, 92L);
     assertThat(sizes).endsWith(8, 3);
     RunPage last = list(8, first.nextPageToken(), Duration.ofDays(1));
     assertThat(last.runs()).hasSize(7);
@@ -83,8 +90,15 @@ class ProtocolClientTest {
             "name must not be null", () -> client.signal("o-1", null, "r-1", "{}"),
             "requestId must not be null", () -> client.signal("o-1", "paid", null, "{}"),
             "reason must not be null", () -> client.cancel("o-1", null, "r-1"));
-    calls.forEach((message, call) -> assertThatThrownBy(call).isInstanceOf(NullPointerException.class).hasMessageStartingWith(message));
-    assertThatThrownBy(() -> client.describe(null)).hasMessageStartingWith("workflowId must not be null");
-    assertThatThrownBy(() -> client.start("order", null, "{}", StartOptions.DEFAULT.withRequestId("r"))).hasMessageStartingWith("workflowId must not be null");
+    calls.forEach(
+        (message, call) ->
+            assertThatThrownBy(call)
+                .isInstanceOf(NullPointerException.class)
+                .hasMessageStartingWith(message));
+    assertThatThrownBy(() -> client.describe(null))
+        .hasMessageStartingWith("workflowId must not be null");
+    assertThatThrownBy(
+            () -> client.start("order", null, "{}", StartOptions.DEFAULT.withRequestId("r")))
+        .hasMessageStartingWith("workflowId must not be null");
   }
 }

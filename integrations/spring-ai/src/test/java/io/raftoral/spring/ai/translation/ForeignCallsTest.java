@@ -39,7 +39,9 @@ class ForeignCallsTest {
       ScriptedProvider.start(
           0,
           request ->
-              request.turn() > 0 || !request.body().has("tools") ? text("oui") : tool("translate", "{\"way\": \"" + request.lastMessage() + "\"}"));
+              request.turn() > 0 || !request.body().has("tools")
+                  ? text("oui")
+                  : tool("translate", "{\"way\": \"" + request.lastMessage() + "\"}"));
 
   @DynamicPropertySource
   static void provider(DynamicPropertyRegistry properties) {
@@ -82,11 +84,23 @@ class ForeignCallsTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"client,3", "model,3", "own client,3", "stream,3", "stream with memory,3", "and fails,3", "aloud,3", "in an effect,3", "in an advisor,2"})
+  @CsvSource({
+    "client,3",
+    "model,3",
+    "own client,3",
+    "stream,3",
+    "stream with memory,3",
+    "and fails,3",
+    "aloud,3",
+    "in an effect,3",
+    "in an advisor,2"
+  })
   void eachRequestCountsOnce(String way, int requests) {
     assertThat(client.start(Writer::run, way, way).result()).contains("oui");
     assertThat(PROVIDER.requests()).hasSize(requests);
-    assertThat(TOLD).hasSize(requests).allSatisfy(answer -> assertThat(answer.tokens().total()).isPositive());
+    assertThat(TOLD)
+        .hasSize(requests)
+        .allSatisfy(answer -> assertThat(answer.tokens().total()).isPositive());
   }
 
   @Test
@@ -97,7 +111,8 @@ class ForeignCallsTest {
 
   @Test
   void aToolThatAsksOnAndOnIsStoppedByTheBudget() {
-    assertThatThrownBy(client.start(Writer::run, "w", "on and on")::result).hasMessageContaining("(3 of 3 calls)");
+    assertThatThrownBy(client.start(Writer::run, "w", "on and on")::result)
+        .hasMessageContaining("(3 of 3 calls)");
     assertThat(PROVIDER.requests()).hasSize(MAX_CALLS);
   }
 
