@@ -11,6 +11,7 @@ import io.raftoral.workflow.engine.state.codec.OutcomeCodec;
 import io.raftoral.workflow.engine.state.model.Applied;
 import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.Command;
+import io.raftoral.workflow.engine.state.model.Epoch;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.Outcome.Author;
 import io.raftoral.workflow.engine.state.model.RunInfo;
@@ -53,7 +54,7 @@ public class JournalApplyBenchmark {
   private static final int RUNS = 64;
   private static final int VALUE_BYTES = 256;
   private static final long TERM = 1;
-  private static final Author BY = new Author(TERM, 1);
+  private static final Author BY = new Author(Epoch.ofTerm(TERM), 1);
 
   /** Outcomes in a command: a run that goes ahead sends several at once. */
   @Param({"1", "16"})

@@ -21,6 +21,7 @@ import io.raftoral.workflow.engine.state.codec.OutcomeCodec;
 import io.raftoral.workflow.engine.state.model.Applied;
 import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.Command;
+import io.raftoral.workflow.engine.state.model.Epoch;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.Outcome.Author;
 import io.raftoral.workflow.engine.state.model.RunInfo;
@@ -146,7 +147,7 @@ public class RunSearchBenchmark {
         run.run(),
         run.slot(),
         BranchPath.MAIN,
-        new Author(TERM, 1),
+        new Author(Epoch.ofTerm(TERM), 1),
         0,
         1,
         outcomes);

@@ -3,7 +3,6 @@ package io.raftoral.simulation.cluster;
 import io.raftoral.simulation.workflow.EngineMachine;
 import io.raftoral.simulation.workflow.SimRuntime;
 import io.raftoral.workflow.engine.WorkflowEngine;
-import io.raftoral.workflow.engine.owners.Ownership;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
 import io.raftoral.workflow.engine.state.model.OwnerTable;
 import io.raftoral.workflow.wire.Holder;
@@ -126,7 +125,7 @@ public final class ClusterControl {
     }
     WorkflowEngine engine = engine((int) owner.node());
     boolean acts =
-        engine != null && engine.ownership().epoch(KeyLayout.slot(workflowId)) != Ownership.PASSIVE;
+        engine != null && engine.ownership().owns(KeyLayout.slot(workflowId));
     return acts ? (int) owner.node() : 0;
   }
 

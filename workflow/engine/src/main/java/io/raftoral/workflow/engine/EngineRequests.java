@@ -215,7 +215,7 @@ public final class EngineRequests {
   private boolean ownsSlotOf(Request.Command request) {
     Ownership currentOwnership = ownership;
     return currentOwnership != null
-        && currentOwnership.epoch(ownerSlot(request)) != Ownership.PASSIVE;
+        && currentOwnership.owns(ownerSlot(request));
   }
 
   /**

@@ -198,7 +198,7 @@ public final class EngineViews {
               entry.outcome().kind(),
               entry.outcome().name(),
               displayValue(entry.outcome()),
-              entry.author().epoch()));
+              entry.author().epoch().value()));
     }
     Result result = head.status().ended() ? reader.result(info, head) : Result.UNKNOWN;
     Map<String, byte[]> values = reader.variables(info);
@@ -305,7 +305,7 @@ public final class EngineViews {
               filled.entry().outcome().kind(),
               filled.entry().outcome().name(),
               displayValue(filled.entry().outcome()),
-              filled.entry().author().epoch(),
+              filled.entry().author().epoch().value(),
               filled.entry().outcome() instanceof Outcome.EffectDone
                   ? idempotencyKey(info, filled)
                   : "",

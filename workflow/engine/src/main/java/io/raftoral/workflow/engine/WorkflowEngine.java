@@ -675,7 +675,7 @@ public final class WorkflowEngine implements StateMachine {
               config.node(),
               advanced.info().workflowId(),
               entry.position(),
-              entry.author().epoch());
+              entry.author().epoch().value());
         }
       }
       case Applied.RequestHandled requested -> requests.onApplied(requested);
@@ -722,7 +722,7 @@ public final class WorkflowEngine implements StateMachine {
   private boolean ownedAtEnd(Applied.Ended ended) {
     Ownership ownership = components().ownership;
     return ownership.owners().isInEffect()
-        ? ownership.epoch(ended.info().ownerSlot()) != Ownership.PASSIVE
+        ? ownership.owns(ended.info().ownerSlot())
         : leadership.isLastLedTerm(ended.term());
   }
 

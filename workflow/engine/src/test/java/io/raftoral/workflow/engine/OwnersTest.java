@@ -11,6 +11,7 @@ import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.engine.state.codec.CommandCodec;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
 import io.raftoral.workflow.engine.state.model.Command;
+import io.raftoral.workflow.engine.state.model.Epoch;
 import io.raftoral.workflow.engine.state.model.OwnerTable;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Holder;
@@ -124,7 +125,7 @@ class OwnersTest {
   void anElectionThatTookLongMovesNoWorkflowOfANodeThatLives() {
     TestCluster three = three();
     int slot = KeyLayout.slot(idOf(three, 2, "order-"));
-    long epoch = owners(three, 3).epoch(slot);
+    Epoch epoch = owners(three, 3).epoch(slot);
     three.crash(1);
     three.advance(3_000);
     three.quietNanos = 3_000_000_000L;

@@ -14,6 +14,7 @@ import io.raftoral.workflow.engine.state.codec.KeyLayout;
 import io.raftoral.workflow.engine.state.codec.OutcomeCodec;
 import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.Command;
+import io.raftoral.workflow.engine.state.model.Epoch;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.Outcome.Author;
 import io.raftoral.workflow.wire.Result;
@@ -170,7 +171,7 @@ class RebuildTest {
                     run,
                     KeyLayout.slot("w"),
                     BranchPath.MAIN,
-                    new Author(1, 99),
+                    new Author(Epoch.of(1), 99),
                     0,
                     1,
                     outcomes)),

@@ -3,6 +3,7 @@ package io.raftoral.workflow.engine.cluster;
 import io.raftoral.raft.driver.Group;
 import io.raftoral.workflow.engine.owners.OwnerLease;
 import io.raftoral.workflow.engine.owners.Ownership;
+import io.raftoral.workflow.engine.state.model.Epoch;
 import java.util.BitSet;
 import java.util.function.Consumer;
 
@@ -15,9 +16,9 @@ public interface ExecutionLease {
    * Returns the time, on the monotonic clock, until which no other node can run the effects; {@code
    * Long.MIN_VALUE} if there is no lease. Never blocks.
    *
-   * @param term the term or epoch in which the effects would run
+   * @param epoch the epoch in which the effects would run
    */
-  long expiryNanos(long term);
+  long expiryNanos(Epoch epoch);
 
   /** The slots whose running effects may outlast {@link #expiryNanos}, and until when. */
   default OwnerLease.Grace grace() {
@@ -25,10 +26,10 @@ public interface ExecutionLease {
   }
 
   /**
-   * Returns whether this process still owns the slot in epoch {@code term}, according to the
+   * Returns whether this process still owns the slot in {@code epoch}, according to the
    * locally applied state.
    */
-  default boolean covers(int slot, long term) {
+  default boolean covers(int slot, Epoch epoch) {
     return true;
   }
 
@@ -54,7 +55,7 @@ public interface ExecutionLease {
    * or never. The callback must be fast, must not block, and may be called before this method
    * returns.
    */
-  void renewNow(long term, Consumer<Boolean> answer);
+  void renewNow(Epoch epoch, Consumer<Boolean> answer);
 
   /**
    * Returns a lease that is the owner lease while the cluster has owners, and the leader lease
@@ -64,10 +65,10 @@ public interface ExecutionLease {
     ExecutionLease leader = ofLeader(group);
     return new ExecutionLease() {
       @Override
-      public long expiryNanos(long term) {
+      public long expiryNanos(Epoch epoch) {
         return ownership.owners().isInEffect()
             ? ownership.lease().expiryNanos()
-            : leader.expiryNanos(term);
+            : leader.expiryNanos(epoch);
       }
 
       @Override
@@ -86,8 +87,8 @@ public interface ExecutionLease {
       }
 
       @Override
-      public boolean covers(int slot, long term) {
-        return !ownership.owners().isInEffect() || ownership.epoch(slot) == term;
+      public boolean covers(int slot, Epoch epoch) {
+        return !ownership.owners().isInEffect() || ownership.epoch(slot).equals(epoch);
       }
 
       @Override
@@ -96,11 +97,11 @@ public interface ExecutionLease {
       }
 
       @Override
-      public void renewNow(long term, Consumer<Boolean> answer) {
+      public void renewNow(Epoch epoch, Consumer<Boolean> answer) {
         if (ownership.owners().isInEffect()) {
           ownership.lease().renewNow(answer);
         } else {
-          leader.renewNow(term, answer);
+          leader.renewNow(epoch, answer);
         }
       }
     };
@@ -110,14 +111,14 @@ public interface ExecutionLease {
   static ExecutionLease ofLeader(Group group) {
     return new ExecutionLease() {
       @Override
-      public long expiryNanos(long term) {
-        return group.leaseUntilNanos(term);
+      public long expiryNanos(Epoch epoch) {
+        return group.leaseUntilNanos(epoch.asTerm());
       }
 
       @Override
-      public void renewNow(long term, Consumer<Boolean> answer) {
+      public void renewNow(Epoch epoch, Consumer<Boolean> answer) {
         group.confirmLeadership(
-            term,
+            epoch.asTerm(),
             new Group.ReadListener() {
               @Override
               public void confirmed(long index) {

@@ -2,11 +2,11 @@ package io.raftoral.workflow.engine.lifecycle;
 
 import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.engine.operation.RunCode;
-import io.raftoral.workflow.engine.owners.Ownership;
 import io.raftoral.workflow.engine.replica.RunHost;
 import io.raftoral.workflow.engine.replica.RunServices;
 import io.raftoral.workflow.engine.replica.Watchdog;
 import io.raftoral.workflow.engine.runtime.ShortLock;
+import io.raftoral.workflow.engine.state.model.Epoch;
 import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.wire.TypeVersion;
@@ -135,7 +135,7 @@ public final class JournalReplays {
         return new ReplayResult.Inconclusive(
             "not replayed, because other runs of its type have timed out");
       }
-      RunHost host = new RunHost(services, info, head, code, Ownership.PASSIVE, sleeping, watchdog);
+      RunHost host = new RunHost(services, info, head, code, Epoch.NONE, sleeping, watchdog);
       running.put(id, host);
       if (stopped) {
         host.stop(false);

@@ -444,7 +444,7 @@ public final class Runs {
   /** Called when this node is no longer the leader. */
   public void deactivate() {
     services.proposer().setLeaderTerm(Proposer.PASSIVE);
-    services.ownership().setLeaderTerm(Ownership.PASSIVE);
+    services.ownership().setLeaderTerm(Ownership.NO_TERM);
     ownershipChanged();
   }
 
@@ -691,14 +691,14 @@ public final class Runs {
   /** Returns up to {@code limit} busy threads of a run; none unless this process owns the run. */
   public List<RunThread> threads(long run, int limit) {
     RunHost host = hosts.get(run);
-    return host == null || services.ownership().epoch(host.info().ownerSlot()) == Ownership.PASSIVE
+    return host == null || !services.ownership().owns(host.info().ownerSlot())
         ? List.of()
         : liveView(host).threads(limit);
   }
 
   private LiveRun liveView(RunHost host) {
     Holder owner = services.ownership().owners().owner(host.info().ownerSlot());
-    boolean here = services.ownership().epoch(host.info().ownerSlot()) != Ownership.PASSIVE;
+    boolean here = services.ownership().owns(host.info().ownerSlot());
     String node =
         here
             ? services.config().node()

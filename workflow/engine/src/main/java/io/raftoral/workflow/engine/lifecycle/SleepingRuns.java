@@ -13,6 +13,7 @@ import io.raftoral.workflow.engine.replica.RunServices;
 import io.raftoral.workflow.engine.replica.SleepScheduler;
 import io.raftoral.workflow.engine.runtime.ShortLock;
 import io.raftoral.workflow.engine.state.model.Command;
+import io.raftoral.workflow.engine.state.model.Epoch;
 import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.store.DueIndex;
 import io.raftoral.workflow.wire.Format;
@@ -189,7 +190,7 @@ public final class SleepingRuns implements SleepScheduler {
    * @param awaitedPermits the permits that its effects are waiting for
    */
   private record IdleState(
-      long nanos, long untilMs, long revision, long epoch, List<Long> awaitedPermits) {}
+      long nanos, long untilMs, long revision, Epoch epoch, List<Long> awaitedPermits) {}
 
   /**
    * Sends the deferred permit requests of a waiting run, and returns its wait state.

@@ -7,6 +7,7 @@ import io.raftoral.workflow.engine.owners.Ownership;
 import io.raftoral.workflow.engine.replica.RunHost;
 import io.raftoral.workflow.engine.replica.RunServices;
 import io.raftoral.workflow.engine.state.model.Command;
+import io.raftoral.workflow.engine.state.model.Epoch;
 import io.raftoral.workflow.engine.state.model.OwnerTable;
 import io.raftoral.workflow.wire.Holder;
 import java.util.BitSet;
@@ -237,8 +238,8 @@ final class SlotHandoff {
       for (int slot = slotsInFlight.nextSetBit(0);
           slot >= 0;
           slot = slotsInFlight.nextSetBit(slot + 1)) {
-        long epoch = services.ownership().epoch(slot);
-        decided.set(slot, epoch == Ownership.PASSIVE || epoch > baseVersion);
+        Epoch epoch = services.ownership().epoch(slot);
+        decided.set(slot, epoch.isNone() || epoch.isAfterVersion(baseVersion));
       }
     }
     release(decided);

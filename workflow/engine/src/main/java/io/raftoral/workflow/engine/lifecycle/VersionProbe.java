@@ -1,11 +1,11 @@
 package io.raftoral.workflow.engine.lifecycle;
 
 import io.raftoral.workflow.engine.operation.RunCode;
-import io.raftoral.workflow.engine.owners.Ownership;
 import io.raftoral.workflow.engine.replica.ChangeListener;
 import io.raftoral.workflow.engine.replica.RunHost;
 import io.raftoral.workflow.engine.replica.RunServices;
 import io.raftoral.workflow.engine.replica.Watchdog;
+import io.raftoral.workflow.engine.state.model.Epoch;
 import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import java.util.Iterator;
@@ -101,7 +101,7 @@ public final class VersionProbe {
                   info,
                   head,
                   new RunCode(probeServices, info),
-                  Ownership.PASSIVE,
+                  Epoch.NONE,
                   sleeping,
                   watchdog);
     }

@@ -322,7 +322,7 @@ public final class EffectPermits implements LingerBuffer.Sender {
 
     /** Returns whether the run is open, awake and still owned by this process. Reads the store. */
     private boolean willRunResumeHere() {
-      if (stopped || ownership.epoch(ownerSlot) == Ownership.PASSIVE) {
+      if (stopped || !ownership.owns(ownerSlot)) {
         return false;
       }
       RunHead head = reader.headOrNull(run.slot(), run.run());
@@ -540,7 +540,7 @@ public final class EffectPermits implements LingerBuffer.Sender {
       lock.unlock();
     }
     for (PermitRequest request : all) {
-      if (ownership.epoch(request.ownerSlot) == Ownership.PASSIVE) {
+      if (!ownership.owns(request.ownerSlot)) {
         request.releaseIfDetached();
       }
     }

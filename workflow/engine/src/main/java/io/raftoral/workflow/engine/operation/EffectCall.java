@@ -27,6 +27,7 @@ import io.raftoral.workflow.engine.replica.RunHost;
 import io.raftoral.workflow.engine.replica.WorkflowLog;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import io.raftoral.workflow.engine.state.model.BranchPath;
+import io.raftoral.workflow.engine.state.model.Epoch;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.Outcome.FailureHandling;
 import io.raftoral.workflow.engine.state.model.Outcome.InboxEntry;
@@ -903,7 +904,7 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
         long limitMs,
         boolean cancellable,
         EffectPermits.@Nullable PermitRequest request) {
-      long epoch = branch.effects().epoch();
+      Epoch epoch = branch.effects().epoch();
       ProgressReporter progress = new ProgressReporter(context, branch, epoch, firstPosition);
       Supplier<TimeoutException> overdue =
           () -> new TimeoutException(timeoutReason(progress, limitMs));

@@ -11,6 +11,7 @@ import io.raftoral.workflow.engine.replica.Branch;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import io.raftoral.workflow.engine.runtime.ShortLock;
 import io.raftoral.workflow.engine.state.model.Command;
+import io.raftoral.workflow.engine.state.model.Epoch;
 import io.raftoral.workflow.wire.Result;
 import java.lang.reflect.Type;
 import java.time.Duration;
@@ -34,7 +35,7 @@ public final class ProgressReporter implements EffectProgress, CommitGuard, Atte
   private final ShortLock lock = ShortLock.outer();
   private final RunContext context;
   private final Branch branch;
-  private final long epoch;
+  private final Epoch epoch;
   private final long firstAttemptPosition;
 
   // Guarded by the lock.
@@ -67,7 +68,7 @@ public final class ProgressReporter implements EffectProgress, CommitGuard, Atte
    * @param firstAttemptPosition the position of the effect's first attempt, which identifies the
    *     effect
    */
-  ProgressReporter(RunContext context, Branch branch, long epoch, long firstAttemptPosition) {
+  ProgressReporter(RunContext context, Branch branch, Epoch epoch, long firstAttemptPosition) {
     this.context = context;
     this.branch = branch;
     this.epoch = epoch;

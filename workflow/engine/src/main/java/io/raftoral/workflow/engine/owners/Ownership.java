@@ -6,6 +6,7 @@ import io.raftoral.raft.driver.StateMachine.RoleChange;
 import io.raftoral.raft.message.Message;
 import io.raftoral.raft.message.SnapshotMetadata;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
+import io.raftoral.workflow.engine.state.model.Epoch;
 import io.raftoral.workflow.engine.state.model.OwnerTable;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Answer.Refusal;
@@ -29,8 +30,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Written by the apply thread, read by any thread.
  */
 public final class Ownership {
-  /** The epoch value that means that this process is not the owner. */
-  public static final long PASSIVE = 0;
+  /** The leader term of a node that is not the leader. */
+  public static final long NO_TERM = 0;
 
   private final Holder self;
   private final Group group;
@@ -69,10 +70,10 @@ public final class Ownership {
   private volatile int ownedIdSlotCount;
 
   /**
-   * The term in which this node is the leader and has applied an entry; {@link #PASSIVE} if there
+   * The term in which this node is the leader and has applied an entry; {@link #NO_TERM} if there
    * is none.
    */
-  private volatile long leaderTerm = PASSIVE;
+  private volatile long leaderTerm = NO_TERM;
 
   private volatile long leader = Message.NOBODY;
   private volatile long appliedIndex;
@@ -84,7 +85,7 @@ public final class Ownership {
    * The term in which this node became leader while gated, until it is ungated. Confined to the
    * apply thread.
    */
-  private long heldTerm = PASSIVE;
+  private long heldTerm = NO_TERM;
 
   /** The capabilities and ownership settings that the members have announced. */
   public interface Policy {
@@ -188,14 +189,19 @@ public final class Ownership {
   }
 
   /**
-   * Returns the epoch under which this process executes a slot's runs, or the leader's term if
-   * there are no owners. Returns {@link #PASSIVE} if this process does not execute them.
+   * Returns the epoch under which this process executes a slot's runs, or {@link Epoch#NONE} if it
+   * does not execute them.
    */
-  public long epoch(int slot) {
+  public Epoch epoch(int slot) {
     OwnerTable now = owners;
     return !now.isInEffect()
-        ? leaderTerm
-        : self.equals(now.owner(slot)) && canRun(now.type(slot)) ? now.epoch(slot) : PASSIVE;
+        ? Epoch.ofTerm(leaderTerm)
+        : self.equals(now.owner(slot)) && canRun(now.type(slot)) ? now.epoch(slot) : Epoch.NONE;
+  }
+
+  /** Whether this process executes a slot's runs. */
+  public boolean owns(int slot) {
+    return !epoch(slot).isNone();
   }
 
   /**
@@ -208,7 +214,7 @@ public final class Ownership {
 
   /** Whether this process owns any slot or, if there are no owners, is the leader. */
   public boolean ownsAnyWorkflows() {
-    return owners.isInEffect() ? ownedSlotCount > 0 : leaderTerm != PASSIVE;
+    return owners.isInEffect() ? ownedSlotCount > 0 : leaderTerm != NO_TERM;
   }
 
   /**
@@ -223,7 +229,7 @@ public final class Ownership {
   public double share() {
     return owners.isInEffect()
         ? (double) ownedIdSlotCount / OwnerTable.SLOTS
-        : leaderTerm != PASSIVE ? 1 : 0;
+        : leaderTerm != NO_TERM ? 1 : 0;
   }
 
   /** How many slots this process has received from other owners since it started. */
@@ -235,8 +241,8 @@ public final class Ownership {
    * Returns the fencing token for a side effect that starts now under {@code epoch}. A workflow's
    * token never decreases, and increases with each new owner.
    */
-  public long fencingToken(long epoch) {
-    return Math.max(epoch, owners.version());
+  public long fencingToken(Epoch epoch) {
+    return Math.max(epoch.value(), owners.version());
   }
 
   /** Whether workflow commands are proposed through {@link #relay}. */
@@ -330,12 +336,12 @@ public final class Ownership {
   }
 
   /**
-   * Sets the term in which this node is the leader and has applied an entry; {@link #PASSIVE} if
+   * Sets the term in which this node is the leader and has applied an entry; {@link #NO_TERM} if
    * there is none.
    */
   public void setLeaderTerm(long term) {
-    heldTerm = gated ? term : PASSIVE;
-    leaderTerm = heldTerm == PASSIVE ? term : PASSIVE;
+    heldTerm = gated ? term : NO_TERM;
+    leaderTerm = heldTerm == NO_TERM ? term : NO_TERM;
     relayReceiver.setLeaderTerm(term);
     grantor.setLeaderTerm(term);
   }
@@ -356,11 +362,11 @@ public final class Ownership {
    * ownership.
    */
   public boolean releaseHoldIfUngated() {
-    if (heldTerm == PASSIVE || gated) {
+    if (heldTerm == NO_TERM || gated) {
       return false;
     }
     leaderTerm = heldTerm;
-    heldTerm = PASSIVE;
+    heldTerm = NO_TERM;
     return true;
   }
 
@@ -412,6 +418,6 @@ public final class Ownership {
     relay.stop();
     lease.stop();
     applyWatch.stop();
-    grantor.setLeaderTerm(PASSIVE);
+    grantor.setLeaderTerm(NO_TERM);
   }
 }

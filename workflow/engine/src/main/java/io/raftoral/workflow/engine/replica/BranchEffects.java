@@ -6,6 +6,7 @@ import io.raftoral.workflow.engine.limiter.EffectPermits;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import io.raftoral.workflow.engine.runtime.ShortLock;
 import io.raftoral.workflow.engine.state.codec.OutcomeCodec;
+import io.raftoral.workflow.engine.state.model.Epoch;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.task.TaskBoard;
 import java.util.function.Supplier;
@@ -346,8 +347,8 @@ public final class BranchEffects {
     }
   }
 
-  /** Returns the epoch of the run's slot, or the leader's term if the cluster has no owners. */
-  public long epoch() {
+  /** Returns the epoch under which this branch produces outcomes. */
+  public Epoch epoch() {
     try (ShortLock _ = host.hold()) {
       return branch.journal().author().epoch();
     }

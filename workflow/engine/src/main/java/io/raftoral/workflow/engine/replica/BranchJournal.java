@@ -950,7 +950,7 @@ public final class BranchJournal {
     @Override
     public boolean isWanted() {
       return branch.incarnation().isAlive()
-          && services.ownership().epoch(host.info().ownerSlot()) == author().epoch();
+          && services.ownership().epoch(host.info().ownerSlot()).equals(author().epoch());
     }
 
     @Override

@@ -4,6 +4,7 @@ import io.raftoral.workflow.engine.cluster.ExecutionLease;
 import io.raftoral.workflow.engine.owners.OwnerLease;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import io.raftoral.workflow.engine.runtime.ShortLock;
+import io.raftoral.workflow.engine.state.model.Epoch;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.LinkedHashMap;
@@ -66,7 +67,7 @@ public final class EffectGuard {
   static final int MAX_ABANDONED = 100;
 
   private static final long NANOS_PER_MS = 1_000_000;
-  private static final long NO_TERM = 0;
+  
 
   private final ShortLock lock = ShortLock.inner();
   private final EngineRuntime runtime;
@@ -79,7 +80,7 @@ public final class EffectGuard {
   /** Branches waiting to start an effect, in arrival order. */
   private final Set<Branch> waiting = new LinkedHashSet<>();
 
-  private long transferredTerm = NO_TERM;
+  private Epoch transferredEpoch = Epoch.NONE;
 
   /** Branches waiting to start an effect in a term whose leadership was transferred. */
   private final Set<Branch> blockedByTransfer = new LinkedHashSet<>();
@@ -107,7 +108,7 @@ public final class EffectGuard {
   private volatile boolean drainingAll;
 
   /** The term or epoch of the most recent try to start an effect. */
-  private long activeTerm = NO_TERM;
+  private Epoch activeEpoch = Epoch.NONE;
 
   private EngineRuntime.@Nullable Cancellable timer;
 
@@ -179,15 +180,15 @@ public final class EffectGuard {
    * Registers an effect as running if it may start. Otherwise returns false, and the branch is
    * woken when it should retry. No effect starts in a term whose leadership was transferred.
    *
-   * @param term the term or epoch in which the effect would run
+   * @param epoch the epoch in which the effect would run
    */
-  boolean tryStart(Branch branch, long term) {
+  boolean tryStart(Branch branch, Epoch epoch) {
     try (ShortLock _ = lock.hold()) {
       if (stopped) {
         return false;
       }
       // An owner's epoch may have the same number as that term.
-      if (term == transferredTerm && lease.isLeaderLease()) {
+      if (epoch.equals(transferredEpoch) && lease.isLeaderLease()) {
         blockedByTransfer.add(branch);
         return false;
       }
@@ -196,12 +197,12 @@ public final class EffectGuard {
         scheduleLeaseCheck();
         return false;
       }
-      activeTerm = term;
+      activeEpoch = epoch;
       if (leaseLeftNanos() > 0) {
         // Checked after the lease: a change of the owner table can make a lease valid before this
         // run has learned that
         // it belongs to another process.
-        if (!lease.covers(slot(branch), term)) {
+        if (!lease.covers(slot(branch), epoch)) {
           return false;
         }
         running.put(branch, runtime.nanoTime());
@@ -420,7 +421,7 @@ public final class EffectGuard {
   public void stopForLeadershipTransfer(long term) {
     List<Branch> stopped;
     try (ShortLock _ = lock.hold()) {
-      transferredTerm = term;
+      transferredEpoch = Epoch.ofTerm(term);
       stopped = new ArrayList<>(running.keySet());
     }
     stopped.forEach(branch -> branch.effects().onLeaseLost());
@@ -431,7 +432,7 @@ public final class EffectGuard {
    * by now, with another leader in between.
    */
   private long leaseLeftNanos() {
-    return leftNanos(lease.expiryNanos(activeTerm));
+    return leftNanos(lease.expiryNanos(activeEpoch));
   }
 
   private long leftNanos(long until) {
@@ -455,10 +456,10 @@ public final class EffectGuard {
     List<Branch> ready = new ArrayList<>();
     List<Renewal> renewals = new ArrayList<>();
     BitSet longRunning;
-    long term;
+    Epoch epoch;
     try (ShortLock _ = lock.hold()) {
       timer = null;
-      term = activeTerm;
+      epoch = activeEpoch;
       long leftNanos = leaseLeftNanos();
       if (leftNanos > 0) {
         ready.addAll(waiting);
@@ -480,7 +481,7 @@ public final class EffectGuard {
     if (longRunning != null) {
       lease.reportLongRunning(longRunning);
     }
-    renewals.forEach(question -> lease.renewNow(term, question::complete));
+    renewals.forEach(question -> lease.renewNow(epoch, question::complete));
     lost.forEach(branch -> branch.effects().onLeaseLost());
     ready.forEach(branch -> branch.wakeUp());
   }

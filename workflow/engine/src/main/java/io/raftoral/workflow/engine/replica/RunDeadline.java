@@ -3,6 +3,7 @@ package io.raftoral.workflow.engine.replica;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import io.raftoral.workflow.engine.runtime.ShortLock;
 import io.raftoral.workflow.engine.state.model.Command;
+import io.raftoral.workflow.engine.state.model.Epoch;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.wire.Format;
 import org.jspecify.annotations.Nullable;
@@ -28,8 +29,6 @@ final class RunDeadline {
    */
   private static final int MAX_REPLAY_CHECKS = 10;
 
-  private static final long NO_EPOCH = -1;
-
   private final RunHost host;
   private final RunServices services;
   private final RunInfo info;
@@ -37,8 +36,8 @@ final class RunDeadline {
   /** The number of checks at which the threads had not finished their replay. */
   private int replayChecks;
 
-  /** The epoch in which this node decided to end the run without compensation. */
-  private long expiringEpoch = NO_EPOCH;
+  /** The epoch in which this node decided to end the run without compensation, if any. */
+  private @Nullable Epoch expiringEpoch;
 
   private EngineRuntime.@Nullable Cancellable nextCheck;
 
@@ -62,7 +61,7 @@ final class RunDeadline {
   }
 
   private void scheduleCheckIn(long delayMs) {
-    long scheduledEpoch = host.activeEpoch();
+    Epoch scheduledEpoch = host.activeEpoch();
     cancel();
     nextCheck = services.runtime().schedule(delayMs, () -> check(scheduledEpoch));
   }
@@ -80,12 +79,12 @@ final class RunDeadline {
    * compensated.
    */
   boolean allowsSaga() {
-    return expiringEpoch != host.activeEpoch();
+    return !host.activeEpoch().equals(expiringEpoch);
   }
 
-  private void check(long scheduledEpoch) {
+  private void check(Epoch scheduledEpoch) {
     try (ShortLock _ = host.hold()) {
-      if (host.activeEpoch() == scheduledEpoch && !host.isClosed()) {
+      if (host.activeEpoch().equals(scheduledEpoch) && !host.isClosed()) {
         check();
       }
     }
@@ -120,7 +119,7 @@ final class RunDeadline {
     }
     // If the command is refused or lost, the next check proposes it again. Older releases do not
     // support its epoch.
-    long epoch = services.capabilities().format() >= Format.THIRD ? host.activeEpoch() : 0;
+    Epoch epoch = services.capabilities().format() >= Format.THIRD ? host.activeEpoch() : Epoch.NONE;
     services.propose(new Command.Expire(nowMs, info.run(), info.slot(), undo, epoch));
     scheduleCheckIn(RETRY_MS);
   }

@@ -7,6 +7,7 @@ import io.raftoral.workflow.engine.quarantine.GuardedRun;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import io.raftoral.workflow.engine.runtime.ShortLock;
 import io.raftoral.workflow.engine.state.model.BranchPath;
+import io.raftoral.workflow.engine.state.model.Epoch;
 import io.raftoral.workflow.engine.state.model.Outcome.Author;
 import io.raftoral.workflow.engine.state.model.Outcome.InboxEntry;
 import io.raftoral.workflow.engine.state.model.Outcome.JournalEntry;
@@ -56,10 +57,10 @@ public final class RunHost implements GuardedRun {
   private long revision;
 
   /**
-   * The epoch under which this process owns the run, or {@link Ownership#PASSIVE}. May lag behind
+   * The epoch under which this process owns the run, or {@link Epoch#NONE}. May lag behind
    * {@link Ownership}.
    */
-  private long activeEpoch;
+  private Epoch activeEpoch;
 
   private @Nullable Incarnation current;
 
@@ -112,7 +113,7 @@ public final class RunHost implements GuardedRun {
       RunInfo info,
       RunHead head,
       RunProgram code,
-      long activeEpoch,
+      Epoch activeEpoch,
       SleepScheduler sleeping,
       Watchdog watchdog) {
     this.services = services;
@@ -275,7 +276,7 @@ public final class RunHost implements GuardedRun {
    * Makes this replica active under {@code epoch}, so that branches at the end of their journals
    * can continue.
    */
-  private void activate(long epoch) {
+  private void activate(Epoch epoch) {
     activeEpoch = epoch;
     residency.ownerChanged();
     rebuilds = 0;
@@ -298,15 +299,15 @@ public final class RunHost implements GuardedRun {
   public boolean refreshOwnership(boolean mayDefer) {
     try (ShortLock _ = lock.hold()) {
       // Read under the lock, so that the last caller sees the latest epoch.
-      long epoch = services.ownership().epoch(info.ownerSlot());
+      Epoch epoch = services.ownership().epoch(info.ownerSlot());
       updateNoOwnerProblem();
-      if (activeEpoch == epoch) {
+      if (activeEpoch.equals(epoch)) {
         return true;
       }
-      if (activeEpoch != Ownership.PASSIVE) {
+      if (!activeEpoch.isNone()) {
         deactivate();
       }
-      if (epoch != Ownership.PASSIVE) {
+      if (!epoch.isNone()) {
         if (mayDefer && current != null && current.isIdle()) {
           return false;
         }
@@ -322,7 +323,7 @@ public final class RunHost implements GuardedRun {
    * replays the journal.
    */
   private void deactivate() {
-    activeEpoch = Ownership.PASSIVE;
+    activeEpoch = Epoch.NONE;
     residency.ownerChanged();
     draining = null;
     if (current == null) {
@@ -370,7 +371,7 @@ public final class RunHost implements GuardedRun {
         }
       }
       waiting =
-          branch == null || activeEpoch == Ownership.PASSIVE && branch.deferWakeup()
+          branch == null || activeEpoch.isNone() && branch.deferWakeup()
               ? null
               : branch.takeParked();
     }
@@ -619,13 +620,13 @@ public final class RunHost implements GuardedRun {
     return path.equals(BranchPath.MAIN) ? head : services.reader().branch(info, path);
   }
 
-  public long activeEpoch() {
+  public Epoch activeEpoch() {
     return activeEpoch;
   }
 
   @Override
   public boolean isActive() {
-    return activeEpoch != Ownership.PASSIVE;
+    return !activeEpoch.isNone();
   }
 
   /** Whether a saga may be opened. */
@@ -647,7 +648,7 @@ public final class RunHost implements GuardedRun {
     if (closed) {
       return;
     }
-    if (activeEpoch == Ownership.PASSIVE) {
+    if (activeEpoch.isNone()) {
       spawn();
     } else {
       draining = dead;
@@ -767,7 +768,7 @@ public final class RunHost implements GuardedRun {
   private void spawn() {
     blockage.updateStuck(null);
     boolean cold =
-        activeEpoch == Ownership.PASSIVE
+        activeEpoch.isNone()
             && (skipped || code.missingCodeMessage() != null || code.standby() == Standby.COLD);
     current = null;
     if (closed || blockage.isBlocked() || cold || !services.crashGuard().tryAdmit(this)) {

@@ -16,6 +16,7 @@ import io.raftoral.workflow.engine.state.codec.StepCodec;
 import io.raftoral.workflow.engine.state.model.Applied;
 import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.Command;
+import io.raftoral.workflow.engine.state.model.Epoch;
 import io.raftoral.workflow.engine.state.model.GroupMetadata;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.Outcome.Author;
@@ -255,8 +256,8 @@ public final class Applier {
       case Command.Expire expire -> {
         OpenRun run = writer.openRun(expire.slot(), expire.run());
         if (run != null
-            && (expire.epoch() == epoch(run)
-                || expire.epoch() == 0 && !writer.owners.isInEffect())) {
+            && (expire.epoch().equals(epoch(run))
+                || expire.epoch().isNone() && !writer.owners.isInEffect())) {
           signals.expire(expire);
         }
       }
@@ -501,7 +502,7 @@ public final class Applier {
   private void recordProgress(Command.Progress p) {
     OpenRun run = writer.openRun(p.slot(), p.run());
     if (run != null
-        && p.epoch() == epoch(run)
+        && p.epoch().equals(epoch(run))
         && run.hasBranch(p.branch())
         && run.branch(p.branch()).next() == p.position()) {
       writer.batch.put(
@@ -537,7 +538,7 @@ public final class Applier {
     OpenRun run = writer.openRun(r.slot(), r.run());
     if (run != null
         && !writer.isQueued(run)
-        && r.epoch() == epoch(run)
+        && r.epoch().equals(epoch(run))
         && r.revision() == run.revision()
         && queues.permits().tryPark(run, r.holder(), r.permitRequests())) {
       writer.putToSleep(run, r.wakeMs(), r.activities());
@@ -557,10 +558,8 @@ public final class Applier {
    * Returns the epoch that commands for a run must carry: that of its slot, or the entry's term
    * without an owner table.
    */
-  private long epoch(OpenRun run) {
-    return writer.owners.isInEffect()
-        ? writer.owners.epoch(run.info.ownerSlot())
-        : writer.entryTerm;
+  private Epoch epoch(OpenRun run) {
+    return writer.owners.requiredEpoch(run.info.ownerSlot(), writer.entryTerm);
   }
 
   private Applied.@Nullable RejectionReason checkFenceAndChain(
@@ -584,8 +583,8 @@ public final class Applier {
    * OwnerTable}, the epoch of the run's slot at this log index replaces the term, so the owner's
    * commands are accepted under any leader.
    */
-  static boolean fence(Author author, long epoch) {
-    return author.epoch() == epoch;
+  static boolean fence(Author author, Epoch epoch) {
+    return author.epoch().equals(epoch);
   }
 
   /**

@@ -10,6 +10,7 @@ import io.raftoral.workflow.engine.state.codec.StepCodec;
 import io.raftoral.workflow.engine.state.model.Applied;
 import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.Command;
+import io.raftoral.workflow.engine.state.model.Epoch;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.Outcome.Author;
 import io.raftoral.workflow.engine.state.model.Outcome.InboxEntry;
@@ -303,7 +304,7 @@ public final class Signals {
   void end(OpenRun run, RunStatus status, Result result) {
     writer.recordChange(run);
     RunInfo info = run.info;
-    Author nobody = new Author(writer.entryTerm, 0);
+    Author nobody = new Author(Epoch.ofTerm(writer.entryTerm), 0);
     long position = run.branch(BranchPath.MAIN).next();
     ByteString outcome =
         ByteString.copyFrom(OutcomeCodec.encode(new Outcome.Ended(status, result)));

@@ -9,6 +9,7 @@ import io.raftoral.workflow.engine.state.codec.RecordCodec;
 import io.raftoral.workflow.engine.state.codec.StepCodec;
 import io.raftoral.workflow.engine.state.model.Applied;
 import io.raftoral.workflow.engine.state.model.Command;
+import io.raftoral.workflow.engine.state.model.Epoch;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.Outcome.Author;
 import io.raftoral.workflow.engine.state.model.RequestFingerprint;
@@ -300,7 +301,7 @@ final class Starts {
   private void copyJournalPrefix(OpenRun run, Command.Restart.BranchPrefix part) {
     RunInfo info = run.info;
     // Copied outcomes belong to no incarnation, so the next one must read them from the journal.
-    Author nobody = new Author(writer.entryTerm, 0);
+    Author nobody = new Author(Epoch.ofTerm(writer.entryTerm), 0);
     BranchHead head = run.branch(part.branch());
     for (int i = 0; i < part.outcomes().size(); i++) {
       ByteString encoded = part.outcomes().get(i);

@@ -7,6 +7,7 @@ import io.raftoral.proto.Roster;
 import io.raftoral.proto.v1.WorkflowProto;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.engine.state.model.Command;
+import io.raftoral.workflow.engine.state.model.Epoch;
 import io.raftoral.workflow.engine.state.model.Outcome.InboxEntry;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.wire.Holder;
@@ -74,7 +75,7 @@ public final class CommandCodec {
               WorkflowProto.Expire.newBuilder()
                   .setRun(ref(e.run(), e.slot()))
                   .setUndo(e.compensate())
-                  .setEpoch(e.epoch()));
+                  .setEpoch(e.epoch().value()));
       case Command.AssignSlots a -> {
         WorkflowProto.Assign.Builder assign =
             WorkflowProto.Assign.newBuilder().setFrom(a.baseVersion());
@@ -105,7 +106,7 @@ public final class CommandCodec {
         WorkflowProto.Rest.Builder rest =
             WorkflowProto.Rest.newBuilder()
                 .setRun(ref(r.run(), r.slot()))
-                .setTerm(r.epoch())
+                .setTerm(r.epoch().value())
                 .setRevision(r.revision())
                 .setWakeMs(r.wakeMs())
                 .addAllActivities(r.activities().stream().map(WireCodec::encode).toList());
@@ -134,7 +135,7 @@ public final class CommandCodec {
               WorkflowProto.Progress.newBuilder()
                   .setRun(ref(p.run(), p.slot()))
                   .setBranch(RecordCodec.branch(p.branch()))
-                  .setTerm(p.epoch())
+                  .setTerm(p.epoch().value())
                   .setPosition(p.position())
                   .setFirst(p.first())
                   .setValue(UnsafeByteOperations.unsafeWrap(p.json())));
@@ -266,7 +267,7 @@ public final class CommandCodec {
           Command.RenewPermits _,
           Command.RevokePermits _ ->
           4;
-      case Command.Expire e when e.epoch() > 0 -> 4;
+      case Command.Expire e when e.epoch().value() > 0 -> 4;
       case Command.Expire e when e.compensate() -> 3;
       case Command.Start s when !s.headers().isEmpty() -> 3;
       case Command.Signal s
@@ -344,7 +345,7 @@ public final class CommandCodec {
       case EXPIRE -> {
         WorkflowProto.Expire e = command.getExpire();
         yield new Command.Expire(
-            timeMs, e.getRun().getRun(), e.getRun().getSlot(), e.getUndo(), e.getEpoch());
+            timeMs, e.getRun().getRun(), e.getRun().getSlot(), e.getUndo(), Epoch.of(e.getEpoch()));
       }
       case ASSIGN -> {
         WorkflowProto.Assign a = command.getAssign();
@@ -390,7 +391,7 @@ public final class CommandCodec {
             timeMs,
             r.getRun().getRun(),
             r.getRun().getSlot(),
-            r.getTerm(),
+            Epoch.of(r.getTerm()),
             r.getRevision(),
             r.getWakeMs(),
             r.getActivitiesList().stream().map(WireCodec::decode).toList(),
@@ -430,7 +431,7 @@ public final class CommandCodec {
             p.getRun().getRun(),
             p.getRun().getSlot(),
             RecordCodec.branch(p.getBranch()),
-            p.getTerm(),
+            Epoch.of(p.getTerm()),
             p.getPosition(),
             p.getFirst(),
             p.getValue().toByteArray());

@@ -13,6 +13,7 @@ import io.raftoral.workflow.ParentClosePolicy;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.Command;
+import io.raftoral.workflow.engine.state.model.Epoch;
 import io.raftoral.workflow.engine.state.model.GroupMetadata;
 import io.raftoral.workflow.engine.state.model.Outcome.Author;
 import io.raftoral.workflow.engine.state.model.Outcome.InboxEntry;
@@ -517,13 +518,13 @@ public final class RecordCodec {
 
   static WorkflowProto.By encodeAuthor(Author author) {
     return WorkflowProto.By.newBuilder()
-        .setTerm(author.epoch())
+        .setTerm(author.epoch().value())
         .setIncarnation(author.incarnation())
         .build();
   }
 
   static Author decodeAuthor(WorkflowProto.By by) {
-    return new Author(by.getTerm(), by.getIncarnation());
+    return new Author(Epoch.of(by.getTerm()), by.getIncarnation());
   }
 
   static ByteString branch(BranchPath branch) {

@@ -12,6 +12,7 @@ import io.raftoral.proto.v1.WorkflowProto.RunRef;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.Command;
+import io.raftoral.workflow.engine.state.model.Epoch;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.Outcome.Author;
 import io.raftoral.workflow.payload.ArgumentPrints;
@@ -112,7 +113,7 @@ public final class StepCodec {
     byte[] branch = in.readBytes(Checkpoint.BRANCH_FIELD_NUMBER);
     int checkpoint = in.beginMessage(Checkpoint.BY_FIELD_NUMBER);
     Author author =
-        new Author(in.readNumber(By.TERM_FIELD_NUMBER), in.readNumber(By.INCARNATION_FIELD_NUMBER));
+        new Author(Epoch.of(in.readNumber(By.TERM_FIELD_NUMBER)), in.readNumber(By.INCARNATION_FIELD_NUMBER));
     in.endMessage(checkpoint);
     long base = in.readNumber(Checkpoint.BASE_FIELD_NUMBER);
     long first = in.readNumber(Checkpoint.FIRST_FIELD_NUMBER);
@@ -275,7 +276,7 @@ public final class StepCodec {
   private static void writeAuthor(OrderedFieldWriter out, int field, Author author)
       throws IOException {
     int by = out.beginMessage(field);
-    out.writeNumber(By.TERM_FIELD_NUMBER, author.epoch());
+    out.writeNumber(By.TERM_FIELD_NUMBER, author.epoch().value());
     out.writeNumber(By.INCARNATION_FIELD_NUMBER, author.incarnation());
     out.endMessage(by);
   }

@@ -182,9 +182,9 @@ public sealed interface Command {
    * cancelled instead, so that it can compensate.
    *
    * @param epoch the {@link Author#epoch} under which this was decided; under another owner the run
-   *     may have started work that needs compensation. 0 in older formats
+   *     may have started work that needs compensation. {@link Epoch#NONE} in older formats
    */
-  record Expire(long timeMs, long run, int slot, boolean compensate, long epoch)
+  record Expire(long timeMs, long run, int slot, boolean compensate, Epoch epoch)
       implements Command {}
 
   /**
@@ -261,7 +261,7 @@ public sealed interface Command {
       long timeMs,
       long run,
       int slot,
-      long epoch,
+      Epoch epoch,
       long revision,
       long wakeMs,
       List<RunActivity> activities,
@@ -273,11 +273,11 @@ public sealed interface Command {
         long timeMs,
         long run,
         int slot,
-        long term,
+        Epoch epoch,
         long revision,
         long wakeMs,
         List<RunActivity> activities) {
-      this(timeMs, run, slot, term, revision, wakeMs, activities, Holder.NOBODY, List.of());
+      this(timeMs, run, slot, epoch, revision, wakeMs, activities, Holder.NOBODY, List.of());
     }
   }
 
@@ -382,7 +382,7 @@ public sealed interface Command {
       long run,
       int slot,
       BranchPath branch,
-      long epoch,
+      Epoch epoch,
       long position,
       long first,
       byte[] json)

@@ -16,13 +16,12 @@ public sealed interface Outcome {
   /**
    * Identifies the incarnation that computed an outcome.
    *
-   * @param epoch the epoch of the run's slot, or the leader's term if there is no owner table; at
-   *     least 1
+   * @param epoch the epoch under which the outcome was computed; never {@link Epoch#NONE}
    * @param incarnation the run's incarnation on that node, which changes when its threads are
    *     rebuilt. Only one process executes a run in each epoch, so the pair is unique within the
    *     run
    */
-  record Author(long epoch, long incarnation) {
+  record Author(Epoch epoch, long incarnation) {
     @Override
     public String toString() {
       return epoch + "." + incarnation;

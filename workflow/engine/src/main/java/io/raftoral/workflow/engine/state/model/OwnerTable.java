@@ -152,8 +152,16 @@ public final class OwnerTable {
   }
 
   /** Returns the table version that assigned the slot to its current {@link #owner}. */
-  public long epoch(int slot) {
-    return epochs[slot];
+  public Epoch epoch(int slot) {
+    return Epoch.of(epochs[slot]);
+  }
+
+  /**
+   * Returns the epoch that a slot's commands must carry in a log entry of {@code entryTerm}: the
+   * slot's {@link #epoch}, or that of the term's leader if there is no table.
+   */
+  public Epoch requiredEpoch(int slot, long entryTerm) {
+    return isInEffect() ? epoch(slot) : Epoch.ofTerm(entryTerm);
   }
 
   /** Returns all processes that own slots. */

@@ -22,6 +22,7 @@ import io.raftoral.workflow.engine.state.codec.OutcomeCodec;
 import io.raftoral.workflow.engine.state.model.Applied;
 import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.Command;
+import io.raftoral.workflow.engine.state.model.Epoch;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.Outcome.Author;
 import io.raftoral.workflow.engine.state.model.Outcome.JournalEntry;
@@ -42,8 +43,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class ApplierTest {
-  private static final Author FIRST = new Author(1, 1);
-  private static final Author OTHER = new Author(1, 2);
+  private static final Author FIRST = new Author(Epoch.of(1), 1);
+  private static final Author OTHER = new Author(Epoch.of(1), 2);
 
   private final MemoryDisk disk = new MemoryDisk();
   private final MemoryStateStore store = new MemoryStateStore(disk);
@@ -99,7 +100,7 @@ class ApplierTest {
         .isEqualTo(Applied.RejectionReason.FENCE);
 
     assertThat(reader.head(run).main()).isEqualTo(BranchHead.EMPTY);
-    assertThat(apply(3, checkpoint(run, new Author(3, 1), 0, 1, assign("a", "1"))).getFirst())
+    assertThat(apply(3, checkpoint(run, new Author(Epoch.of(3), 1), 0, 1, assign("a", "1"))).getFirst())
         .isInstanceOf(Applied.Advanced.class);
   }
 
@@ -141,12 +142,12 @@ class ApplierTest {
 
     assertThat(rejection(apply(1, intent(run, OTHER, 0, 1))))
         .isEqualTo(Applied.RejectionReason.INTENT_HELD);
-    assertThat(rejection(apply(2, intent(run, new Author(2, 1), 0, 1))))
+    assertThat(rejection(apply(2, intent(run, new Author(Epoch.of(2), 1), 0, 1))))
         .isEqualTo(Applied.RejectionReason.INTENT_HELD);
     assertThat(reader.head(run).main().intent()).isEqualTo(FIRST);
 
     apply(
-        2, checkpoint(run, new Author(2, 1), 0, 1, new Outcome.EffectDone("e", 1, Result.UNKNOWN)));
+        2, checkpoint(run, new Author(Epoch.of(2), 1), 0, 1, new Outcome.EffectDone("e", 1, Result.UNKNOWN)));
     assertThat(reader.head(run).main().intent()).isNull();
   }
 

@@ -19,6 +19,7 @@ import io.raftoral.workflow.engine.state.codec.OutcomeCodec;
 import io.raftoral.workflow.engine.state.codec.RecordCodec;
 import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.Command;
+import io.raftoral.workflow.engine.state.model.Epoch;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.Outcome.Author;
 import io.raftoral.workflow.engine.state.model.Outcome.ChildStart;
@@ -51,7 +52,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 class BatchCutsTest {
   private static final int COMMANDS = 2_000;
-  private static final Author AUTHOR = new Author(1, 1);
+  private static final Author AUTHOR = new Author(Epoch.of(1), 1);
   private static final byte[] JSON = {'1'};
 
   private final KeyLayout keys = new KeyLayout(1);
@@ -236,10 +237,10 @@ class BatchCutsTest {
               random.nextInt(3) == 0,
               meant(random, info),
               random.nextBoolean() ? "mia" : "");
-      case 9 -> new Command.Expire(nowMs, info.run(), info.slot(), random.nextBoolean(), 0);
+      case 9 -> new Command.Expire(nowMs, info.run(), info.slot(), random.nextBoolean(), Epoch.NONE);
       case 10 ->
           new Command.Sleep(
-              nowMs, info.run(), info.slot(), 1, head.revision(), nowMs + 50, List.of());
+              nowMs, info.run(), info.slot(), Epoch.of(1), head.revision(), nowMs + 50, List.of());
       case 11 ->
           new Command.Restart(
               nowMs,

@@ -13,6 +13,7 @@ import io.raftoral.workflow.engine.state.codec.KeyLayout;
 import io.raftoral.workflow.engine.state.codec.QueueKeys;
 import io.raftoral.workflow.engine.state.model.Applied;
 import io.raftoral.workflow.engine.state.model.Command;
+import io.raftoral.workflow.engine.state.model.Epoch;
 import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.queue.ConcurrencyKeyState;
@@ -260,7 +261,7 @@ class ManyKeysTest {
             NOW_MS,
             heir.run(),
             heir.slot(),
-            1,
+            Epoch.of(1),
             single.reader(store).head(heir).revision(),
             RunHead.NEVER,
             List.of(),

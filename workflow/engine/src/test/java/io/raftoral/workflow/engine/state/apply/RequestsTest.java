@@ -14,6 +14,7 @@ import io.raftoral.workflow.engine.state.model.Applied;
 import io.raftoral.workflow.engine.state.model.Applied.RequestStatus;
 import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.Command;
+import io.raftoral.workflow.engine.state.model.Epoch;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.Outcome.Author;
 import io.raftoral.workflow.engine.state.model.Outcome.InboxEntry;
@@ -72,7 +73,7 @@ class RequestsTest {
         run.run(),
         run.slot(),
         BranchPath.MAIN,
-        new Author(1, 1),
+        new Author(Epoch.of(1), 1),
         next - 1,
         next,
         List.of(encoded));

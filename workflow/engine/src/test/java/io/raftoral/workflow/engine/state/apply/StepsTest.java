@@ -13,6 +13,7 @@ import io.raftoral.workflow.engine.state.codec.OutcomeCodec;
 import io.raftoral.workflow.engine.state.model.Applied;
 import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.Command;
+import io.raftoral.workflow.engine.state.model.Epoch;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.Outcome.Author;
 import io.raftoral.workflow.engine.state.model.RunHead;
@@ -29,7 +30,7 @@ import org.junit.jupiter.api.Test;
 
 /** Steps change a run without its head being written: its journal tells where it stands. */
 class StepsTest {
-  private static final Author AUTHOR = new Author(1, 1);
+  private static final Author AUTHOR = new Author(Epoch.of(1), 1);
   private static final RunInfo RUN =
       new RunInfo(
           1, KeyLayout.slot("w"), "w", "type", 1, "1".getBytes(StandardCharsets.UTF_8), 100);
@@ -67,7 +68,7 @@ class StepsTest {
   }
 
   private static Command rest(long revision) {
-    return new Command.Sleep(300, RUN.run(), RUN.slot(), 1, revision, 900, List.of());
+    return new Command.Sleep(300, RUN.run(), RUN.slot(), Epoch.of(1), revision, 900, List.of());
   }
 
   private void apply(Command... commands) {

@@ -9,6 +9,7 @@ import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.ScheduleTiming;
 import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.Command;
+import io.raftoral.workflow.engine.state.model.Epoch;
 import io.raftoral.workflow.engine.state.model.Outcome.InboxEntry;
 import io.raftoral.workflow.wire.Holder;
 import io.raftoral.workflow.wire.Schedule;
@@ -88,7 +89,7 @@ class CommandCodecTest {
   @Test
   void progressIsReadAsItWasWritten() {
     Command.Progress progress =
-        new Command.Progress(1, 2, 3, BranchPath.MAIN.child(3, 1), 4, 5, 6, INPUT);
+        new Command.Progress(1, 2, 3, BranchPath.MAIN.child(3, 1), Epoch.of(4), 5, 6, INPUT);
     assertThat(decodeAmongOthers(CommandCodec.encode(progress)))
         .usingRecursiveComparison()
         .isEqualTo(progress);

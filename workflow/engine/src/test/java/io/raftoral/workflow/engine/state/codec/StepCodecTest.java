@@ -11,6 +11,7 @@ import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.Command;
+import io.raftoral.workflow.engine.state.model.Epoch;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.Outcome.Author;
 import io.raftoral.workflow.wire.Holder;
@@ -75,7 +76,7 @@ class StepCodecTest {
           number(),
           random.nextInt(3) * 2_000,
           branch,
-          new Author(number(), number()),
+          new Author(Epoch.of(number()), number()),
           number(),
           number(),
           outcomes());
@@ -142,7 +143,7 @@ class StepCodecTest {
   @Test
   void recordsOfTheJournalAreWrittenAsProtocsClassesDo() {
     for (int i = 0; i < TRIES; i++) {
-      Author author = new Author(number(), number());
+      Author author = new Author(Epoch.of(number()), number());
       long timeMs = number();
       List<ByteString> outcomes = outcomes();
       OrderedFieldWriter record = StepCodec.journalRecord(author, timeMs, outcomes, null);

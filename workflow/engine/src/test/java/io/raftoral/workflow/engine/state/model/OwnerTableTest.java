@@ -33,8 +33,8 @@ class OwnerTableTest {
         table.withAssignments(
             List.of(new Assignment(table.slots(RENDER), ONE)), table.version(), 3);
     assertThat(given.owner(slot)).isEqualTo(ONE);
-    assertThat(given.epoch(slot)).isEqualTo(5);
-    assertThat(given.epoch(KeyLayout.slot("w"))).isEqualTo(3);
+    assertThat(given.epoch(slot)).isEqualTo(Epoch.of(5));
+    assertThat(given.epoch(KeyLayout.slot("w"))).isEqualTo(Epoch.of(3));
     assertThat(given.shares()).containsExactly(Map.entry(ONE, OwnerTable.SLOTS));
     assertThat(OwnerTable.decode(given.encode())).isEqualTo(given);
   }
