@@ -14,6 +14,7 @@ import io.raftoral.simulation.mutation.Patch.Skips;
 import io.raftoral.simulation.mutation.Patch.VariableAsks;
 import io.raftoral.simulation.mutation.Patch.VariableReads;
 import io.raftoral.simulation.plan.SimPlan.Profile;
+import io.raftoral.workflow.engine.owners.Ownership;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
@@ -116,7 +117,7 @@ public enum PlantedBug {
   EVERYBODY_OWNS_EVERYTHING(
       "a process acts for workflows that another one owns",
       Profile.OWNERS,
-      new CallAnswers(Names.OWNERS + "Ownership", "epoch", "equals", 1)),
+      new CallAnswers(Names.OWNERS + "OwnerExecution", "epoch", "equals", 1)),
   PERMIT_OUTLIVES_SILENCE(
       "a permit lasts longer than the silence after which others get the workflows",
       Profile.OWNERS,

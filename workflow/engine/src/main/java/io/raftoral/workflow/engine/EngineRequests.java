@@ -475,7 +475,7 @@ public final class EngineRequests {
     boolean isOwner =
         !request.isForOwner()
             || ownership == null
-            || !ownership.owners().isInEffect()
+            || ownership.execution().followsLeadership()
             || ownsSlotOf(request)
             || isForUnownedRun(request);
     if (!isOwner) {

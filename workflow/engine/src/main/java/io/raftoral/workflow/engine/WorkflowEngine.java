@@ -246,7 +246,6 @@ public final class WorkflowEngine implements StateMachine {
             config,
             capabilities,
             runtime,
-            group,
             proposer,
             ownership,
             applier.reader(openBatch.store(Runs::readFailed)),
@@ -721,9 +720,9 @@ public final class WorkflowEngine implements StateMachine {
    */
   private boolean ownedAtEnd(Applied.Ended ended) {
     Ownership ownership = components().ownership;
-    return ownership.owners().isInEffect()
-        ? ownership.owns(ended.info().ownerSlot())
-        : leadership.isLastLedTerm(ended.term());
+    return ownership.execution().followsLeadership()
+        ? leadership.isLastLedTerm(ended.term())
+        : ownership.owns(ended.info().ownerSlot());
   }
 
   private void publishAppliedState() {

@@ -330,7 +330,7 @@ final class RunningNode implements RaftoralNode, MetricsSource {
         if (elected.getAsBoolean()) {
           var _ = tryTransferLeadership();
         }
-      } else if (follows && ownership.owners().isInEffect()) {
+      } else if (follows && !ownership.execution().followsLeadership()) {
         // Only the leader may own workflows, so they could not be handed off before the transfer.
         ownership.lease().beginShutdown(false);
         await(() -> !ownership.ownsAnyWorkflows(), Deadline.after(settings.electionTimeout()));

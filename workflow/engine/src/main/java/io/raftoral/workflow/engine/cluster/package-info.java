@@ -1,6 +1,6 @@
 /**
  * What running workflows need from their node and cluster: configuration, registered types, the
- * group's clock, the right to execute, and a way to propose commands.
+ * group's clock, and a way to propose commands.
  */
 @ApiStatus.Internal
 @NullMarked

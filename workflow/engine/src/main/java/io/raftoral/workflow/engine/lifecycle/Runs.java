@@ -1,6 +1,5 @@
 package io.raftoral.workflow.engine.lifecycle;
 
-import io.raftoral.raft.driver.Group;
 import io.raftoral.storage.StorageException;
 import io.raftoral.workflow.NodeListener;
 import io.raftoral.workflow.RefusedException;
@@ -12,7 +11,6 @@ import io.raftoral.workflow.SignalTypes;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.engine.cluster.ClusterCapabilities;
 import io.raftoral.workflow.engine.cluster.EngineConfig;
-import io.raftoral.workflow.engine.cluster.ExecutionLease;
 import io.raftoral.workflow.engine.cluster.GroupClock;
 import io.raftoral.workflow.engine.cluster.LatencyRecorder;
 import io.raftoral.workflow.engine.cluster.Proposer;
@@ -104,7 +102,6 @@ public final class Runs {
       EngineConfig config,
       ClusterCapabilities capabilities,
       EngineRuntime runtime,
-      Group group,
       Proposer proposer,
       Ownership ownership,
       StateReader reader,
@@ -121,7 +118,7 @@ public final class Runs {
             runtime,
             proposer,
             ownership,
-            new EffectGuard(runtime, ExecutionLease.of(group, ownership), config.leaseMarginMs()),
+            new EffectGuard(runtime, ownership, config.leaseMarginMs()),
             new EffectPermits(
                 runtime,
                 ownership,
@@ -408,11 +405,8 @@ public final class Runs {
     services.effectGuard().onOwnershipChanged();
     // Effects that were held back resume only in slots that this process still owns.
     slotHandoff.ownershipChanged();
-    if (services.ownership().owners().isInEffect() && services.ownership().ownsAnyWorkflows()) {
-      // Renew at once: there may be more slots to hand off, and a new cluster should spread its
-      // work quickly.
-      services.ownership().lease().renewNow(answered -> {});
-    }
+    // There may be more slots to hand off, and a new cluster should spread its work quickly.
+    services.ownership().execution().requestRebalance();
     sleeping.scheduleSweep();
   }
 
@@ -517,8 +511,7 @@ public final class Runs {
    */
   public long prepareLeadershipTransfer() {
     long term = services.proposer().leaderTerm();
-    // With an owner table, side effects do not depend on the leader lease.
-    if (term != Proposer.PASSIVE && !services.ownership().owners().isInEffect()) {
+    if (term != Proposer.PASSIVE && services.ownership().execution().followsLeadership()) {
       services.effectGuard().stopForLeadershipTransfer(term);
     }
     return term;
@@ -527,10 +520,10 @@ public final class Runs {
   /** Permanently stops all side effects because the node is about to close. */
   public void stopEffects() {
     services.permits().beginShutdown();
-    if (services.ownership().owners().isInEffect()) {
-      services.effectGuard().stop();
-    } else {
+    if (services.ownership().execution().followsLeadership()) {
       var _ = prepareLeadershipTransfer();
+    } else {
+      services.effectGuard().stop();
     }
   }
 
@@ -556,11 +549,7 @@ public final class Runs {
         ownership.ownsAnyWorkflows()
             && hosts.values().stream()
                 .anyMatch(shared ? RunHost::hasEffectInFlight : RunHost::hasAtMostOnceInFlight);
-    if (!ownership.owners().isInEffect()) {
-      return !busy;
-    }
-    ownership.lease().beginShutdown(busy);
-    return !busy && ownership.lease().canExit(ownership.ownsAnyWorkflows());
+    return ownership.execution().tryDrain(busy);
   }
 
   /** Hands off up to {@code slots} slots to another process; see {@link SlotHandoff}. */

@@ -18,14 +18,14 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks which workflows this process executes, and connects the components of the ownership
  * protocol.
  *
  * <p>Rule <b>Active</b>: ownership follows from the locally applied state. If the owner table is in
- * force, it names the owners. Otherwise the leader executes all workflows.
+ * effect, it names the owners. Otherwise the leader executes all workflows. This class selects the
+ * matching {@link ExecutionStrategy}.
  *
  * <p>Written by the apply thread, read by any thread.
  */
@@ -38,6 +38,7 @@ public final class Ownership {
   private final PeerChannel channel;
   private final CommandRelay relay;
   private final OwnerLease lease;
+  private final LeaderExecution leaderExecution;
   private final RelayReceiver relayReceiver;
   private final LeaseGrantor grantor;
   private final ApplyWatch applyWatch;
@@ -56,36 +57,17 @@ public final class Ownership {
    */
   private volatile boolean electionGrace;
 
-  private volatile OwnerTable owners;
+  /** Includes the owner table, so that readers see both change at once. */
+  private volatile ExecutionStrategy execution;
 
   /** How many slots this process has received from other owners. */
   private final AtomicLong receivedSlots = new AtomicLong();
-
-  /**
-   * How many slots this process owns; {@link #ownedIdSlotCount} counts only the workflow ID slots.
-   * Both are 0 at startup.
-   */
-  private volatile int ownedSlotCount;
-
-  private volatile int ownedIdSlotCount;
-
-  /**
-   * The term in which this node is the leader and has applied an entry; {@link #NO_TERM} if there
-   * is none.
-   */
-  private volatile long leaderTerm = NO_TERM;
 
   private volatile long leader = Message.NOBODY;
   private volatile long appliedIndex;
 
   /** Whether the replay check keeps work away from this process. */
   private volatile boolean gated;
-
-  /**
-   * The term in which this node became leader while gated, until it is ungated. Confined to the
-   * apply thread.
-   */
-  private long heldTerm = NO_TERM;
 
   /** The capabilities and ownership settings that the members have announced. */
   public interface Policy {
@@ -138,21 +120,20 @@ public final class Ownership {
     this.everyNodeConfigured = everyNodeConfigured;
     this.policy = policy;
     this.times = times;
-    this.owners = owners;
     appliedIndex = applied.index();
     relay =
         new CommandRelay(
-            runtime, times, group, channel, self, applied.term(), () -> this.owners.isInEffect());
+            runtime, times, group, channel, self, applied.term(), () -> !execution().followsLeadership());
     lease =
         new OwnerLease(
             runtime.isolatedTimers(),
             times,
-            () -> this.owners.version(),
+            () -> owners().version(),
             this::requestRenewal,
             handoffHandler,
-            () -> this.owners.isInEffect() || policy.isEveryNodeEnabled(),
+            () -> owners().isInEffect() || policy.isEveryNodeEnabled(),
             () -> connections.disconnectedPeers());
-    relayReceiver = new RelayReceiver(group, holder -> this.owners.owners().contains(holder));
+    relayReceiver = new RelayReceiver(group, holder -> owners().owners().contains(holder));
     grantor =
         new LeaseGrantor(
             runtime.isolatedTimers(),
@@ -165,7 +146,16 @@ public final class Ownership {
             node -> connections.isGone(node));
     applyWatch = new ApplyWatch(runtime.isolatedTimers(), times, group);
     this.group = group;
+    leaderExecution = new LeaderExecution(group);
+    // A process that has just started owns no slots.
+    execution = strategyFor(owners, new BitSet());
     waiveLeaderLease(owners);
+  }
+
+  private ExecutionStrategy strategyFor(OwnerTable table, BitSet ownedSlots) {
+    return table.isInEffect()
+        ? new OwnerExecution(table, self, ownedSlots, lease, policy)
+        : leaderExecution;
   }
 
   /**
@@ -185,7 +175,12 @@ public final class Ownership {
 
   /** The locally applied owner table. */
   public OwnerTable owners() {
-    return owners;
+    return execution.table();
+  }
+
+  /** The strategy that matches the locally applied state. */
+  public ExecutionStrategy execution() {
+    return execution;
   }
 
   /**
@@ -193,10 +188,7 @@ public final class Ownership {
    * does not execute them.
    */
   public Epoch epoch(int slot) {
-    OwnerTable now = owners;
-    return !now.isInEffect()
-        ? Epoch.ofTerm(leaderTerm)
-        : self.equals(now.owner(slot)) && canRun(now.type(slot)) ? now.epoch(slot) : Epoch.NONE;
+    return execution.epoch(slot);
   }
 
   /** Whether this process executes a slot's runs. */
@@ -204,32 +196,22 @@ public final class Ownership {
     return !epoch(slot).isNone();
   }
 
-  /**
-   * A node that restarted without a label, or with an older release, may be assigned slots before
-   * the leader learns of that.
-   */
-  private boolean canRun(@Nullable TypeVersion type) {
-    return type == null || policy.canRunHere(type);
-  }
-
   /** Whether this process owns any slot or, if there are no owners, is the leader. */
   public boolean ownsAnyWorkflows() {
-    return owners.isInEffect() ? ownedSlotCount > 0 : leaderTerm != NO_TERM;
+    return execution.ownsAnyWorkflows();
   }
 
   /**
-   * Whether slots are spread over all nodes: the owner table is in force, and no member asks for
+   * Whether slots are spread over all nodes: the owner table is in effect, and no member asks for
    * leader-only execution.
    */
   public boolean isShared() {
-    return owners.isInEffect() && policy.isEveryNodeEnabled();
+    return execution.isShared();
   }
 
   /** The fraction of all workflows that this process executes, from 0 to 1. */
   public double share() {
-    return owners.isInEffect()
-        ? (double) ownedIdSlotCount / OwnerTable.SLOTS
-        : leaderTerm != NO_TERM ? 1 : 0;
+    return execution.share();
   }
 
   /** How many slots this process has received from other owners since it started. */
@@ -242,12 +224,12 @@ public final class Ownership {
    * token never decreases, and increases with each new owner.
    */
   public long fencingToken(Epoch epoch) {
-    return Math.max(epoch.value(), owners.version());
+    return Math.max(epoch.value(), owners().version());
   }
 
   /** Whether workflow commands are proposed through {@link #relay}. */
   public boolean usesRelay() {
-    return everyNodeConfigured || owners.isInEffect();
+    return everyNodeConfigured || !execution.followsLeadership();
   }
 
   /** The relay that forwards workflow commands to the leader. */
@@ -255,7 +237,7 @@ public final class Ownership {
     return relay;
   }
 
-  /** This process's lease for running side effects. */
+  /** This process's owner lease. */
   public OwnerLease lease() {
     return lease;
   }
@@ -281,7 +263,7 @@ public final class Ownership {
    */
   public void reportLongRunning(BitSet slots) {
     longRunning = slots;
-    boolean needed = !slots.isEmpty() && !owners.isInEffect();
+    boolean needed = !slots.isEmpty() && execution.followsLeadership();
     if (needed != electionGrace) {
       electionGrace = needed;
       group.requestElectionGrace(needed ? times.toleratedPauseMs() : 0);
@@ -291,7 +273,7 @@ public final class Ownership {
   private CompletableFuture<Answer> requestRenewal(
       boolean leaving, boolean closing, boolean busy, boolean urgent) {
     List<Long> gone =
-        owners.owners().stream().map(Holder::node).distinct().filter(connections::isGone).toList();
+        owners().owners().stream().map(Holder::node).distinct().filter(connections::isGone).toList();
     Request.AskPermit request =
         new Request.AskPermit(
             self, leaving, closing, busy, urgent, appliedIndex, longRunning, gone);
@@ -309,7 +291,7 @@ public final class Ownership {
   public CompletableFuture<Answer> serve(Request.OfOwner request) {
     return switch (request) {
       case Request.AskPermit question -> {
-        if (owners.isInEffect()) {
+        if (!execution.followsLeadership()) {
           applyWatch.onRenewalRequest(question, appliedIndex);
         }
         yield grantor.handleRenewal(question);
@@ -340,8 +322,7 @@ public final class Ownership {
    * there is none.
    */
   public void setLeaderTerm(long term) {
-    heldTerm = gated ? term : NO_TERM;
-    leaderTerm = heldTerm == NO_TERM ? term : NO_TERM;
+    leaderExecution.setLeaderTerm(term, gated);
     relayReceiver.setLeaderTerm(term);
     grantor.setLeaderTerm(term);
   }
@@ -362,27 +343,20 @@ public final class Ownership {
    * ownership.
    */
   public boolean releaseHoldIfUngated() {
-    if (heldTerm == NO_TERM || gated) {
-      return false;
-    }
-    leaderTerm = heldTerm;
-    heldTerm = NO_TERM;
-    return true;
+    return !gated && leaderExecution.releaseHold();
   }
 
   /** Handles a change of the owner table. */
   public void onTableChanged(OwnerTable changed) {
-    if (owners.isInEffect()) {
-      BitSet more = changed.slots(self);
-      more.andNot(owners.slots(self));
-      receivedSlots.addAndGet(more.cardinality());
-    } else {
-      waiveLeaderLease(changed);
-    }
-    owners = changed;
     BitSet own = changed.slots(self);
-    ownedSlotCount = own.cardinality();
-    ownedIdSlotCount = own.get(0, OwnerTable.SLOTS).cardinality();
+    if (execution.followsLeadership()) {
+      waiveLeaderLease(changed);
+    } else {
+      BitSet received = (BitSet) own.clone();
+      received.andNot(owners().slots(self));
+      receivedSlots.addAndGet(received.cardinality());
+    }
+    execution = strategyFor(changed, own);
     grantor.onTableChanged(changed);
     lease.startRenewingIfNeeded();
   }

@@ -1,5 +1,6 @@
 /**
- * Workflow ownership: which process executes which workflows. An owner talks to the leader in two
+ * Workflow ownership: which process executes which workflows. {@code Ownership} selects an {@code
+ * ExecutionStrategy}: the leader executes all workflows, or each slot has an owner. An owner talks to the leader in two
  * ways: {@code CommandRelay} forwards its workflows' commands, and {@code OwnerLease} renews its
  * lease for running side effects. Their counterparts on the leader are {@code RelayReceiver} and
  * {@code LeaseGrantor}. The latter also reassigns the slots of unresponsive owners, and balances

@@ -1,7 +1,8 @@
 package io.raftoral.workflow.engine.replica;
 
-import io.raftoral.workflow.engine.cluster.ExecutionLease;
+import io.raftoral.workflow.engine.owners.ExecutionStrategy;
 import io.raftoral.workflow.engine.owners.OwnerLease;
+import io.raftoral.workflow.engine.owners.Ownership;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import io.raftoral.workflow.engine.runtime.ShortLock;
 import io.raftoral.workflow.engine.state.model.Epoch;
@@ -16,7 +17,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets side effects run only while this process holds its {@link ExecutionLease}: the owner lease
+ * Lets side effects run only while this process holds its lease: the owner lease
  * or, if the cluster has no owners, the leader lease. Also enforces the rule <b>Transfer</b>, and
  * counts running and abandoned effects.
  *
@@ -26,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><b>Look again.</b> A process that was paused finds its lease expired, although usually no
  * other node has taken over. The guard therefore tries to renew the lease ({@link
- * ExecutionLease#renewNow}) before it interrupts effects. A node that was not paused does so early
+ * ExecutionStrategy#renewLease}) before it interrupts effects. A node that was not paused does so early
  * enough to interrupt them before the lease ends. After a pause, its effects may overlap with
  * another node's until the renewal fails.
  *
@@ -71,7 +72,7 @@ public final class EffectGuard {
 
   private final ShortLock lock = ShortLock.inner();
   private final EngineRuntime runtime;
-  private final ExecutionLease lease;
+  private final Ownership ownership;
   private final long marginNanos;
 
   /** The start time of each branch's running effect, oldest first. */
@@ -168,9 +169,9 @@ public final class EffectGuard {
    */
   private final AtomicInteger abandonedCount = new AtomicInteger();
 
-  public EffectGuard(EngineRuntime runtime, ExecutionLease lease, long marginMs) {
+  public EffectGuard(EngineRuntime runtime, Ownership ownership, long marginMs) {
     this.runtime = runtime;
-    this.lease = lease;
+    this.ownership = ownership;
     marginNanos = marginMs * NANOS_PER_MS;
     handoffNotBeforeNanos = runtime.nanoTime();
     reportedNanos = handoffNotBeforeNanos;
@@ -188,7 +189,7 @@ public final class EffectGuard {
         return false;
       }
       // An owner's epoch may have the same number as that term.
-      if (epoch.equals(transferredEpoch) && lease.isLeaderLease()) {
+      if (epoch.equals(transferredEpoch) && ownership.execution().followsLeadership()) {
         blockedByTransfer.add(branch);
         return false;
       }
@@ -202,7 +203,7 @@ public final class EffectGuard {
         // Checked after the lease: a change of the owner table can make a lease valid before this
         // run has learned that
         // it belongs to another process.
-        if (!lease.covers(slot(branch), epoch)) {
+        if (!ownership.execution().leaseCovers(slot(branch), epoch)) {
           return false;
         }
         running.put(branch, runtime.nanoTime());
@@ -432,7 +433,7 @@ public final class EffectGuard {
    * by now, with another leader in between.
    */
   private long leaseLeftNanos() {
-    return leftNanos(lease.expiryNanos(activeEpoch));
+    return leftNanos(ownership.execution().leaseExpiryNanos(activeEpoch));
   }
 
   private long leftNanos(long until) {
@@ -465,7 +466,7 @@ public final class EffectGuard {
         ready.addAll(waiting);
         waiting.clear();
       }
-      OwnerLease.Grace grace = lease.grace();
+      OwnerLease.Grace grace = ownership.lease().grace();
       List<Branch> withGrace = new ArrayList<>();
       List<Branch> withoutGrace = new ArrayList<>();
       if (leftNanos <= RENEW_BEFORE_EXPIRY_NANOS) {
@@ -479,9 +480,9 @@ public final class EffectGuard {
       scheduleLeaseCheck();
     }
     if (longRunning != null) {
-      lease.reportLongRunning(longRunning);
+      ownership.reportLongRunning(longRunning);
     }
-    renewals.forEach(question -> lease.renewNow(epoch, question::complete));
+    renewals.forEach(question -> ownership.execution().renewLease(epoch, question::complete));
     lost.forEach(branch -> branch.effects().onLeaseLost());
     ready.forEach(branch -> branch.wakeUp());
   }
@@ -496,7 +497,7 @@ public final class EffectGuard {
       return null;
     }
     reportedNanos = nowNanos;
-    long thresholdNanos = lease.longRunningThresholdMs() * NANOS_PER_MS;
+    long thresholdNanos = ownership.longRunningMs() * NANOS_PER_MS;
     BitSet slots = new BitSet();
     for (Map.Entry<Branch, Long> effect : running.entrySet()) {
       if (nowNanos - effect.getValue() < thresholdNanos) {
