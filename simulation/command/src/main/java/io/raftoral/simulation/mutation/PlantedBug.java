@@ -15,6 +15,7 @@ import io.raftoral.simulation.mutation.Patch.VariableAsks;
 import io.raftoral.simulation.mutation.Patch.VariableReads;
 import io.raftoral.simulation.plan.SimPlan.Profile;
 import io.raftoral.workflow.engine.owners.Ownership;
+import io.raftoral.workflow.engine.replica.EffectAdmission;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
@@ -82,23 +83,23 @@ public enum PlantedBug {
       new ComparesEqual(Names.APPLIER, "chain", 2)),
   EFFECTS_AFTER_TRANSFER(
       "effects go on while leadership is handed over",
-      new Skips(Names.REPLICA + "EffectGuard", "stopForLeadershipTransfer")),
+      new Skips(Names.REPLICA + "EffectAdmission", "stopForLeadershipTransfer")),
   ACTIVE_BEFORE_OWN_TERM_IS_APPLIED(
       "a leader is active before it has applied an entry of its own term",
       new ComparesEqual(Names.ENGINE + "WorkflowEngine", "activateIfReady", 1)),
   EFFECTS_WITHOUT_LEASE(
       "effects run whether there is a lease or not",
-      new Returns(Names.REPLICA + "EffectGuard", "leaseLeftNanos", Long.MAX_VALUE / 2)),
+      new Returns(Names.REPLICA + "LeaseMonitor", "leaseLeftNanos", Long.MAX_VALUE / 2)),
   LOOK_AGAIN_AND_BELIEVE(
       "effects go on after the lease although nobody answers that this node still leads",
-      new Returns(Names.REPLICA + "EffectGuard", "countCheckAndGiveUp", 0)),
+      new Returns(Names.REPLICA + "LeaseMonitor$Renewal", "tryWaitOneMoreCheck", 1)),
   DEPOSED_THREADS_GO_ON(
       "a thread that acted is kept when its node is deposed",
       new CallAnswers(Names.REPLICA + "RunHost", "deactivate", "hasBeenActive", 0)),
   SHADOWS_RUN_EFFECTS(
       "followers act as if they were active",
       new Returns(Names.REPLICA + "RunHost", "isActive", 1),
-      new Returns(Names.REPLICA + "EffectGuard", "tryStart", 1)),
+      new Returns(Names.REPLICA + "EffectAdmission", "tryStart", 1)),
   FOREIGN_OUTCOMES_COUNT_AS_OWN(
       "an outcome of another thread confirms one's own",
       new CallAnswers(Names.REPLICA + "RunHost", "onOutcomesApplied", "hasAuthor", 1)),
@@ -172,7 +173,7 @@ public enum PlantedBug {
       "workflows are given away while side effects of them run",
       Profile.OWNERS,
       new CallAnswers(Names.LIFECYCLE + "SlotHandoff", "busySlots", "hasEffectInFlight", 0),
-      new Skips(Names.REPLICA + "EffectGuard", "removeBusy")),
+      new Skips(Names.REPLICA + "EffectRegistry", "removeBusySlots")),
   APPENDED_A_TERM_LATE(
       "what an owner has brought to one leader is appended by a later one",
       new Skips(Names.DRIVER + "Proposals", "refuseOfOtherTerms")),

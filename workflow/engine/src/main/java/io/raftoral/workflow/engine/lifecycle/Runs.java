@@ -20,8 +20,9 @@ import io.raftoral.workflow.engine.limiter.LingerBuffer;
 import io.raftoral.workflow.engine.operation.RunCode;
 import io.raftoral.workflow.engine.owners.Ownership;
 import io.raftoral.workflow.engine.quarantine.CrashGuard;
+import io.raftoral.workflow.engine.replica.AbandonedEffects;
 import io.raftoral.workflow.engine.replica.Branch;
-import io.raftoral.workflow.engine.replica.EffectGuard;
+import io.raftoral.workflow.engine.replica.EffectAdmission;
 import io.raftoral.workflow.engine.replica.RunHost;
 import io.raftoral.workflow.engine.replica.RunMemory;
 import io.raftoral.workflow.engine.replica.RunServices;
@@ -118,7 +119,8 @@ public final class Runs {
             runtime,
             proposer,
             ownership,
-            new EffectGuard(runtime, ownership, config.leaseMarginMs()),
+            new EffectAdmission(runtime, ownership, config.leaseMarginMs()),
+            new AbandonedEffects(),
             new EffectPermits(
                 runtime,
                 ownership,
@@ -402,7 +404,7 @@ public final class Runs {
         });
     scheduleActivationBatch();
     services.permits().onOwnershipChanged();
-    services.effectGuard().onOwnershipChanged();
+    services.effectAdmission().onOwnershipChanged();
     // Effects that were held back resume only in slots that this process still owns.
     slotHandoff.ownershipChanged();
     // There may be more slots to hand off, and a new cluster should spread its work quickly.
@@ -512,7 +514,7 @@ public final class Runs {
   public long prepareLeadershipTransfer() {
     long term = services.proposer().leaderTerm();
     if (term != Proposer.PASSIVE && services.ownership().execution().followsLeadership()) {
-      services.effectGuard().stopForLeadershipTransfer(term);
+      services.effectAdmission().stopForLeadershipTransfer(term);
     }
     return term;
   }
@@ -523,7 +525,7 @@ public final class Runs {
     if (services.ownership().execution().followsLeadership()) {
       var _ = prepareLeadershipTransfer();
     } else {
-      services.effectGuard().stop();
+      services.effectAdmission().stop();
     }
   }
 
@@ -543,7 +545,7 @@ public final class Runs {
   public boolean tryDrain() {
     Ownership ownership = services.ownership();
     boolean shared = ownership.isShared();
-    services.effectGuard().drain(shared);
+    services.effectAdmission().drain(shared);
     services.permits().beginShutdown();
     boolean busy =
         ownership.ownsAnyWorkflows()
@@ -757,17 +759,17 @@ public final class Runs {
    * for them.
    */
   public int abandonedEffects() {
-    return services.effectGuard().abandonedCount();
+    return services.abandonedEffects().count();
   }
 
   /** Returns how many side effects are running on this node. */
   public int effectsInFlight() {
-    return services.effectGuard().runningCount();
+    return services.effectAdmission().runningCount();
   }
 
   /** Returns how long the oldest side effect in flight has been running, or 0 if there is none. */
   public long oldestEffectMs() {
-    return services.effectGuard().oldestEffectAgeNanos() / NANOS_PER_MS;
+    return services.effectAdmission().oldestEffectAgeNanos() / NANOS_PER_MS;
   }
 
   /** The service that replays stored runs without side effects. */

@@ -4,6 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftoral.raft.ProposalResult.Reason;
 import io.raftoral.raft.driver.Group.ProposalListener;
 import io.raftoral.workflow.engine.owners.Ownership;
+import io.raftoral.workflow.engine.replica.HandoffBarrier;
 import io.raftoral.workflow.engine.replica.RunHost;
 import io.raftoral.workflow.engine.replica.RunServices;
 import io.raftoral.workflow.engine.state.model.Command;
@@ -22,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Slots with open runs are chosen in proportion to their number; otherwise constantly busy slots
  * would never move. A slot with a running effect is handed off when the effect has ended; see
- * {@code EffectGuard}.
+ * {@link HandoffBarrier}.
  */
 final class SlotHandoff {
   /** How long a pending handoff waits for effects to end. */
@@ -37,6 +38,7 @@ final class SlotHandoff {
   private static final long PAUSE_PER_RUN_NANOS = 10_000;
 
   private final RunServices services;
+  private final HandoffBarrier barrier;
   private final Collection<RunHost> hosts;
 
   /** The slots whose handoff is in flight. */
@@ -65,7 +67,8 @@ final class SlotHandoff {
   SlotHandoff(RunServices services, Collection<RunHost> hosts) {
     this.services = services;
     this.hosts = hosts;
-    services.effectGuard().onHandoffReady(this::handOffReadySlots);
+    barrier = services.handoffBarrier();
+    barrier.setReadyCallback(this::handOffReadySlots);
   }
 
   /** Implements {@code OwnerLease.HandoffHandler}. Any thread. */
@@ -76,7 +79,7 @@ final class SlotHandoff {
     // A closing process retries shortly. Until then, skip busy slots so that they do not displace
     // idle ones.
     BitSet waiting =
-        services.effectGuard().isDrainingAll()
+        services.effectAdmission().isDrainingAll()
             ? busySlots(ownership.owners().slots(ownership.self()))
             : new BitSet();
     synchronized (this) {
@@ -95,21 +98,21 @@ final class SlotHandoff {
       }
       own.andNot(waiting);
       long nowNanos = services.runtime().nanoTime();
-      BitSet chosen = services.effectGuard().pendingHandoffSlots();
+      BitSet chosen = barrier.pendingSlots();
       if (chosen.isEmpty() || nowNanos - pendingSinceNanos > PENDING_TIMEOUT_NANOS) {
         chosen.clear();
         pendingSinceNanos = nowNanos;
       }
       chosen.and(own);
       choose(chosen, own, maxSlots);
-      slots = services.effectGuard().blockIdleSlots(chosen);
+      slots = barrier.blockIdleSlots(chosen);
       slotsInFlight = slots;
       baseVersion = owners.version();
       target = to;
       targetHadSlots = owners.owners().contains(to);
       eligibleSlots = own;
       chosen.andNot(slots);
-      services.effectGuard().setPendingHandoff(chosen, pendingSinceNanos + PENDING_TIMEOUT_NANOS);
+      barrier.setPendingSlots(chosen, pendingSinceNanos + PENDING_TIMEOUT_NANOS);
     }
     propose(slots, to, owners);
   }
@@ -162,16 +165,15 @@ final class SlotHandoff {
         return;
       }
       owners = services.ownership().owners();
-      slots = services.effectGuard().takeReadyHandoffSlots();
+      slots = barrier.takeReadySlots();
       lost = (BitSet) slots.clone();
       if (!targetHadSlots || owners.owners().contains(to)) {
         BitSet free = owners.slots(services.ownership().self());
         free.and(eligibleSlots);
         lost.andNot(free);
       } else {
-        services
-            .effectGuard()
-            .setPendingHandoff(new BitSet(), 0); // The target has died in the meantime.
+        // The target has died in the meantime.
+        barrier.setPendingSlots(new BitSet(), 0);
       }
       slotsInFlight = slots;
       baseVersion = owners.version();
@@ -195,18 +197,15 @@ final class SlotHandoff {
 
   private void propose(BitSet slots, Holder to, OwnerTable owners) {
     BitSet busy = busySlots(slots);
-    services
-        .effectGuard()
-        .addPendingHandoff(busy); // Their effects have ended, but the outcomes are not applied yet.
+    // Their effects have ended, but the outcomes are not applied yet.
+    barrier.addPendingSlots(busy);
     release(busy);
     BitSet given = (BitSet) slots.clone();
     given.andNot(busy);
     if (given.isEmpty()) {
       return;
     }
-    services
-        .effectGuard()
-        .delayHandoffUntil(services.runtime().nanoTime() + hosts.size() * PAUSE_PER_RUN_NANOS);
+    barrier.delayUntil(services.runtime().nanoTime() + hosts.size() * PAUSE_PER_RUN_NANOS);
     long nowMs = services.clock().nowMs();
     services
         .proposer()
@@ -254,7 +253,7 @@ final class SlotHandoff {
       left.andNot(slots);
       slotsInFlight = left;
     }
-    services.effectGuard().unblockSlots(slots);
+    barrier.unblockSlots(slots);
     for (RunHost host : hosts) {
       if (slots.get(host.info().ownerSlot())) {
         host.onEffectsReleased();

@@ -186,8 +186,8 @@ public final class BranchEffects {
           yield true;
         }
         long next = branch.journal().position() + 1;
-        if (!services.effectGuard().tryMarkReadyForHandoff(branch)
-            && services.effectGuard().admitsAtMostOnce(branch)
+        if (!services.handoffBarrier().tryMarkReady(branch)
+            && services.effectAdmission().admitsAtMostOnce(branch)
             && branch.journal().tryProposeIntent(next)) {
           executionRight = ExecutionRight.PROPOSED;
           executionRightPosition = next;
@@ -269,9 +269,9 @@ public final class BranchEffects {
     long token = services.ownership().fencingToken(epoch());
     if (effect.permit != null && !effect.permit.isSafeToStart()
         || !isInFlight()
-            && (services.effectGuard().isDrainingAll()
-                || services.effectGuard().tryMarkReadyForHandoff(branch))
-        || !services.effectGuard().tryStart(branch, epoch())) {
+            && (services.effectAdmission().isDrainingAll()
+                || services.handoffBarrier().tryMarkReady(branch))
+        || !services.effectAdmission().tryStart(branch, epoch())) {
       return false;
     }
     if (effect.permit != null) {
@@ -337,7 +337,7 @@ public final class BranchEffects {
       cutShort = failed && (effect.timedOut || effect.cancelled || effect.abandoned);
       effect.returned = true;
       if (effect.abandoned) {
-        services.effectGuard().onAbandonedReturned();
+        services.abandonedEffects().onReturned();
       }
     }
     if (effect.permit != null && cutShort && effect.span != null) {
@@ -365,7 +365,7 @@ public final class BranchEffects {
       // Signals and updates handled during the effect have taken the preceding positions.
       lastEffectPosition = branch.journal().position() + 1;
       branch.markProgress();
-      services.effectGuard().unregister(branch);
+      services.effectAdmission().unregister(branch);
       clearInterrupt();
       branch.incarnation().checkAlive();
     }
@@ -536,12 +536,12 @@ public final class BranchEffects {
         return;
       }
       String id = host.info().workflowId();
-      if (!services.effectGuard().canAbandon()) {
+      if (!services.abandonedEffects().hasCapacity()) {
         LOG.warn(
             "{} is blocked by {}, which ignores its interrupt: the limit of {} abandoned effects is reached",
             id,
             effect.name,
-            EffectGuard.MAX_ABANDONED);
+            AbandonedEffects.LIMIT);
         scheduleAbandon(effect, ABANDON_RETRY_MS);
         return;
       }
@@ -575,7 +575,7 @@ public final class BranchEffects {
     if (!effect.abandoned && !effect.returned) {
       effect.abandoned = true;
       effect.progress.abandon();
-      services.effectGuard().onAbandoned();
+      services.abandonedEffects().onAbandoned();
       if (effect.thread != null) {
         effect.thread.discard(false);
       }
@@ -584,7 +584,7 @@ public final class BranchEffects {
 
   /** Abandons and interrupts the running effect, if there is one. */
   void abort() {
-    services.effectGuard().unregister(branch);
+    services.effectAdmission().unregister(branch);
     if (running != null) {
       markAbandoned(running);
       interrupt(running);

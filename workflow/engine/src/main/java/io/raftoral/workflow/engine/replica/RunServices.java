@@ -43,7 +43,8 @@ public record RunServices(
     EngineRuntime runtime,
     Proposer proposer,
     Ownership ownership,
-    EffectGuard effectGuard,
+    EffectAdmission effectAdmission,
+    AbandonedEffects abandonedEffects,
     EffectPermits permits,
     TaskBoard tasks,
     ShadowWakeups shadowWakeups,
@@ -69,7 +70,8 @@ public record RunServices(
         runtime,
         proposer,
         ownership,
-        effectGuard,
+        effectAdmission,
+        abandonedEffects,
         permits,
         tasks,
         shadowWakeups,
@@ -83,6 +85,11 @@ public record RunServices(
         clusterId,
         changeListener,
         crashGuard);
+  }
+
+  /** Returns the barrier that blocks effects in slots that are being handed off. */
+  public HandoffBarrier handoffBarrier() {
+    return effectAdmission.handoffBarrier();
   }
 
   /**

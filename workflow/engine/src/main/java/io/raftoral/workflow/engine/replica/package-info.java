@@ -13,6 +13,9 @@
  *   Runs            finds the RunHost of the applied outcome
  *   RunHost         confirms it to the thread that produced it, or publishes it to a shadow's thread
  * </pre>
+ *
+ * <p>A side effect also needs {@code EffectAdmission} to start. {@code LeaseMonitor} interrupts it
+ * if the lease ends, and {@code HandoffBarrier} delays it while its slot is handed off.
  */
 @ApiStatus.Internal
 @NullMarked

@@ -37,6 +37,7 @@ class BlockageTest {
         null,
         null,
         null,
+        null,
         NodeListener.NONE,
         new GroupClock(times),
         null,

@@ -1,0 +1,88 @@
+package io.raftoral.workflow.engine.replica;
+
+import java.util.BitSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * The branches on this node that run a side effect or wait to start one. Not thread-safe: its users
+ * share the lock of {@link EffectAdmission}.
+ */
+final class EffectRegistry {
+  /** The start time of each branch's running effect, oldest first. */
+  private final Map<Branch, Long> running = new LinkedHashMap<>();
+
+  /** Branches waiting for a lease or for a slot handoff, in arrival order. */
+  private final Set<Branch> waiting = new LinkedHashSet<>();
+
+  /** Returns the slot that determines the owner of a branch's run. */
+  static int slotOf(Branch branch) {
+    return branch.incarnation().host().info().ownerSlot();
+  }
+
+  void addRunning(Branch branch, long startNanos) {
+    running.put(branch, startNanos);
+  }
+
+  void addWaiting(Branch branch) {
+    waiting.add(branch);
+  }
+
+  void remove(Branch branch) {
+    running.remove(branch);
+    waiting.remove(branch);
+  }
+
+  boolean hasRunning() {
+    return !running.isEmpty();
+  }
+
+  boolean hasWaiting() {
+    return !waiting.isEmpty();
+  }
+
+  boolean hasRunningIn(int slot) {
+    return running.keySet().stream().anyMatch(branch -> slotOf(branch) == slot);
+  }
+
+  int runningCount() {
+    return running.size();
+  }
+
+  /** Returns a copy of the branches with a running effect, oldest effect first. */
+  List<Branch> runningBranches() {
+    return List.copyOf(running.keySet());
+  }
+
+  /** Removes and returns the waiting branches. */
+  List<Branch> takeWaiting() {
+    List<Branch> taken = List.copyOf(waiting);
+    waiting.clear();
+    return taken;
+  }
+
+  /** Returns how long the oldest running effect has been running, or 0 if there is none. */
+  long oldestAgeNanos(long nowNanos) {
+    return running.isEmpty() ? 0 : nowNanos - running.values().iterator().next();
+  }
+
+  /** Returns the slots with an effect that has been running for at least {@code minAgeNanos}. */
+  BitSet longRunningSlots(long nowNanos, long minAgeNanos) {
+    BitSet slots = new BitSet();
+    for (Map.Entry<Branch, Long> effect : running.entrySet()) {
+      if (nowNanos - effect.getValue() < minAgeNanos) {
+        break;
+      }
+      slots.set(slotOf(effect.getKey()));
+    }
+    return slots;
+  }
+
+  /** Removes the slots with a running effect from {@code slots}. */
+  void removeBusySlots(BitSet slots) {
+    running.keySet().forEach(branch -> slots.clear(slotOf(branch)));
+  }
+}
