@@ -18,7 +18,6 @@ import io.raftoral.workflow.engine.cluster.GroupClock;
 import io.raftoral.workflow.engine.cluster.WorkflowTypes;
 import io.raftoral.workflow.engine.lifecycle.Runs;
 import io.raftoral.workflow.engine.schedule.Timings;
-import io.raftoral.workflow.engine.state.model.Applied;
 import io.raftoral.workflow.engine.state.model.Command;
 import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
@@ -274,7 +273,7 @@ final class Commands {
     } catch (RefusedException older) {
       // The client may retry while the format could still be raised shortly, but must not wait for
       // an upgrade.
-      throw capabilities.mayRaiseFormat() ? older : badRequest(String.valueOf(older.getMessage()));
+      throw capabilities.mayRaiseFormat() ? older : RequestErrors.badRequest(String.valueOf(older.getMessage()));
     }
   }
 
@@ -291,7 +290,7 @@ final class Commands {
         && type.code() instanceof SignalTypes known
         && !(known.updates().isEmpty() && known.signals().isEmpty())
         && !known.updates().containsKey(update)) {
-      throw badRequest(
+      throw RequestErrors.badRequest(
           "workflow \""
               + id
               + "\" has no update \""
@@ -387,13 +386,13 @@ final class Commands {
       capabilities.requireFormat(
           Format.THIRD, "starting \"" + again.workflowId() + "\" in a queue");
       if (again.start().delayMs() > 0) {
-        throw badRequest(
+        throw RequestErrors.badRequest(
             "workflow \"" + again.workflowId() + "\" cannot have both a start delay and a queue");
       }
     }
     if (again.start().delayMs() < 0
         || again.start().delayMs() > StartOptions.MAX_DELAY.toMillis()) {
-      throw badRequest(
+      throw RequestErrors.badRequest(
           "the delay of a run must be 0 to " + StartOptions.MAX_DELAY.toDays() + " days");
     }
     if (!again.signal().isEmpty()) {
@@ -651,7 +650,7 @@ final class Commands {
   private Command createSchedule(Schedule wanted, String requestId, boolean replace, String seen) {
     checkName("the id of a schedule", wanted.id());
     if (wanted.id().getBytes(StandardCharsets.UTF_8).length > MAX_SCHEDULE_ID_BYTES) {
-      throw badRequest(
+      throw RequestErrors.badRequest(
           "the id of a schedule must have at most " + MAX_SCHEDULE_ID_BYTES + " bytes of UTF-8");
     }
     Schedule present = reader.schedule(wanted.id());
@@ -667,7 +666,7 @@ final class Commands {
     long nowMs = clock.nowMs();
     long nextMs = Timings.next(wanted.timing(), nowMs);
     if (nextMs == Schedule.NEVER) {
-      throw badRequest(
+      throw RequestErrors.badRequest(
           "schedule \""
               + wanted.id()
               + "\" is never due: no future time matches "
@@ -771,7 +770,7 @@ final class Commands {
       var _ =
           Payloads.ofRequests().decode(what, type == null ? Object.class : type.inputType(), json);
     } catch (PayloadException malformed) {
-      throw badRequest(String.valueOf(malformed.getMessage()));
+      throw RequestErrors.badRequest(String.valueOf(malformed.getMessage()));
     }
     boolean unchanged =
         present != null
@@ -834,7 +833,7 @@ final class Commands {
     Schedule schedule = requireSchedule(change);
     QueueEntry entry = schedule.queue();
     if (entry != null && !reader.hasQueue(entry.queue())) {
-      throw badRequest(
+      throw RequestErrors.badRequest(
           "schedule \""
               + schedule.id()
               + "\" started no run: there is no queue \""
@@ -864,13 +863,13 @@ final class Commands {
   private Schedule requireSchedule(ChangeSchedule change) {
     Schedule schedule = reader.schedule(change.id());
     if (schedule == null) {
-      throw unknownSchedule(change.id());
+      throw RequestErrors.unknownSchedule(change.id());
     }
     return schedule;
   }
 
   // ----------------------------------------------------------------------------------------
-  // validation and errors
+  // validation
 
   private void checkSize(String signal, byte[] json) {
     int max = config.limits().maxPayloadBytes();
@@ -891,176 +890,12 @@ final class Commands {
     if (bytes == 0
         || bytes > MAX_NAME_BYTES
         || !StandardCharsets.UTF_8.newEncoder().canEncode(name)) {
-      throw badRequest(
+      throw RequestErrors.badRequest(
           what
               + " must be a string of 1 to "
               + MAX_NAME_BYTES
               + " bytes of UTF-8, but has "
               + bytes);
     }
-  }
-
-  static RefusedException badRequest(String message) {
-    return new RefusedException(RefusedException.Code.BAD_REQUEST, message);
-  }
-
-  /** The quoted name of the queue that a start or a schedule refers to. */
-  private static String quotedQueueName(Command command) {
-    QueueEntry entry =
-        switch (command) {
-          case Command.StartWithOptions again -> again.queue();
-          case Command.CreateSchedule create -> create.schedule().queue();
-          default -> null;
-        };
-    return entry == null ? "" : "\"" + entry.queue() + "\"";
-  }
-
-  /**
-   * Returns the error for the client that proposed {@code command}; null if the request was
-   * accepted.
-   */
-  static @Nullable RaftoralException refusal(Applied.RequestHandled request, Command command) {
-    String id = request.workflowId();
-    return switch (request.status()) {
-      case ACCEPTED, KNOWN -> null;
-      case REUSED ->
-          new RefusedException(
-              RefusedException.Code.ID_IN_USE,
-              "nothing was done to workflow \""
-                  + id
-                  + "\": the id \""
-                  + request.requestId()
-                  + "\" was already used for a different request; use a unique id for each request");
-      case NO_RUN -> unknownWorkflow(id);
-      case ENDED -> runEnded(id);
-      case MOVED_ON ->
-          badRequest(
-              "workflow \""
-                  + id
-                  + "\" has just ended or received a signal; check its history and try again");
-      case REPLACED -> runReplaced(id);
-      case STILL_OPEN -> Request.Delete.stillOpen(id);
-      case AWAITED ->
-          badRequest(
-              "the run of workflow \""
-                  + id
-                  + "\" was not deleted: its parent is open and may still read its result; wait for the parent"
-                  + " to finish, or terminate it (raftoral workflow describe names it)");
-      case HOLDS_CHILDREN ->
-          badRequest(
-              "the run of workflow \""
-                  + id
-                  + "\" was not deleted: the latest run of this ID was restarted from it, or took over its"
-                  + " children; delete the latest run first, once it has finished");
-      case NO_SCHEDULE -> unknownSchedule(id);
-      case SCHEDULE_TAKEN ->
-          new RefusedException(
-              RefusedException.Code.ID_IN_USE,
-              "schedule \""
-                  + id
-                  + "\" already exists; replace it, delete it first, or choose another id");
-      case SCHEDULE_CHANGED ->
-          new RefusedException(
-              RefusedException.Code.ID_IN_USE,
-              "nothing was done to schedule \""
-                  + id
-                  + "\": it was modified or triggered after you read it; reload it and try again");
-      case TOO_MANY_SCHEDULES ->
-          new LimitExceededException(
-              "schedule \"" + id + "\" was not created: the limit on schedules is reached");
-      case FULL ->
-          new RefusedException(
-              RefusedException.Code.OVERLOADED,
-              "the request for workflow \""
-                  + id
-                  + "\" was rejected: it has too many pending signals; try again later");
-      case NO_QUEUE -> unknownQueue(id);
-      case QUEUE_GONE ->
-          new RefusedException(
-              RefusedException.Code.UNKNOWN_WORKFLOW,
-              (command instanceof Command.CreateSchedule
-                      ? "schedule \"" + id + "\" was not saved"
-                      : "workflow \"" + id + "\" was not started")
-                  + ": there is no queue named "
-                  + quotedQueueName(command)
-                  + "; raftoral queue list shows the queues, and queue put creates one");
-      case QUEUE_CHANGED ->
-          new RefusedException(
-              RefusedException.Code.ID_IN_USE,
-              "nothing was done to queue \""
-                  + id
-                  + "\": it was modified after you read it; reload it and try again");
-      case TOO_MANY_QUEUES ->
-          new LimitExceededException(
-              "queue \"" + id + "\" was not created: the limit on queues is reached");
-      case QUEUE_HOLDS_RUNS ->
-          badRequest(
-              "queue \""
-                  + id
-                  + "\" was not deleted because it still has queued runs: wait for them to start, or purge it first");
-      case QUEUE_FULL ->
-          new RefusedException(
-              RefusedException.Code.OVERLOADED,
-              "workflow \""
-                  + id
-                  + "\" was not started: queue "
-                  + quotedQueueName(command)
-                  + " is full; try again later");
-      case QUEUE_DRAINS ->
-          new RefusedException(
-              RefusedException.Code.OVERLOADED,
-              "workflow \""
-                  + id
-                  + "\" was not started: queue "
-                  + quotedQueueName(command)
-                  + " is draining and accepts no new runs until it is resumed; try again later");
-      case DUPLICATE ->
-          new RefusedException(
-              RefusedException.Code.ID_IN_USE,
-              "workflow \""
-                  + id
-                  + "\" was not started in queue "
-                  + quotedQueueName(command)
-                  + ": another run waits in the queue under the same deduplication key");
-    };
-  }
-
-  static RefusedException unknownWorkflow(String id) {
-    return new RefusedException(
-        RefusedException.Code.UNKNOWN_WORKFLOW,
-        "no workflow has the id \""
-            + id
-            + "\": raftoral workflow list shows them; or start the workflow first");
-  }
-
-  static RefusedException unknownQueue(String name) {
-    return new RefusedException(
-        RefusedException.Code.UNKNOWN_WORKFLOW,
-        "there is no queue \"" + name + "\": raftoral queue list shows them; or create it first");
-  }
-
-  static RefusedException unknownSchedule(String id) {
-    return new RefusedException(
-        RefusedException.Code.UNKNOWN_WORKFLOW,
-        "no schedule has the id \""
-            + id
-            + "\": raftoral schedule list shows them; or create the schedule first");
-  }
-
-  static RefusedException runReplaced(String id) {
-    return new RefusedException(
-        RefusedException.Code.RUN_ENDED,
-        "nothing was done to workflow \""
-            + id
-            + "\": the targeted run has been replaced by a newer run; reload the workflow and try again");
-  }
-
-  static RefusedException runEnded(String id) {
-    return new RefusedException(
-        RefusedException.Code.RUN_ENDED,
-        "workflow \""
-            + id
-            + "\" has ended and accepts no more requests: raftoral workflow describe shows its outcome,"
-            + " and restart resumes it from a journal position");
   }
 }

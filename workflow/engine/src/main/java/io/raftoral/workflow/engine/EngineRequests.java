@@ -531,7 +531,7 @@ public final class EngineRequests {
       if (!confirmOwnerOrFail(proposal)) {
         continue;
       }
-      RaftoralException refusal = Commands.refusal(request, proposal.command);
+      RaftoralException refusal = RequestErrors.refusal(request, proposal.command);
       if (refusal == null) {
         proposal.answer.complete(new Answer.Accepted());
       } else {
@@ -548,7 +548,7 @@ public final class EngineRequests {
           .forEach(
               proposal ->
                   proposal.answer.completeExceptionally(
-                      Objects.requireNonNull(Commands.refusal(request, proposal.command))));
+                      Objects.requireNonNull(RequestErrors.refusal(request, proposal.command))));
     }
   }
 

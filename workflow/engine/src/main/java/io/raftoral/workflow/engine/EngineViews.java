@@ -164,7 +164,7 @@ public final class EngineViews {
     QueueDescription found = reader.queue(name, clock.nowMs());
     return found == null
         ? new Answer.Refused(
-            Refusal.UNKNOWN_WORKFLOW, String.valueOf(Commands.unknownQueue(name).getMessage()))
+            Refusal.UNKNOWN_WORKFLOW, String.valueOf(RequestErrors.unknownQueue(name).getMessage()))
         : new Answer.Queues(List.of(found));
   }
 

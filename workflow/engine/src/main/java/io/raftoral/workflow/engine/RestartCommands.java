@@ -145,7 +145,7 @@ final class RestartCommands {
     long position = request.position();
     RunInfo source = reader.info(id);
     if (source == null) {
-      throw Commands.unknownWorkflow(id);
+      throw RequestErrors.unknownWorkflow(id);
     }
     int version =
         commands
@@ -167,7 +167,7 @@ final class RestartCommands {
     if (!isDuplicate && copy.forkedAt != JournalCopy.JOINED) {
       // The join would select its deciding branch again, among branches whose outcomes depend on
       // the old decision.
-      throw Commands.badRequest(
+      throw RequestErrors.badRequest(
           "at position "
               + position
               + " of workflow \""
@@ -210,10 +210,10 @@ final class RestartCommands {
       return;
     }
     if (!reader.isContinuationOf(source, request.run())) {
-      throw Commands.runReplaced(source.workflowId());
+      throw RequestErrors.runReplaced(source.workflowId());
     }
     if (request.position() > 0) {
-      throw Commands.badRequest(
+      throw RequestErrors.badRequest(
           "workflow \""
               + source.workflowId()
               + "\" has continued as run "
@@ -235,7 +235,7 @@ final class RestartCommands {
     if (queued != null
         && reader.status(source).ended()
         && !reader.hasQueue(queued.entry().queue())) {
-      throw Commands.badRequest(
+      throw RequestErrors.badRequest(
           "workflow \""
               + source.workflowId()
               + "\" was not restarted: there is no queue \""
@@ -248,7 +248,7 @@ final class RestartCommands {
     RunHead head = reader.head(source);
     long last = head.main().next() - (head.status().ended() ? 2 : 1);
     if (position < 0 || position > last) {
-      throw Commands.badRequest(
+      throw RequestErrors.badRequest(
           "workflow \""
               + source.workflowId()
               + "\" can be restarted from position 0 to "
