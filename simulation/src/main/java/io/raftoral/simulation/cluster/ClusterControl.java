@@ -124,8 +124,7 @@ public final class ClusterControl {
       return leader;
     }
     WorkflowEngine engine = engine((int) owner.node());
-    boolean acts =
-        engine != null && engine.ownership().owns(KeyLayout.slot(workflowId));
+    boolean acts = engine != null && engine.ownership().owns(KeyLayout.slot(workflowId));
     return acts ? (int) owner.node() : 0;
   }
 

@@ -57,7 +57,9 @@ final class WatchedGroup implements Group {
         && take.term == confirmedTerm
         && take.slots.stream()
             .anyMatch(
-                slot -> holder.equals(owners.owner(slot)) && !owners.epoch(slot).isAfterVersion(take.version))) {
+                slot ->
+                    holder.equals(owners.owner(slot))
+                        && !owners.epoch(slot).isAfterVersion(take.version))) {
       cluster
           .checks()
           .violated(

@@ -14,8 +14,6 @@ import io.raftoral.simulation.mutation.Patch.Skips;
 import io.raftoral.simulation.mutation.Patch.VariableAsks;
 import io.raftoral.simulation.mutation.Patch.VariableReads;
 import io.raftoral.simulation.plan.SimPlan.Profile;
-import io.raftoral.workflow.engine.owners.Ownership;
-import io.raftoral.workflow.engine.replica.EffectAdmission;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;

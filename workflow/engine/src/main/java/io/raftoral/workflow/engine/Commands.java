@@ -273,7 +273,9 @@ final class Commands {
     } catch (RefusedException older) {
       // The client may retry while the format could still be raised shortly, but must not wait for
       // an upgrade.
-      throw capabilities.mayRaiseFormat() ? older : RequestErrors.badRequest(String.valueOf(older.getMessage()));
+      throw capabilities.mayRaiseFormat()
+          ? older
+          : RequestErrors.badRequest(String.valueOf(older.getMessage()));
     }
   }
 

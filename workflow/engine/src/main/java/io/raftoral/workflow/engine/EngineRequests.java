@@ -214,8 +214,7 @@ public final class EngineRequests {
 
   private boolean ownsSlotOf(Request.Command request) {
     Ownership currentOwnership = ownership;
-    return currentOwnership != null
-        && currentOwnership.owns(ownerSlot(request));
+    return currentOwnership != null && currentOwnership.owns(ownerSlot(request));
   }
 
   /**

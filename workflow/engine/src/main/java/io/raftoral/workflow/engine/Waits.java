@@ -186,7 +186,8 @@ public final class Waits {
 
   /** Fails the pending updates of a run that ended without continuing as new. */
   private void failPendingUpdates(String id) {
-    updates.fail(new UpdateKey(id, ""), new UpdateKey(id + '\0', ""), () -> RequestErrors.runEnded(id));
+    updates.fail(
+        new UpdateKey(id, ""), new UpdateKey(id + '\0', ""), () -> RequestErrors.runEnded(id));
   }
 
   void onAppliedUpTo(long index) {

@@ -123,7 +123,13 @@ public final class Ownership {
     appliedIndex = applied.index();
     relay =
         new CommandRelay(
-            runtime, times, group, channel, self, applied.term(), () -> !execution().followsLeadership());
+            runtime,
+            times,
+            group,
+            channel,
+            self,
+            applied.term(),
+            () -> !execution().followsLeadership());
     lease =
         new OwnerLease(
             runtime.isolatedTimers(),
@@ -273,7 +279,11 @@ public final class Ownership {
   private CompletableFuture<Answer> requestRenewal(
       boolean leaving, boolean closing, boolean busy, boolean urgent) {
     List<Long> gone =
-        owners().owners().stream().map(Holder::node).distinct().filter(connections::isGone).toList();
+        owners().owners().stream()
+            .map(Holder::node)
+            .distinct()
+            .filter(connections::isGone)
+            .toList();
     Request.AskPermit request =
         new Request.AskPermit(
             self, leaving, closing, busy, urgent, appliedIndex, longRunning, gone);

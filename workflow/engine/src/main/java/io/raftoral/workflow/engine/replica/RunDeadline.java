@@ -119,7 +119,8 @@ final class RunDeadline {
     }
     // If the command is refused or lost, the next check proposes it again. Older releases do not
     // support its epoch.
-    Epoch epoch = services.capabilities().format() >= Format.THIRD ? host.activeEpoch() : Epoch.NONE;
+    Epoch epoch =
+        services.capabilities().format() >= Format.THIRD ? host.activeEpoch() : Epoch.NONE;
     services.propose(new Command.Expire(nowMs, info.run(), info.slot(), undo, epoch));
     scheduleCheckIn(RETRY_MS);
   }

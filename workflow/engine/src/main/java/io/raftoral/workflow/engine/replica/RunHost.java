@@ -57,8 +57,8 @@ public final class RunHost implements GuardedRun {
   private long revision;
 
   /**
-   * The epoch under which this process owns the run, or {@link Epoch#NONE}. May lag behind
-   * {@link Ownership}.
+   * The epoch under which this process owns the run, or {@link Epoch#NONE}. May lag behind {@link
+   * Ownership}.
    */
   private Epoch activeEpoch;
 

@@ -113,7 +113,9 @@ public final class StepCodec {
     byte[] branch = in.readBytes(Checkpoint.BRANCH_FIELD_NUMBER);
     int checkpoint = in.beginMessage(Checkpoint.BY_FIELD_NUMBER);
     Author author =
-        new Author(Epoch.of(in.readNumber(By.TERM_FIELD_NUMBER)), in.readNumber(By.INCARNATION_FIELD_NUMBER));
+        new Author(
+            Epoch.of(in.readNumber(By.TERM_FIELD_NUMBER)),
+            in.readNumber(By.INCARNATION_FIELD_NUMBER));
     in.endMessage(checkpoint);
     long base = in.readNumber(Checkpoint.BASE_FIELD_NUMBER);
     long first = in.readNumber(Checkpoint.FIRST_FIELD_NUMBER);

@@ -100,7 +100,9 @@ class ApplierTest {
         .isEqualTo(Applied.RejectionReason.FENCE);
 
     assertThat(reader.head(run).main()).isEqualTo(BranchHead.EMPTY);
-    assertThat(apply(3, checkpoint(run, new Author(Epoch.of(3), 1), 0, 1, assign("a", "1"))).getFirst())
+    assertThat(
+            apply(3, checkpoint(run, new Author(Epoch.of(3), 1), 0, 1, assign("a", "1")))
+                .getFirst())
         .isInstanceOf(Applied.Advanced.class);
   }
 
@@ -147,7 +149,9 @@ class ApplierTest {
     assertThat(reader.head(run).main().intent()).isEqualTo(FIRST);
 
     apply(
-        2, checkpoint(run, new Author(Epoch.of(2), 1), 0, 1, new Outcome.EffectDone("e", 1, Result.UNKNOWN)));
+        2,
+        checkpoint(
+            run, new Author(Epoch.of(2), 1), 0, 1, new Outcome.EffectDone("e", 1, Result.UNKNOWN)));
     assertThat(reader.head(run).main().intent()).isNull();
   }
 

@@ -237,7 +237,8 @@ class BatchCutsTest {
               random.nextInt(3) == 0,
               meant(random, info),
               random.nextBoolean() ? "mia" : "");
-      case 9 -> new Command.Expire(nowMs, info.run(), info.slot(), random.nextBoolean(), Epoch.NONE);
+      case 9 ->
+          new Command.Expire(nowMs, info.run(), info.slot(), random.nextBoolean(), Epoch.NONE);
       case 10 ->
           new Command.Sleep(
               nowMs, info.run(), info.slot(), Epoch.of(1), head.revision(), nowMs + 50, List.of());
