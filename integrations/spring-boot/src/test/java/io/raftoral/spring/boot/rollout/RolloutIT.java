@@ -117,7 +117,7 @@ class RolloutIT {
       waiting.forEach(order -> order.signal("delivered", "yes"));
       waiting.forEach(order -> assertThat(order.result()).isEqualTo("yes"));
       assertNoAlerts();
-      assertThat(client.clusterStatus().nodes())
+      assertThat(statusOfAllNodes(client))
           .allMatch(node -> node.warnings().isEmpty() && node.openRuns() == 0);
     }
     List<String> ledger = Files.readAllLines(directory.resolve("ledger"));
@@ -139,7 +139,7 @@ class RolloutIT {
     assertThat(ask(3, READINESS)).isEqualTo("OUT_OF_SERVICE");
     assertThat(ask(3, "livenessStateHealthIndicator")).isEqualTo("UP");
     assertThat(meter(3, "raftoral.replay.gated")).isEqualTo(1);
-    NodeStatus canary = client.clusterStatus().nodes().getLast();
+    NodeStatus canary = statusOfAllNodes(client).getLast();
     assertThat(canary.share()).isZero();
     assertThat(canary.warnings())
         .anyMatch(
@@ -152,10 +152,19 @@ class RolloutIT {
     awaitOrders(50);
     assertNoAlerts();
     BuildStatus build =
-        Objects.requireNonNull(client.clusterStatus().nodes().get(node - 1).build());
+        Objects.requireNonNull(statusOfAllNodes(client).get(node - 1).build());
     assertThat(build.replayCheck()).isEqualTo(BuildStatus.PASSED);
     assertThat(build.checkedRuns()).isGreaterThanOrEqualTo(WAITING_ORDERS);
     assertThat(build.pendingMarkers()).hasSize(node == 1 ? 0 : 1);
+  }
+
+  /** A node that takes a second to respond, as a cold JVM may, is listed as unreachable. */
+  private static List<NodeStatus> statusOfAllNodes(RaftoralClient client) {
+    return await()
+        .atMost(PATIENCE)
+        .until(
+            () -> client.clusterStatus().nodes(),
+            nodes -> nodes.stream().allMatch(NodeStatus::reachable));
   }
 
   private void assertNoAlerts() throws IOException {
