@@ -151,8 +151,7 @@ class RolloutIT {
     awaitReady(node);
     awaitOrders(50);
     assertNoAlerts();
-    BuildStatus build =
-        Objects.requireNonNull(statusOfAllNodes(client).get(node - 1).build());
+    BuildStatus build = Objects.requireNonNull(statusOfAllNodes(client).get(node - 1).build());
     assertThat(build.replayCheck()).isEqualTo(BuildStatus.PASSED);
     assertThat(build.checkedRuns()).isGreaterThanOrEqualTo(WAITING_ORDERS);
     assertThat(build.pendingMarkers()).hasSize(node == 1 ? 0 : 1);
