@@ -1,6 +1,7 @@
 package io.raftoral.benchmarks.cluster;
 
 import io.raftoral.benchmarks.cluster.BurningNode.Began;
+import io.raftoral.benchmarks.cluster.BurningNode.Timed;
 import io.raftoral.benchmarks.cluster.BurningNode.Work;
 import io.raftoral.benchmarks.load.CappedProcess;
 import io.raftoral.benchmarks.load.FreePorts;
@@ -13,10 +14,12 @@ import io.raftoral.workflow.RaftoralException;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.WorkflowFailedException;
 import io.raftoral.workflow.WorkflowHandle;
+import io.raftoral.workflow.WorkflowType;
 import java.io.IOException;
 import java.lang.ProcessBuilder.Redirect;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -27,15 +30,23 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
-/** Three {@link BurningNode}s and their client. They take what processor they find, but for the time in which they are measured. */
+/**
+ * Three {@link BurningNode}s and their client. They take what processor they find, but for the time
+ * in which they are measured.
+ */
 public final class BurningCluster implements AutoCloseable {
   /** The nodes. */
   public static final List<String> NAMES = List.of("n1", "n2", "n3");
 
-  /** A series goes on for so long before it counts: until every node has as much to do as it can. */
+  /**
+   * A series goes on for so long before it counts: until every node has as much to do as it can.
+   */
   public static final int SETTLING_SECONDS = 2;
 
   private static final Duration PATIENCE = Duration.ofMinutes(5);
@@ -43,6 +54,7 @@ public final class BurningCluster implements AutoCloseable {
   private final Owners policy;
   private final Path directory;
   private final Map<String, CappedProcess> nodes = new TreeMap<>();
+  private final List<String> addresses;
   private final RaftoralClient client;
   private final AtomicLong ids = new AtomicLong();
 
@@ -60,23 +72,29 @@ public final class BurningCluster implements AutoCloseable {
   private BurningCluster(Owners policy, Path directory, List<String> addresses) {
     this.policy = policy;
     this.directory = directory;
+    this.addresses = addresses;
     client = RaftoralClient.connect(ClientOptions.of(addresses).withTimeout(PATIENCE));
   }
 
-  /** Starts the processes, and waits until those act that are to. {@code directory} goes with them. */
-  public static BurningCluster start(Owners policy, Path directory) throws IOException, InterruptedException {
+  /**
+   * Starts the processes, and waits until those act that are to. {@code directory} goes with them.
+   */
+  public static BurningCluster start(Owners policy, Path directory)
+      throws IOException, InterruptedException {
     List<Integer> ports = FreePorts.find(NAMES.size());
     Map<String, String> addresses = new TreeMap<>();
     for (int i = 0; i < NAMES.size(); i++) {
       addresses.put(NAMES.get(i), "127.0.0.1:" + ports.get(i));
     }
-    String peers = addresses.entrySet().stream().map(Map.Entry::toString).collect(Collectors.joining(","));
+    String peers =
+        addresses.entrySet().stream().map(Map.Entry::toString).collect(Collectors.joining(","));
     BurningCluster cluster = new BurningCluster(policy, directory, List.copyOf(addresses.values()));
     try {
       for (String name : NAMES) {
         List<String> arguments = List.of(name, peers, directory.toString(), policy.toString());
         Redirect log = Redirect.appendTo(directory.resolve(name + ".log").toFile());
-        cluster.nodes.put(name, CappedProcess.start(policy + "-" + name, BurningNode.class, arguments, log));
+        cluster.nodes.put(
+            name, CappedProcess.start(policy + "-" + name, BurningNode.class, arguments, log));
       }
       cluster.awaitShares();
       return cluster;
@@ -90,7 +108,11 @@ public final class BurningCluster implements AutoCloseable {
     int acting = policy.equals(Owners.EVERY_NODE) ? NAMES.size() : 1;
     while (true) {
       try {
-        if (client.clusterStatus().nodes().stream().map(NodeStatus::share).filter(share -> share > 0.9 / acting).count() == acting) {
+        if (client.clusterStatus().nodes().stream()
+                .map(NodeStatus::share)
+                .filter(share -> share > 0.9 / acting)
+                .count()
+            == acting) {
           return;
         }
       } catch (RaftoralException starting) {
@@ -102,17 +124,20 @@ public final class BurningCluster implements AutoCloseable {
 
   /** Keeps so many workflows open for a while, for the compilers. */
   public void warm(Work work, int workflows, int seconds) throws IOException, InterruptedException {
-    try (var _ = new Callers(work, workflows)) {
+    try (var _ = load(BurningNode.TYPE, work, workflows)) {
       TimeUnit.SECONDS.sleep(seconds);
     }
   }
 
-  /** The same with so much of a core for each node. Returns what each has done in a second, by name. */
-  public Map<String, Done> measure(Work work, int workflows, double cores, int seconds) throws IOException, InterruptedException {
+  /**
+   * The same with so much of a core for each node. Returns what each has done in a second, by name.
+   */
+  public Map<String, Done> measure(Work work, int workflows, double cores, int seconds)
+      throws IOException, InterruptedException {
     for (CappedProcess node : nodes.values()) {
       node.cap(cores);
     }
-    try (var _ = new Callers(work, workflows)) {
+    try (var _ = load(BurningNode.TYPE, work, workflows)) {
       TimeUnit.SECONDS.sleep(SETTLING_SECONDS);
       Map<String, Done> before = done();
       long begun = System.nanoTime();
@@ -122,51 +147,106 @@ public final class BurningCluster implements AutoCloseable {
       before.forEach(
           (name, first) ->
               done.computeIfPresent(
-                  name, (_, last) -> new Done((last.effects() - first.effects()) / took, (last.cpuSeconds() - first.cpuSeconds()) / took)));
+                  name,
+                  (_, last) ->
+                      new Done(
+                          (last.effects() - first.effects()) / took,
+                          (last.cpuSeconds() - first.cpuSeconds()) / took)));
       return done;
     }
   }
 
-  /** Runs one workflow of so many effects that do nothing, without a cap. Empty if its owner or the leader has changed meanwhile. */
+  /**
+   * Runs one workflow of so many effects that do nothing, without a cap. Empty if its owner or the
+   * leader has changed meanwhile.
+   */
   public Optional<Lone> lone(int count) {
+    return lone(BurningNode.TIMED, count);
+  }
+
+  Optional<Lone> lone(WorkflowType<Integer, Timed> type, int count) {
     List<String> leaders = leaders();
-    List<Began> effects = client.start(BurningNode.TIMED, "lone-" + ids.incrementAndGet(), count).result().effects();
+    List<Began> effects =
+        client.start(type, "lone-" + ids.incrementAndGet(), count).result().effects();
     String owner = effects.getFirst().node();
-    if (leaders.size() != 1 || !leaders.equals(leaders()) || !effects.stream().allMatch(effect -> effect.node().equals(owner))) {
+    if (leaders.size() != 1
+        || !leaders.equals(leaders())
+        || !effects.stream().allMatch(effect -> effect.node().equals(owner))) {
       return Optional.empty();
     }
-    List<Long> nanos = IntStream.range(1, count).mapToObj(i -> effects.get(i).nanos() - effects.get(i - 1).nanos()).toList();
+    List<Long> nanos =
+        IntStream.range(1, count)
+            .mapToObj(i -> effects.get(i).nanos() - effects.get(i - 1).nanos())
+            .toList();
     return Optional.of(new Lone(leaders.contains(owner), nanos));
   }
 
   /** Asks without digests, which would keep the nodes busy beside the next workflow. */
   private List<String> leaders() {
-    return client.clusterStatus(false).nodes().stream().filter(NodeStatus::active).map(NodeStatus::node).toList();
+    return client.clusterStatus(false).nodes().stream()
+        .filter(NodeStatus::active)
+        .map(NodeStatus::node)
+        .toList();
   }
 
   private Map<String, Done> done() throws IOException {
     Map<String, Done> done = new TreeMap<>();
     for (Map.Entry<String, CappedProcess> node : nodes.entrySet()) {
-      done.put(node.getKey(), new Done((double) BurningNode.effects(directory, node.getKey()), node.getValue().cpuSeconds()));
+      done.put(
+          node.getKey(),
+          new Done(
+              (double) BurningNode.effects(directory, node.getKey()),
+              node.getValue().cpuSeconds()));
     }
     return done;
   }
 
-  /** Each starts a workflow when its last one has ended. Those that are open in the end are terminated: they might take minutes. */
-  private final class Callers implements AutoCloseable {
+  List<String> addresses() {
+    return addresses;
+  }
+
+  RaftoralClient client() {
+    return client;
+  }
+
+  Collection<CappedProcess> processes() {
+    return nodes.values();
+  }
+
+  /**
+   * Keeps a number of workflows open until the result is closed, which also removes the nodes' CPU
+   * quotas.
+   */
+  <I> Callers load(WorkflowType<I, String> type, I input, int workflows) {
+    return new Callers(id -> client.start(type, id, input), workflows);
+  }
+
+  /**
+   * Each starts a workflow when its last one has ended. Those that are open in the end are
+   * terminated: they might take minutes.
+   */
+  final class Callers implements AutoCloseable {
     private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
     private final Set<WorkflowHandle<String>> open = ConcurrentHashMap.newKeySet();
+    private final AtomicReference<@Nullable RuntimeException> failure = new AtomicReference<>();
     private volatile boolean over;
 
-    Callers(Work work, int count) {
+    private Callers(Function<String, WorkflowHandle<String>> start, int count) {
       for (int i = 0; i < count; i++) {
-        threads.execute(() -> call(work));
+        threads.execute(
+            () -> {
+              try {
+                call(start);
+              } catch (RuntimeException failed) {
+                failure.compareAndSet(null, failed);
+              }
+            });
       }
     }
 
-    private void call(Work work) {
+    private void call(Function<String, WorkflowHandle<String>> start) {
       while (!over) {
-        WorkflowHandle<String> run = client.start(BurningNode.TYPE, "burn-" + ids.incrementAndGet(), work);
+        WorkflowHandle<String> run = start.apply("burn-" + ids.incrementAndGet());
         open.add(run);
         try {
           if (over) {
@@ -194,7 +274,8 @@ public final class BurningCluster implements AutoCloseable {
     public void close() throws IOException {
       over = true;
       for (CappedProcess node : nodes.values()) {
-        // Favored nodes without a cap would leave this process no processor to end their workflows with.
+        // Favored nodes without a cap would leave this process no processor to end their workflows
+        // with.
         node.favor(false);
         node.uncap();
       }
@@ -202,6 +283,10 @@ public final class BurningCluster implements AutoCloseable {
       threads.close();
       for (CappedProcess node : nodes.values()) {
         node.favor(true);
+      }
+      RuntimeException failed = failure.get();
+      if (failed != null) {
+        throw new IllegalStateException("a workflow failed, so the measurement is invalid", failed);
       }
     }
   }

@@ -19,8 +19,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * A node in a process of its own, whose workflows do side effects that compute or wait. Arguments: name, peers, directory, policy of
- * owners.
+ * A node in a process of its own, whose workflows do side effects that compute or wait. Arguments:
+ * name, peers, directory, policy of owners.
  */
 public final class BurningNode {
   private static final LongAdder EFFECTS = new LongAdder();
@@ -69,7 +69,10 @@ public final class BurningNode {
   /** The side effects of one workflow, in their order. */
   public record Timed(List<Began> effects) {}
 
-  /** Runs so many side effects that do nothing. Each begins when the one before is committed: the time between two is what one takes. */
+  /**
+   * Runs so many side effects that do nothing. Each begins when the one before is committed: the
+   * time between two is what one takes.
+   */
   public static final WorkflowType<Integer, Timed> TIMED =
       WorkflowType.of(
           "timed",
@@ -79,7 +82,13 @@ public final class BurningNode {
           (context, count) -> {
             List<Began> effects = new ArrayList<>();
             for (int i = 0; i < count; i++) {
-              effects.add(context.sideEffect("timed", Began.class, effect -> new Began(effect.node(), System.nanoTime())).call());
+              effects.add(
+                  context
+                      .sideEffect(
+                          "timed",
+                          Began.class,
+                          effect -> new Began(effect.node(), System.nanoTime()))
+                      .call());
             }
             return new Timed(effects);
           });
@@ -106,14 +115,26 @@ public final class BurningNode {
             .owners(Owners.of(args[3]))
             .register(TYPE)
             .register(TIMED)
+            .register(BurningWorker.TYPE)
+            .register(BurningWorker.TIMED)
             .start();
     NodeStatus status = node.status();
     System.out.println(status.node() + " runs");
+    publishForever(EFFECTS, Path.of(args[2]), args[0]);
+  }
+
+  /** Keeps the count that {@link #effects} reads up to date. */
+  static void publishForever(LongAdder count, Path directory, String name)
+      throws IOException, InterruptedException {
     try (FileChannel file =
-        FileChannel.open(counter(Path.of(args[2]), args[0]), StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
+        FileChannel.open(
+            counter(directory, name),
+            StandardOpenOption.CREATE,
+            StandardOpenOption.READ,
+            StandardOpenOption.WRITE)) {
       MappedByteBuffer counted = file.map(FileChannel.MapMode.READ_WRITE, 0, Long.BYTES);
       while (true) {
-        counted.putLong(0, EFFECTS.sum());
+        counted.putLong(0, count.sum());
         TimeUnit.MILLISECONDS.sleep(COUNTED_EVERY_MS);
       }
     }

@@ -25,6 +25,7 @@ import picocli.CommandLine.Spec;
       FailoverCommand.class,
       OutagesCommand.class,
       OwnersCommand.class,
+      WorkersCommand.class,
       RecoveryCommand.class,
       MemoryCommand.class,
       SoakCommand.class,

@@ -345,6 +345,7 @@ class BenchCommandTest {
     assertThat(bench("compare", "--temporal", temporary.toString()))
         .isEqualTo(CommandLine.ExitCode.USAGE);
     assertThat(bench("failover", "--nodes", "2")).isEqualTo(CommandLine.ExitCode.USAGE);
+    assertThat(bench("workers", "--node-cores", "0")).isEqualTo(CommandLine.ExitCode.USAGE);
     assertThat(err.toString())
         .contains(
             "Specify a benchmark",
@@ -352,6 +353,7 @@ class BenchCommandTest {
             "--state must be heap or rocksdb",
             "--log: unknown log store \"paper\"; valid values are segments and rocksdb",
             "--nodes must be 3",
+            "--node-cores must be 0.001 to 1",
             "--five-steps cannot be combined",
             "is not an executable file",
             "unknown system \"abacus\"",

@@ -1,0 +1,111 @@
+package io.raftoral.benchmarks.cluster;
+
+import io.raftoral.benchmarks.cluster.BurningNode.Began;
+import io.raftoral.benchmarks.cluster.BurningNode.Timed;
+import io.raftoral.benchmarks.load.Computing;
+import io.raftoral.workflow.RaftoralClient;
+import io.raftoral.workflow.RetryPolicy;
+import io.raftoral.workflow.TaskType;
+import io.raftoral.workflow.Worker;
+import io.raftoral.workflow.WorkflowType;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.atomic.LongAdder;
+
+/**
+ * A worker process whose tasks compute, and the workflows that call them. Arguments: its number
+ * from 1, the nodes' addresses, directory.
+ *
+ * <p>Each pool size has its own task name, which that many workers handle. A workflow thereby
+ * selects the number of workers, and no process has to be restarted and warmed up again.
+ */
+public final class BurningWorker {
+  /** The numbers of workers that a workflow can select, in ascending order. */
+  public static final List<Integer> POOL_SIZES = List.of(1, 2, 4);
+
+  private static final int TASKS_PER_WORKFLOW = 100;
+
+  /**
+   * The input of {@link #TYPE}.
+   *
+   * @param workers one of {@link #POOL_SIZES}
+   * @param micros the CPU time of each task
+   */
+  public record TaskLoad(int workers, int micros) {}
+
+  /** Calls tasks sequentially. */
+  static final WorkflowType<TaskLoad, String> TYPE =
+      WorkflowType.of(
+          "burn-tasks",
+          1,
+          TaskLoad.class,
+          String.class,
+          (context, load) -> {
+            TaskType<Integer, String> task = computeTask(load.workers());
+            String worker = "";
+            for (int i = 0; i < TASKS_PER_WORKFLOW; i++) {
+              worker = context.task(task, load.micros()).call();
+            }
+            return worker;
+          });
+
+  /** Only the first worker handles this task, so all its times come from one clock. */
+  private static final TaskType<Integer, Began> TIMED_TASK =
+      TaskType.of("timed", Integer.class, Began.class).withRetry(RetryPolicy.NONE);
+
+  /** Like {@link BurningNode#TIMED}, with tasks instead of local side effects. */
+  static final WorkflowType<Integer, Timed> TIMED =
+      WorkflowType.of(
+          "timed-tasks",
+          1,
+          Integer.class,
+          Timed.class,
+          (context, count) -> {
+            List<Began> tasks = new ArrayList<>();
+            for (int i = 0; i < count; i++) {
+              tasks.add(context.task(TIMED_TASK, i).call());
+            }
+            return new Timed(tasks);
+          });
+
+  private BurningWorker() {}
+
+  /** Has no retries, so that no task is counted twice. */
+  private static TaskType<Integer, String> computeTask(int poolSize) {
+    return TaskType.of("compute-on-" + poolSize, Integer.class, String.class)
+        .withRetry(RetryPolicy.NONE);
+  }
+
+  static String name(int number) {
+    return "worker-" + number;
+  }
+
+  /** Runs until it is killed. */
+  public static void main(String[] args) throws IOException, InterruptedException {
+    int number = Integer.parseInt(args[0]);
+    String name = name(number);
+    LongAdder completed = new LongAdder();
+    RaftoralClient client =
+        RaftoralClient.connect(List.of(args[1].split(",", -1)), Duration.ofMinutes(1));
+    Worker.Builder builder = client.worker().name(name);
+    for (int poolSize : POOL_SIZES) {
+      if (number <= poolSize) {
+        builder.handle(
+            computeTask(poolSize),
+            (micros, _) -> {
+              Computing.take(micros);
+              completed.increment();
+              return name;
+            });
+      }
+    }
+    if (number == 1) {
+      builder.handle(TIMED_TASK, (_, effect) -> new Began(effect.node(), System.nanoTime()));
+    }
+    builder.start();
+    BurningNode.publishForever(completed, Path.of(args[2]), name);
+  }
+}
