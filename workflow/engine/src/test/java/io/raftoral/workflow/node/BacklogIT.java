@@ -1,18 +1,21 @@
 package io.raftoral.workflow.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.raftoral.transport.testing.FreePorts;
 import io.raftoral.workflow.Owners;
 import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralClient;
+import io.raftoral.workflow.RaftoralException;
 import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.RetryPolicy;
+import io.raftoral.workflow.TaskStatus;
+import io.raftoral.workflow.TaskType;
+import io.raftoral.workflow.Worker;
 import io.raftoral.workflow.WorkflowType;
-import java.io.BufferedReader;
 import java.io.IOException;
 import java.net.ConnectException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -32,9 +35,11 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Three processes with a capped heap and default settings accept a backlog ten times the heap, recover it after all are killed, and
- * finish it when the service returns. The test needs forty times the heap on disk. The system properties {@code
- * raftoral.backlog.heap-mib} and {@code raftoral.backlog.heaps} change the heap and the size of the backlog.
+ * Three processes with a capped heap and default settings accept a backlog ten times the heap,
+ * recover it after all are killed, and finish it when the service returns. A backlog of tasks waits
+ * for a worker in the same way. The test needs forty times the heap on disk. The system properties
+ * {@code raftoral.backlog.heap-mib} and {@code raftoral.backlog.heaps} change the heap and the size
+ * of the backlog.
  */
 @Timeout(value = 20, unit = TimeUnit.MINUTES)
 class BacklogIT {
@@ -43,12 +48,29 @@ class BacklogIT {
   private static final int INPUT_CHARS = 100_000;
   private static final int RUNS = Math.toIntExact(HEAPS * (HEAP_MIB << 20) / INPUT_CHARS);
   private static final int CLIENT_THREADS = 16;
+  private static final String STARTED = "process started";
   private static final Duration PATIENCE = Duration.ofMinutes(5);
+
+  /** A run that waits for a worker has a larger descriptor, so fewer fit into the memory budget. */
+  private static final int TASK_RUNS = RUNS / 2;
+
+  /** Has no retries, so a run fails if waiting or a restart uses an attempt. */
+  private static final TaskType<String, Integer> HASH =
+      TaskType.of("hash", String.class, Integer.class).withRetry(RetryPolicy.NONE);
+
+  private static final WorkflowType<String, Integer> WITH_TASK =
+      WorkflowType.of(
+          "with-task",
+          1,
+          String.class,
+          Integer.class,
+          (context, input) -> context.task(HASH, input).call());
 
   @TempDir Path directory;
 
-  private final List<Process> processes = new ArrayList<>();
-  private final List<String> addresses = FreePorts.find(3).stream().map(port -> "127.0.0.1:" + port).toList();
+  private final List<ChildJvm> processes = new ArrayList<>();
+  private final List<String> addresses =
+      FreePorts.find(3).stream().map(port -> "127.0.0.1:" + port).toList();
 
   /** Returns the hash code of its input, once the file {@code service} exists. */
   static WorkflowType<String, Integer> type(Path service) {
@@ -68,11 +90,15 @@ class BacklogIT {
                       }
                       return input.hashCode();
                     })
-                .withRetry(RetryPolicy.exponential(1_000_000, Duration.ofSeconds(15)).withMaxBackoff(Duration.ofSeconds(30)))
+                .withRetry(
+                    RetryPolicy.exponential(1_000_000, Duration.ofSeconds(15))
+                        .withMaxBackoff(Duration.ofSeconds(30)))
                 .call());
   }
 
-  /** Runs a node until its standard input ends. Arguments: name, address, peers, directory, owners. */
+  /**
+   * Runs a node until its standard input ends. Arguments: name, address, peers, directory, owners.
+   */
   static final class Node {
     private Node() {}
 
@@ -86,8 +112,9 @@ class BacklogIT {
               .owners(owners(args[4]))
               .electionTimeout(Duration.ofSeconds(3))
               .register(type(directory.resolve("service")))
+              .register(WITH_TASK)
               .start()) {
-        System.out.println("started");
+        System.out.println(STARTED);
         var _ = System.in.read();
       }
     }
@@ -98,11 +125,8 @@ class BacklogIT {
   }
 
   @AfterEach
-  void killNodes() throws InterruptedException {
-    processes.forEach(Process::destroyForcibly);
-    for (Process process : processes) {
-      process.waitFor();
-    }
+  void killNodes() {
+    processes.forEach(ChildJvm::kill);
     processes.clear();
   }
 
@@ -116,11 +140,51 @@ class BacklogIT {
     fillRestartAndDrain("every-node");
   }
 
+  @Test
+  void aBacklogWithoutWorkersDrainsWhenAWorkerArrives() throws Exception {
+    startNodes("leader");
+    try (RaftoralClient client = RaftoralClient.connect(addresses, PATIENCE)) {
+      forEachRun(TASK_RUNS, run -> client.start(WITH_TASK, "order-" + run, input(run)));
+      awaitWaitingTasks(client, TASK_RUNS);
+    }
+
+    killNodes();
+    startNodes("leader");
+    try (RaftoralClient client = RaftoralClient.connect(addresses, PATIENCE)) {
+      awaitWaitingTasks(client, TASK_RUNS);
+      try (Worker _ =
+          client
+              .worker()
+              .lease(Duration.ofMinutes(1))
+              .handle(HASH, (input, _) -> input.hashCode())
+              .start()) {
+        forEachRun(
+            TASK_RUNS,
+            run ->
+                assertThat(client.handle("order-" + run, Integer.class).result(PATIENCE))
+                    .isEqualTo(input(run).hashCode()));
+      }
+      awaitWaitingTasks(client, 0);
+    }
+  }
+
+  private void awaitWaitingTasks(RaftoralClient client, int expected) {
+    await()
+        .atMost(PATIENCE)
+        .failFast(this::assertAllAlive)
+        .ignoreExceptionsInstanceOf(RaftoralException.class)
+        .until(
+            () ->
+                client.tasks().status().tasks().stream().mapToInt(TaskStatus.Demand::waiting).sum(),
+            waiting -> waiting == expected);
+    assertAllAlive();
+  }
+
   private void fillRestartAndDrain(String owners) throws Exception {
     WorkflowType<String, Integer> type = type(directory.resolve("service"));
     startNodes(owners);
     try (RaftoralClient client = RaftoralClient.connect(addresses, PATIENCE)) {
-      forEachRun(run -> client.start(type, "order-" + run, input(run)));
+      forEachRun(RUNS, run -> client.start(type, "order-" + run, input(run)));
     }
     assertAllAlive();
 
@@ -129,7 +193,11 @@ class BacklogIT {
     try (RaftoralClient client = RaftoralClient.connect(addresses, PATIENCE)) {
       assertThat(client.describe("order-0").summary().status().ended()).isFalse();
       Files.createFile(directory.resolve("service"));
-      forEachRun(run -> assertThat(client.handle("order-" + run, Integer.class).result(PATIENCE)).isEqualTo(input(run).hashCode()));
+      forEachRun(
+          RUNS,
+          run ->
+              assertThat(client.handle("order-" + run, Integer.class).result(PATIENCE))
+                  .isEqualTo(input(run).hashCode()));
     }
     assertAllAlive();
   }
@@ -138,9 +206,9 @@ class BacklogIT {
     return run + "x".repeat(INPUT_CHARS);
   }
 
-  private void forEachRun(IntConsumer action) throws Exception {
+  private void forEachRun(int runs, IntConsumer action) throws Exception {
     List<Callable<Integer>> tasks = new ArrayList<>();
-    for (int run = 0; run < RUNS; run++) {
+    for (int run = 0; run < runs; run++) {
       int number = run;
       tasks.add(
           () -> {
@@ -157,35 +225,31 @@ class BacklogIT {
   }
 
   private void assertAllAlive() {
-    assertThat(processes).as("nodes, which exit when they are out of memory").allMatch(Process::isAlive);
+    assertThat(processes)
+        .as("nodes, which exit when they are out of memory")
+        .allMatch(ChildJvm::isAlive);
   }
 
   private void startNodes(String owners) throws IOException {
-    String peers = IntStream.range(0, 3).mapToObj(i -> "n" + i + "=" + addresses.get(i)).collect(Collectors.joining(","));
+    String peers =
+        IntStream.range(0, 3)
+            .mapToObj(i -> "n" + i + "=" + addresses.get(i))
+            .collect(Collectors.joining(","));
     for (int i = 0; i < 3; i++) {
+      Path log = Files.createTempFile(directory, "n" + i + "-", ".log");
       processes.add(
-          new ProcessBuilder(
-                  Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                  "-Xmx" + HEAP_MIB + "m",
-                  "-XX:+ExitOnOutOfMemoryError",
-                  "-XX:+UseSerialGC",
-                  "-XX:TieredStopAtLevel=1",
-                  "--enable-native-access=ALL-UNNAMED",
-                  "-Dorg.slf4j.simpleLogger.log.io.raftoral.workflow.failures=off",
-                  "-cp",
-                  System.getProperty("java.class.path"),
-                  Node.class.getName(),
-                  "n" + i,
-                  addresses.get(i),
-                  peers,
-                  directory.toString(),
-                  owners)
-              .redirectError(ProcessBuilder.Redirect.appendTo(directory.resolve("n" + i + ".log").toFile()))
-              .start());
+          new ChildJvm(
+              log,
+              HEAP_MIB,
+              Node.class,
+              "n" + i,
+              addresses.get(i),
+              peers,
+              directory.toString(),
+              owners));
     }
-    for (Process process : processes) {
-      BufferedReader output = process.inputReader(StandardCharsets.UTF_8);
-      assertThat(output.readLine()).isEqualTo("started");
+    for (ChildJvm process : processes) {
+      process.awaitOutput(STARTED);
     }
   }
 }

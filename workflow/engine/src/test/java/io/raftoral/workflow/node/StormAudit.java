@@ -1,0 +1,118 @@
+package io.raftoral.workflow.node;
+
+import static io.raftoral.workflow.node.StormApplication.AT_MOST_ONCE_TASK;
+
+import io.raftoral.workflow.node.StormApplication.Order;
+import io.raftoral.workflow.node.StormApplication.Receipt;
+import io.raftoral.workflow.node.StormApplication.Step;
+import io.raftoral.workflow.node.StormLedger.Event;
+import io.raftoral.workflow.node.StormLedger.Execution;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * Compares the results of {@link WorkerStormIT}'s workflows with the ledger. Only an {@link Outage}
+ * excuses a lost execution, so deployments and scaling must not lose any.
+ */
+final class StormAudit {
+  /** A workflow that has completed, with the times between which it was open at most. */
+  record Run(String id, long input, long startNanos, long endNanos, Order order) {}
+
+  /**
+   * The time from killing or freezing a process until the cluster has recovered.
+   *
+   * @param election whether the leader changed, in which case every node may lose its owner lease
+   */
+  record Outage(String victim, boolean election, long startNanos, long endNanos) {
+    boolean overlaps(Run run) {
+      return run.startNanos() - endNanos < 0 && startNanos - run.endNanos() < 0;
+    }
+
+    boolean hits(Execution execution) {
+      return election || victim.equals(execution.worker()) || victim.equals(execution.node());
+    }
+  }
+
+  private final List<Outage> outages;
+  private final Map<String, List<Execution>> executionsByWorkflow;
+  private final Set<Execution> finished;
+
+  StormAudit(StormLedger ledger, List<Outage> outages) throws IOException {
+    this.outages = outages;
+    executionsByWorkflow =
+        ledger.executions().stream().collect(Collectors.groupingBy(Execution::workflowId));
+    finished = Set.copyOf(ledger.executionsWith(Event.FINISHED));
+  }
+
+  /** Returns a description of each guarantee that a run has violated. */
+  List<String> violations(Run run) {
+    List<String> tasks = StormApplication.steps(run.order().version());
+    List<Receipt> receipts = run.order().receipts();
+    if (receipts.size() != tasks.size()) {
+      return List.of(run + " has the wrong number of receipts");
+    }
+    List<Outage> overlapping = outages.stream().filter(outage -> outage.overlaps(run)).toList();
+    List<String> violations = new ArrayList<>();
+    long value = run.input();
+    for (int step = 0; step < tasks.size(); step++) {
+      Receipt receipt = receipts.get(step);
+      List<Execution> executions = executions(run, step);
+      List<String> problems = checkStep(tasks.get(step), receipt, executions, overlapping);
+      if (!receipt.equals(Receipt.UNKNOWN)) {
+        value = StormApplication.compute(new Step(step, value));
+        if (receipt.value() != value) {
+          problems.add("has the wrong value");
+        }
+      }
+      for (String problem : problems) {
+        violations.add(
+            "step %d of %s %s: %s, %s, during %s"
+                .formatted(step, run.id(), problem, receipt, executions, overlapping));
+      }
+    }
+    return violations;
+  }
+
+  private List<Execution> executions(Run run, int step) {
+    return executionsByWorkflow.getOrDefault(run.id(), List.of()).stream()
+        .filter(execution -> execution.step() == step)
+        .toList();
+  }
+
+  private List<String> checkStep(
+      String task, Receipt receipt, List<Execution> executions, List<Outage> overlapping) {
+    List<String> problems = new ArrayList<>();
+    boolean atMostOnce = task.equals(AT_MOST_ONCE_TASK);
+    boolean unknown = receipt.equals(Receipt.UNKNOWN);
+    if (atMostOnce && executions.size() > 1) {
+      problems.add("is at-most-once and began twice");
+    }
+    if (unknown && !atMostOnce) {
+      problems.add("is at-least-once and has an unknown outcome");
+    }
+    if (!unknown
+        && executions.stream()
+            .noneMatch(each -> each.id().equals(receipt.execution()) && finished.contains(each))) {
+      problems.add("has a result that none of its executions returned");
+    }
+    if (executions.stream().map(Execution::operationKey).distinct().count() > 1) {
+      problems.add("changed its operation key");
+    }
+    for (Execution execution : executions) {
+      if (!execution.id().equals(receipt.execution())
+          && overlapping.stream().noneMatch(outage -> outage.hits(execution))) {
+        problems.add("lost execution " + execution.id() + ", which no fault hit");
+      }
+    }
+    // A fault can also lose an attempt before its handler begins, which leaves no ledger entry.
+    boolean failedAttempt = unknown || executions.stream().anyMatch(each -> each.attempt() > 1);
+    if (failedAttempt && overlapping.isEmpty()) {
+      problems.add("failed an attempt without a fault");
+    }
+    return problems;
+  }
+}
