@@ -235,6 +235,9 @@ public final class NettyTransport implements Transport, AutoCloseable {
       PeerLink link = links.get(message.to());
       if (link == null) {
         stats.messagesDropped.add(TransportStats.Drop.UNKNOWN_NODE, 1);
+      } else if (message.from() != node.config.nodeId()) {
+        // The peer would close the connection as forged. The origin repeats an unanswered read.
+        stats.messagesDropped.add(TransportStats.Drop.RELAYED, 1);
       } else {
         link.send(group, message);
       }

@@ -30,13 +30,17 @@ public final class TransportStats {
     TOO_LARGE,
     /** The receiver is no member. */
     UNKNOWN_NODE,
+    /** The sender is another node, whose request the core relays to a newer leader. */
+    RELAYED,
     /** The connection broke while the message waited. */
     CONNECTION_LOST,
     /** The transport is closed or was not started. */
     CLOSED
   }
 
-  /** Why TLS did not come about though no certificate is to blame, so that new ones would not help. */
+  /**
+   * Why TLS did not come about though no certificate is to blame, so that new ones would not help.
+   */
   enum TlsFailure {
     /** One side speaks TLS, and the other does not. */
     PLAINTEXT,
@@ -92,7 +96,9 @@ public final class TransportStats {
   final AtomicInteger congestedPeers = new AtomicInteger();
   final AtomicInteger clients = new AtomicInteger();
 
-  /** @param queuedBytes how much waits to be sent now */
+  /**
+   * @param queuedBytes how much waits to be sent now
+   */
   TransportStats(LongSupplier queuedBytes) {
     this.queuedBytes = queuedBytes;
   }
@@ -211,7 +217,8 @@ public final class TransportStats {
 
   /** Every name that {@link #connectionsRefused} may have. */
   public static List<String> connectionRefusals() {
-    return Stream.concat(names(CloseCode.values()).stream(), names(TlsFailure.values()).stream()).toList();
+    return Stream.concat(names(CloseCode.values()).stream(), names(TlsFailure.values()).stream())
+        .toList();
   }
 
   /** Every name that {@link #requestsRefused} may have. */
@@ -221,7 +228,8 @@ public final class TransportStats {
 
   private static List<String> names(Enum<?>[] values) {
     return Arrays.stream(values)
-        .filter(value -> !value.name().equals("UNRECOGNIZED") && !value.name().endsWith("UNSPECIFIED"))
+        .filter(
+            value -> !value.name().equals("UNRECOGNIZED") && !value.name().endsWith("UNSPECIFIED"))
         .map(TransportStats::name)
         .toList();
   }

@@ -52,13 +52,18 @@ class NettyTransportTest {
   @Test
   void messagesReachTheNodesTheyName() {
     cluster(3);
-    nodes.get(0).transport.send(5, List.of(heartbeat(1, 2, 10), heartbeat(1, 3, 11), heartbeat(1, 2, 12)));
+    nodes
+        .get(0)
+        .transport
+        .send(5, List.of(heartbeat(1, 2, 10), heartbeat(1, 3, 11), heartbeat(1, 2, 12)));
 
     await().until(() -> nodes.get(1).received.size() == 2 && nodes.get(2).received.size() == 1);
     assertThat(nodes.get(1).received)
         .containsExactly(
-            new TestNode.Received(5, heartbeat(1, 2, 10)), new TestNode.Received(5, heartbeat(1, 2, 12)));
-    assertThat(nodes.get(2).received).containsExactly(new TestNode.Received(5, heartbeat(1, 3, 11)));
+            new TestNode.Received(5, heartbeat(1, 2, 10)),
+            new TestNode.Received(5, heartbeat(1, 2, 12)));
+    assertThat(nodes.get(2).received)
+        .containsExactly(new TestNode.Received(5, heartbeat(1, 3, 11)));
     assertThat(nodes.get(0).transport.stats().messagesSent()).containsEntry("heartbeat", 3L);
     assertThat(nodes.get(1).transport.stats().messagesReceived()).containsEntry("heartbeat", 2L);
   }
@@ -70,7 +75,9 @@ class NettyTransportTest {
 
     nodes.get(1).transport.tell(new NodeCondition(4_096, true));
     await().until(() -> nodes.get(0).transport.condition(2).equals(new NodeCondition(4_096, true)));
-    assertThat(nodes.get(0).transport.condition(9)).as("a stranger").isEqualTo(NodeCondition.SILENT);
+    assertThat(nodes.get(0).transport.condition(9))
+        .as("a stranger")
+        .isEqualTo(NodeCondition.SILENT);
 
     nodes.get(1).close();
     await().until(() -> nodes.get(0).transport.condition(2).equals(NodeCondition.SILENT));
@@ -115,7 +122,10 @@ class NettyTransportTest {
     new Random(2).nextBytes(state);
     Message snapshot =
         new Message.InstallSnapshot(
-            1, 2, 3, new Snapshot(new SnapshotMetadata(9, 2, ConfState.ofVoters(List.of(1L, 2L))), state));
+            1,
+            2,
+            3,
+            new Snapshot(new SnapshotMetadata(9, 2, ConfState.ofVoters(List.of(1L, 2L))), state));
     nodes.get(0).send(snapshot, append, heartbeat(1, 2, 1));
 
     await().until(() -> nodes.get(1).received.size() == 3);
@@ -140,6 +150,20 @@ class NettyTransportTest {
   }
 
   @Test
+  void aRequestThatAFormerLeaderRelaysDoesNotCloseItsConnection() {
+    cluster(3);
+    TestNode formerLeader = nodes.get(1);
+    TestNode leader = nodes.get(0);
+
+    formerLeader.send(new Message.ReadIndexRequest(3, 1, 42), heartbeat(2, 1, 1));
+
+    await().until(() -> !leader.received.isEmpty() || !formerLeader.unreachable.isEmpty());
+    assertThat(leader.received.stream().map(TestNode.Received::message))
+        .containsExactly(heartbeat(2, 1, 1));
+    assertThat(formerLeader.transport.stats().messagesDropped()).containsEntry("relayed", 1L);
+  }
+
+  @Test
   void aNodeThatComesBackIsFoundAgain() {
     cluster(2);
     TestNode one = nodes.get(0);
@@ -153,8 +177,16 @@ class NettyTransportTest {
             2,
             config ->
                 new TransportConfig(
-                    config.cluster(), "n2", 2, config.incarnation() + 1, "127.0.0.1", port,
-                    TestNode.peers(List.of(one)), Security.loopbackOnly(), config.limits(), ""));
+                    config.cluster(),
+                    "n2",
+                    2,
+                    config.incarnation() + 1,
+                    "127.0.0.1",
+                    port,
+                    TestNode.peers(List.of(one)),
+                    Security.loopbackOnly(),
+                    config.limits(),
+                    ""));
     one.awaitLinks(1);
     again.awaitLinks(1);
     one.send(heartbeat(1, 2, 5));
@@ -177,7 +209,8 @@ class NettyTransportTest {
 
   @Test
   void aFullQueueDropsAndTellsTheReceiverOnce() {
-    TransportLimits.Link small = new TransportLimits.Link(8_192, 1 << 20, 2_000, 64_000, 64_000, 4_096, 8_192, 16_384);
+    TransportLimits.Link small =
+        new TransportLimits.Link(8_192, 1 << 20, 2_000, 64_000, 64_000, 4_096, 8_192, 16_384);
     nodes.addAll(TestNode.cluster(2, c -> c.withLimits(c.limits().withLink(small))));
     TestNode one = nodes.get(0);
     // It may have called before the other one knew it.
@@ -203,17 +236,20 @@ class NettyTransportTest {
 
     assertThatThrownBy(() -> new NettyTransport(same).start(one, (body, timeoutMs, reply) -> {}))
         .isInstanceOfSatisfying(
-            TransportException.class, e -> assertThat(e.kind()).isEqualTo(TransportException.Kind.ADDRESS_IN_USE))
+            TransportException.class,
+            e -> assertThat(e.kind()).isEqualTo(TransportException.Kind.ADDRESS_IN_USE))
         .hasMessageContaining("127.0.0.1:" + port);
   }
 
   @Test
   void anAddressOfAnotherMachineIsNamed() {
-    TransportConfig foreign = TransportConfig.of("test", "n1", 1, "192.0.2.1", 7001, new TreeMap<>());
+    TransportConfig foreign =
+        TransportConfig.of("test", "n1", 1, "192.0.2.1", 7001, new TreeMap<>());
     TestNode node = new TestNode(foreign.withSecurity(Security.insecure()));
     assertThatThrownBy(() -> node.transport.start(node, (body, timeoutMs, reply) -> {}))
         .isInstanceOfSatisfying(
-            TransportException.class, e -> assertThat(e.kind()).isEqualTo(TransportException.Kind.BAD_ADDRESS))
+            TransportException.class,
+            e -> assertThat(e.kind()).isEqualTo(TransportException.Kind.BAD_ADDRESS))
         .hasMessageContaining("192.0.2.1:7001");
   }
 
@@ -221,16 +257,24 @@ class NettyTransportTest {
   void plaintextBeyondLoopbackMustBeAskedForByName() {
     TestNode listensEverywhere =
         new TestNode(TransportConfig.of("test", "n1", 1, "0.0.0.0", 0, new TreeMap<>()));
-    assertThatThrownBy(() -> listensEverywhere.transport.start(listensEverywhere, (body, timeoutMs, reply) -> {}))
+    assertThatThrownBy(
+            () ->
+                listensEverywhere.transport.start(
+                    listensEverywhere, (body, timeoutMs, reply) -> {}))
         .hasMessageContaining("insecure");
     TestNode talksAway =
         new TestNode(
             TransportConfig.of(
-                "test", "n1", 1, "127.0.0.1", 0,
+                "test",
+                "n1",
+                1,
+                "127.0.0.1",
+                0,
                 new TreeMap<>(java.util.Map.of(2L, new PeerAddress("n2", "192.0.2.7", 7001)))));
     assertThatThrownBy(() -> talksAway.transport.start(talksAway, (body, timeoutMs, reply) -> {}))
         .isInstanceOfSatisfying(
-            TransportException.class, e -> assertThat(e.kind()).isEqualTo(TransportException.Kind.INSECURE))
+            TransportException.class,
+            e -> assertThat(e.kind()).isEqualTo(TransportException.Kind.INSECURE))
         .hasMessageContaining("n2=192.0.2.7:7001");
   }
 
