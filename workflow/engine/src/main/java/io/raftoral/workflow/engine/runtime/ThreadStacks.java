@@ -20,6 +20,7 @@ public final class ThreadStacks {
           "io.raftoral.workflow.engine.replica.",
           "io.raftoral.workflow.engine.runtime.",
           "io.raftoral.workflow.engine.state.",
+          "io.raftoral.workflow.engine.task.",
           "io.raftoral.workflow.base.",
           "io.raftoral.workflow.payload.",
           "io.raftoral.workflow.wire.",
