@@ -181,6 +181,11 @@ public final class SimCluster implements ClusterInspection, WorkflowCluster {
   }
 
   @Override
+  public boolean isRetired(int node) {
+    return nodes[node].retired;
+  }
+
+  @Override
   public int leaderOf(long term) {
     return checks.leaderOf(GROUP, term);
   }

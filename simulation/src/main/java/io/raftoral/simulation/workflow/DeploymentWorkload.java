@@ -222,10 +222,21 @@ final class DeploymentWorkload {
   /** Which run has not ended; null if all have. */
   @Nullable String waitsFor() {
     return runs.values().stream()
-        .filter(run -> !run.ended)
+        .filter(run -> !run.ended && !(run.awaitsChildType() && isRolloutStuck()))
         .map(run -> run.id + " has not ended")
         .findFirst()
         .orElse(null);
+  }
+
+  /** A lost member with the old build delays the rollout until an operator removes it. */
+  private boolean isRolloutStuck() {
+    return phase == Phase.MIXED
+        && announced.entrySet().stream()
+            .anyMatch(
+                member ->
+                    !member.getValue()
+                        && !removed.contains(member.getKey())
+                        && cluster.isRetired(member.getKey().intValue()));
   }
 
   private void submit(String id) {
@@ -248,10 +259,16 @@ final class DeploymentWorkload {
     private final Set<Phase> phases = new TreeSet<>(Set.of(phase));
 
     private boolean skippedFee;
+    private boolean started;
+    private boolean hasSteps;
     private boolean ended;
 
     Run(String id) {
       this.id = id;
+    }
+
+    boolean awaitsChildType() {
+      return isParent && started && !hasSteps;
     }
 
     void poll() {
@@ -263,6 +280,8 @@ final class DeploymentWorkload {
 
     private void advance(WorkflowEngine engine) {
       RunDescription run = engine.views().describe(id);
+      started |= run != null;
+      hasSteps |= run != null && !run.journal().isEmpty();
       byte[] json = ("\"" + steps + "\"").getBytes(StandardCharsets.UTF_8);
       if (run == null) {
         String type = isParent ? DeployedPrograms.PARENT : DeployedPrograms.ORDER;

@@ -16,6 +16,9 @@ public interface WorkflowCluster {
   /** Stops a node, if it runs, and starts it again. */
   void restartNode(int node, long downMs);
 
+  /** Whether a node is down permanently. It may still be a member. */
+  boolean isRetired(int node);
+
   /** The keys of all records of runs and schedules that the state of a node has; none if the node is down. */
   List<StateKey> keysOfWork(int node);
 
