@@ -34,7 +34,10 @@ public final class SimCluster implements ClusterInspection, WorkflowCluster {
   /** The first Raft group of these nodes. */
   public static final long GROUP = 1;
 
-  /** A lease allows for clocks that differ in speed by a tenth; each may be wrong by half of that, and a little less. */
+  /**
+   * A lease allows for clocks that differ in speed by a tenth; each may be wrong by half of that,
+   * and a little less.
+   */
   private static final double TRUSTED_CLOCK_ERROR = 0.045;
 
   /** Part of the nodes whose logs RocksDB keeps alone. */
@@ -61,8 +64,8 @@ public final class SimCluster implements ClusterInspection, WorkflowCluster {
   /**
    * A cluster at the beginning of a plan; nothing runs yet.
    *
-   * @param given what engines run; null for the random workflows that the plan asks for, or registers if it asks for
-   *     none
+   * @param given what engines run; null for the random workflows that the plan asks for, or
+   *     registers if it asks for none
    * @param threads what threads of random workflows run on
    */
   public SimCluster(
@@ -82,9 +85,17 @@ public final class SimCluster implements ClusterInspection, WorkflowCluster {
     this.nodes = new SimNode[plan.allNodes() + 1];
     boolean leasesHold =
         plan.faults().stream()
-            .noneMatch(f -> f instanceof Fault.ClockRate r && Math.abs(r.rate() - 1) > TRUSTED_CLOCK_ERROR);
-    this.checks = new ClusterChecks(
-        world, this, ConfState.ofVoters(bootstrap), leasesHold, configs.limits().maxWritesInFlight(), marks);
+            .noneMatch(
+                f ->
+                    f instanceof Fault.ClockRate r && Math.abs(r.rate() - 1) > TRUSTED_CLOCK_ERROR);
+    this.checks =
+        new ClusterChecks(
+            world,
+            this,
+            ConfState.ofVoters(bootstrap),
+            leasesHold,
+            configs.limits().maxWritesInFlight(),
+            marks);
     this.recovery = new Recovery(this, world, checks);
     this.congestion = new Congestion(this, world, plan.allNodes());
     this.obituaries = new Obituaries(this, world, plan.allNodes());
@@ -92,9 +103,19 @@ public final class SimCluster implements ClusterInspection, WorkflowCluster {
     SimRandom luck = world.random("processes");
     for (int id = 1; id < nodes.length; id++) {
       // The nodes of a cluster may differ.
-      LogLayout type = world.random("disk.type." + id).chance(PLAIN_LOGS) ? LogLayout.ROCKSDB : LogLayout.SEGMENTS;
+      LogLayout type =
+          world.random("disk.type." + id).chance(PLAIN_LOGS)
+              ? LogLayout.ROCKSDB
+              : LogLayout.SEGMENTS;
       SimDisk disk = new SimDisk(world, id, type, knobs.writeMicros(), knobs.syncMicros(), checks);
-      SimNode node = new SimNode(this, world, luck, id, disk, new NodeClock(world, random.between(0, 1_000_000_000_000L)));
+      SimNode node =
+          new SimNode(
+              this,
+              world,
+              luck,
+              id,
+              disk,
+              new NodeClock(world, random.between(0, 1_000_000_000_000L)));
       disk.onCrash(() -> node.crashedAtDisk());
       nodes[id] = node;
     }
@@ -102,12 +123,20 @@ public final class SimCluster implements ClusterInspection, WorkflowCluster {
     this.workflows =
         given == null && plan.workload().workflows() > 0
             ? new RandomWorkflows(
-                world, this, marks, leasesHold, plan.workload().retentionMs(), threads, plan.profile(), plan.workload().owners())
+                world,
+                this,
+                marks,
+                leasesHold,
+                plan.workload().retentionMs(),
+                threads,
+                plan.profile(),
+                plan.workload().owners())
             : null;
     this.engines = given == null ? workflows : given;
   }
 
-  // --- assembling ---------------------------------------------------------------------------------------------------
+  // --- assembling
+  // ---------------------------------------------------------------------------------------------------
 
   /** How drivers and groups are configured, and what must stay small. */
   NodeConfigs configs() {
@@ -147,18 +176,23 @@ public final class SimCluster implements ClusterInspection, WorkflowCluster {
     FaultInjector injector = new FaultInjector(this, world);
     for (Fault fault : plan.faults()) {
       if (fault.atMs() < plan.faultMs()) {
-        world.at(fault.atMs() * 1_000_000, World.NOBODY, EventKind.FAULT, () -> {
-          // A group that is founded anew is healed before its time.
-          if (!healed) {
-            faultsInjected++;
-            injector.inject(fault);
-          }
-        });
+        world.at(
+            fault.atMs() * 1_000_000,
+            World.NOBODY,
+            EventKind.FAULT,
+            () -> {
+              // A group that is founded anew is healed before its time.
+              if (!healed) {
+                faultsInjected++;
+                injector.inject(fault);
+              }
+            });
       }
     }
   }
 
-  // --- for workflows ------------------------------------------------------------------------------------------------
+  // --- for workflows
+  // ------------------------------------------------------------------------------------------------
 
   @Override
   public void onNode(int node, Consumer<WorkflowEngine> action) {
@@ -215,11 +249,12 @@ public final class SimCluster implements ClusterInspection, WorkflowCluster {
     trace(TraceLine.Kind.WORKFLOW, node, what);
   }
 
-  // --- phases -------------------------------------------------------------------------------------------------------
+  // --- phases
+  // -------------------------------------------------------------------------------------------------------
 
   /**
-   * Faults end: links are whole, clocks are right, members run. In some runs only a quorum comes back, drawn at random, and
-   * the others never do.
+   * Faults end: links are whole, clocks are right, members run. In some runs only a quorum comes
+   * back, drawn at random, and the others never do.
    */
   public void heal() {
     healed = true;
@@ -295,11 +330,15 @@ public final class SimCluster implements ClusterInspection, WorkflowCluster {
     StringBuilder text = new StringBuilder();
     for (int id = 1; id <= nodes(); id++) {
       SimProcess process = nodes[id].process;
-      text.append("; node ").append(id).append(
-          process == null
-              ? " is down"
-              : (process.group(GROUP).leads() ? " leads term " : " follows in term ") + process.term(GROUP)
-                  + " and has applied " + process.group(GROUP).appliedIndex());
+      text.append("; node ")
+          .append(id)
+          .append(
+              process == null
+                  ? " is down"
+                  : (process.group(GROUP).leads() ? " leads term " : " follows in term ")
+                      + process.term(GROUP)
+                      + " and has applied "
+                      + process.group(GROUP).appliedIndex());
     }
     return text.toString();
   }
@@ -318,7 +357,8 @@ public final class SimCluster implements ClusterInspection, WorkflowCluster {
     return engines;
   }
 
-  // --- for faults, checks and reports -------------------------------------------------------------------------------
+  // --- for faults, checks and reports
+  // -------------------------------------------------------------------------------
 
   /** Raft groups of each node; workflows have one. */
   int groups() {
@@ -423,7 +463,9 @@ public final class SimCluster implements ClusterInspection, WorkflowCluster {
 
   @Override
   public long durableState(int node, long group) {
-    return engines == null ? nodes[node].state(group).metadata().index() : nodes[node].engineState.durableIndex();
+    return engines == null
+        ? nodes[node].state(group).metadata().index()
+        : nodes[node].engineState.durableIndex();
   }
 
   @Override

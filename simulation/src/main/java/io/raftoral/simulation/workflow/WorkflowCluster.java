@@ -10,7 +10,10 @@ public interface WorkflowCluster {
   /** Nodes are numbered from 1 to this. */
   int nodes();
 
-  /** Runs {@code action} on a node with its engine; later if the node is paused, never if it is down. */
+  /**
+   * Runs {@code action} on a node with its engine; later if the node is paused, never if it is
+   * down.
+   */
   void onNode(int node, Consumer<WorkflowEngine> action);
 
   /** Stops a node, if it runs, and starts it again. */
@@ -19,7 +22,10 @@ public interface WorkflowCluster {
   /** Whether a node is down permanently. It may still be a member. */
   boolean isRetired(int node);
 
-  /** The keys of all records of runs and schedules that the state of a node has; none if the node is down. */
+  /**
+   * The keys of all records of runs and schedules that the state of a node has; none if the node is
+   * down.
+   */
   List<StateKey> keysOfWork(int node);
 
   /** Which node was elected in a term, 0 if none. */
