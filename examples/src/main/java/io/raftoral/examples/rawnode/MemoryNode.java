@@ -91,16 +91,15 @@ public final class MemoryNode {
     while (raft.hasReady()) {
       Ready ready = raft.ready();
       out.accept(ReadyText.of(id, ready));
-      // 1. Send what promises nothing. It need not wait for the disk.
+      // 1. Send the messages that do not have to wait for the write.
       ready.messages().forEach(network);
-      // 2. Write. A log on disk goes on when this is synced, if ready.mustSync().
+      // 2. Write. If ready.mustSync(), a log on disk must sync before step 3.
       log.write(ready.hardState(), ready.snapshot(), ready.entries());
-      // 3. Send votes and acknowledgements: they promise what was just written.
+      // 3. Send votes and acknowledgements, which depend on that write.
       ready.messagesAfterPersist().forEach(network);
-      // 4. Apply what is committed. A snapshot would replace the state before; there are none, as
-      // no log is compacted.
+      // 4. Apply committed entries. This example never compacts, so it receives no snapshots.
       ready.committedEntries().forEach(this::apply);
-      // 5. Say that all this is done. Only now does the core count the writes towards a majority.
+      // 5. Report completion. Only now does the core count the writes towards a quorum.
       raft.advance(ready);
     }
   }
