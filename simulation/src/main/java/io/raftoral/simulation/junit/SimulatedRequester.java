@@ -143,6 +143,11 @@ final class SimulatedRequester implements Requester {
   }
 
   @Override
+  public boolean needsCallerThread() {
+    return true;
+  }
+
+  @Override
   public WorkerRuntime newWorkerRuntime() {
     return cluster.session().workers().newProcess();
   }

@@ -2,11 +2,12 @@ package io.raftoral.workflow;
 
 import io.raftoral.workflow.lint.LintPolicy;
 import java.io.Serializable;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Adapts annotated workflow classes to the plain API, on behalf of the overloads that take classes and method
- * references. This is a service provider interface, not intended for applications.
+ * Adapts annotated workflow classes to the plain API, on behalf of the overloads that take classes
+ * and method references. This is a service provider interface, not intended for applications.
  */
 public interface AnnotatedClasses {
   /**
@@ -14,16 +15,20 @@ public interface AnnotatedClasses {
    *
    * @param weave whether to weave the class now if it was not woven at build time
    * @param lint the policy for nondeterministic code
-   * @param dependencies the constructor arguments, shared by all instances unless wrapped in
-   *     {@link io.raftoral.workflow.PerRun}
-   * @throws ConfigurationException if the class is not a valid workflow; the message lists every problem
+   * @param dependencies the constructor arguments, shared by all instances unless wrapped in {@link
+   *     io.raftoral.workflow.PerRun}
+   * @throws ConfigurationException if the class is not a valid workflow; the message lists every
+   *     problem
    */
-  WorkflowType<?, ?> type(Class<?> workflow, boolean weave, LintPolicy lint, Object... dependencies);
+  WorkflowType<?, ?> type(
+      Class<?> workflow, boolean weave, LintPolicy lint, Object... dependencies);
 
   /**
-   * Checks a plain workflow at registration for value types that would not survive serialization, and logs them.
+   * Checks a plain workflow at registration for value types that would not survive serialization,
+   * and logs them.
    *
-   * @throws ConfigurationException instead of logging, if {@code lint} treats all findings as errors
+   * @throws ConfigurationException instead of logging, if {@code lint} treats all findings as
+   *     errors
    */
   void checkValues(WorkflowType<?, ?> type, LintPolicy lint);
 
@@ -37,12 +42,14 @@ public interface AnnotatedClasses {
   /**
    * Converts an entry method reference and its arguments to a start request of the plain API.
    *
-   * @throws ConfigurationException if the method is not an entry method, or the arguments do not match
+   * @throws ConfigurationException if the method is not an entry method, or the arguments do not
+   *     match
    */
   PlainStart plain(Serializable entry, @Nullable Object... input);
 
   /** Checks the arguments and starts a run of a workflow class. */
-  <W> WorkflowRun<W> start(RaftoralClient client, Class<W> workflow, String id, @Nullable Object... input);
+  <W> WorkflowRun<W> start(
+      RaftoralClient client, Class<W> workflow, String id, @Nullable Object... input);
 
   /** Starts a run from a reference to its entry method. */
   <W, R extends @Nullable Object> TypedRun<W, R> start(
@@ -50,4 +57,16 @@ public interface AnnotatedClasses {
 
   /** Returns a handle to an existing run of a workflow class. */
   <W> WorkflowRun<W> find(RaftoralClient client, Class<W> workflow, String id);
+
+  /** Checks the arguments and starts a run of a workflow class asynchronously. */
+  default <W> CompletableFuture<WorkflowRun<W>> startAsync(
+      RaftoralClient client, Class<W> workflow, String id, @Nullable Object... input) {
+    throw new UnsupportedOperationException("this provider does not support asynchronous calls");
+  }
+
+  /** Starts a run asynchronously from a reference to its entry method. */
+  default <W, R extends @Nullable Object> CompletableFuture<TypedRun<W, R>> startAsync(
+      RaftoralClient client, Serializable entry, String id, @Nullable Object... input) {
+    throw new UnsupportedOperationException("this provider does not support asynchronous calls");
+  }
 }

@@ -3,12 +3,30 @@ package io.raftoral.workflow;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A client that starts, signals, queries and inspects workflows through any node of a cluster. It
- * retries requests on other nodes when that is safe. Methods block, and the client is thread-safe.
+ * retries requests on other nodes when that is safe. The client is thread-safe.
+ *
+ * <h2 id="async">Asynchronous calls</h2>
+ *
+ * <p>Methods block unless their name ends in {@code Async}. Such a method, here or on a handle,
+ * serializes its arguments and returns a future of what the blocking method would return or throw.
+ * It throws immediately only if an argument is invalid, an interceptor throws, or the caller is
+ * workflow code.
+ *
+ * <ul>
+ *   <li>Concurrent calls are unordered, even if one thread makes them.
+ *   <li>Each future completes on its own virtual thread, so callbacks may block.
+ *   <li>Pending calls are limited in number and size. Beyond a limit, the future fails immediately
+ *       with {@link RefusedException.Code#OVERLOADED}.
+ *   <li>Cancelling a future stops waiting and retrying. The request may still take effect, and the
+ *       run is not cancelled.
+ *   <li>Closing a remote client, or the node of an embedded client, fails the pending futures.
+ * </ul>
  */
 public interface RaftoralClient extends AutoCloseable {
 
@@ -160,6 +178,25 @@ public interface RaftoralClient extends AutoCloseable {
       TypedRun<W, @Nullable Void> start(
           Entry.ThreeVoid<W, A, B, C> entry, String id, A first, B second, C third) {
     return Providers.annotated().start(this, entry, id, first, second, third);
+  }
+
+  /**
+   * Starts a run <a href="#async">asynchronously</a>; see {@link #start(WorkflowType, String, Object)}. Use {@link #with} for start options.
+   */
+  default <I, O extends @Nullable Object> CompletableFuture<WorkflowHandle<O>> startAsync(WorkflowType<I, O> type, String id, I input) {
+    throw new UnsupportedOperationException("this client does not support asynchronous calls");
+  }
+
+  /**
+   * Starts a run <a href="#async">asynchronously</a> from an entry method with one parameter and a result. For other entry methods, use {@link #startAsync(Class, String, Object...)}.
+   */
+  default <W, A extends @Nullable Object, R extends @Nullable Object> CompletableFuture<TypedRun<W, R>> startAsync(Entry.One<W, A, R> entry, String id, A input) {
+    return Providers.annotated().startAsync(this, entry, id, input);
+  }
+
+  /** Starts a run of a workflow class <a href="#async">asynchronously</a>; see {@link #start(Class, String, Object...)}. */
+  default <W> CompletableFuture<WorkflowRun<W>> startAsync(Class<W> workflow, String id, @Nullable Object... input) {
+    return Providers.annotated().startAsync(this, workflow, id, input);
   }
 
   /**

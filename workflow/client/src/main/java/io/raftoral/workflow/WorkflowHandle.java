@@ -1,6 +1,7 @@
 package io.raftoral.workflow;
 
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -138,4 +139,37 @@ public interface WorkflowHandle<O extends @Nullable Object> {
 
   /** Returns the run's current status and details. */
   RunDescription describe();
+
+  /**
+   * Returns a future of {@link #result(Duration)}. The timeout may exceed the client's. {@link
+   * RaftoralClient} describes how asynchronous calls behave.
+   */
+  default CompletableFuture<O> resultAsync(Duration timeout) {
+    throw new UnsupportedOperationException("this handle does not support asynchronous calls");
+  }
+
+  /**
+   * Sends a signal asynchronously; see {@link #signal(String, String, Object)}. The future
+   * completes when the signal is committed.
+   */
+  default CompletableFuture<@Nullable Void> signalAsync(
+      String signal, String requestId, @Nullable Object value) {
+    throw new UnsupportedOperationException("this handle does not support asynchronous calls");
+  }
+
+  /** Sends an update asynchronously; see {@link #update(String, String, Class, Object)}. */
+  default <R extends @Nullable Object> CompletableFuture<R> updateAsync(
+      String update, String requestId, Class<R> resultClass, @Nullable Object value) {
+    throw new UnsupportedOperationException("this handle does not support asynchronous calls");
+  }
+
+  /**
+   * Queries the run asynchronously; see {@link #query(String, Class, Object)}.
+   *
+   * @param argument the query's argument, or null for none
+   */
+  default <R extends @Nullable Object> CompletableFuture<R> queryAsync(
+      String query, Class<R> resultClass, @Nullable Object argument) {
+    throw new UnsupportedOperationException("this handle does not support asynchronous calls");
+  }
 }

@@ -1,6 +1,7 @@
 package io.raftoral.workflow;
 
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -59,4 +60,9 @@ public interface WorkflowRun<W> extends WorkflowCalls<W> {
 
   /** Returns the run's current status and details. */
   RunDescription describe();
+
+  /** Returns a future of {@link #result(Duration)}; see {@link WorkflowHandle#resultAsync}. */
+  default <R extends @Nullable Object> CompletableFuture<R> resultAsync(Duration timeout) {
+    throw new UnsupportedOperationException("this handle does not support asynchronous calls");
+  }
 }

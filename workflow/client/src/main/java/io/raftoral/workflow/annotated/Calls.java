@@ -9,12 +9,14 @@ import io.raftoral.workflow.TypedRun;
 import io.raftoral.workflow.WorkflowHandle;
 import io.raftoral.workflow.WorkflowRun;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.Futures;
 import io.raftoral.workflow.base.JavaRelease;
 import io.raftoral.workflow.lint.LintPolicy;
 import io.raftoral.workflow.lint.scan.Finding;
 import java.io.Serializable;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** What clients do with workflow classes, on top of the plain client. */
@@ -59,6 +61,26 @@ public final class Calls implements AnnotatedClasses {
       RaftoralClient client, Serializable entry, String id, @Nullable Object... input) {
     WorkflowClass workflow = Reference.of(entry).entry();
     return new Typed<>(client, workflow, begin(client, workflow, id, input));
+  }
+
+  @Override
+  public <W> CompletableFuture<WorkflowRun<W>> startAsync(
+      RaftoralClient client, Class<W> type, String id, @Nullable Object... input) {
+    WorkflowClass workflow = WorkflowClass.of(type);
+    PlainStart start = plain(workflow, input);
+    return Futures.map(
+        client.startAsync(start.type(), id, start.input()),
+        handle -> new Run<>(client, workflow, handle));
+  }
+
+  @Override
+  public <W, R extends @Nullable Object> CompletableFuture<TypedRun<W, R>> startAsync(
+      RaftoralClient client, Serializable entry, String id, @Nullable Object... input) {
+    WorkflowClass workflow = Reference.of(entry).entry();
+    PlainStart start = plain(workflow, input);
+    return Futures.map(
+        client.startAsync(start.type(), id, start.input()),
+        handle -> new Typed<>(client, workflow, handle));
   }
 
   @Override
@@ -132,6 +154,12 @@ public final class Calls implements AnnotatedClasses {
     @SuppressWarnings({"unchecked", "NullAway", "TypeParameterUnusedInFormals"}) // likewise
     public <R extends @Nullable Object> R result(Duration timeout) {
       return (R) plain.result(timeout);
+    }
+
+    @Override
+    @SuppressWarnings("unchecked") // checked where the value is used
+    public <R extends @Nullable Object> CompletableFuture<R> resultAsync(Duration timeout) {
+      return (CompletableFuture<R>) plain.resultAsync(timeout);
     }
 
     @Override

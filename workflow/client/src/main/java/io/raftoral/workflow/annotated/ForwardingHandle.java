@@ -4,6 +4,7 @@ import io.raftoral.workflow.RunDescription;
 import io.raftoral.workflow.TypeRef;
 import io.raftoral.workflow.WorkflowHandle;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,7 +44,8 @@ public interface ForwardingHandle<O extends @Nullable Object> extends WorkflowHa
   }
 
   @Override
-  default <R extends @Nullable Object> R update(String update, Class<R> resultClass, @Nullable Object value) {
+  default <R extends @Nullable Object> R update(
+      String update, Class<R> resultClass, @Nullable Object value) {
     return plain().update(update, resultClass, value);
   }
 
@@ -54,7 +56,8 @@ public interface ForwardingHandle<O extends @Nullable Object> extends WorkflowHa
   }
 
   @Override
-  default <R extends @Nullable Object> R update(String update, TypeRef<R> result, @Nullable Object value) {
+  default <R extends @Nullable Object> R update(
+      String update, TypeRef<R> result, @Nullable Object value) {
     return plain().update(update, result, value);
   }
 
@@ -70,12 +73,14 @@ public interface ForwardingHandle<O extends @Nullable Object> extends WorkflowHa
   }
 
   @Override
-  default <R extends @Nullable Object> R query(String query, Class<R> resultClass, @Nullable Object argument) {
+  default <R extends @Nullable Object> R query(
+      String query, Class<R> resultClass, @Nullable Object argument) {
     return plain().query(query, resultClass, argument);
   }
 
   @Override
-  default <R extends @Nullable Object> R query(String query, TypeRef<R> result, @Nullable Object argument) {
+  default <R extends @Nullable Object> R query(
+      String query, TypeRef<R> result, @Nullable Object argument) {
     return plain().query(query, result, argument);
   }
 
@@ -102,5 +107,29 @@ public interface ForwardingHandle<O extends @Nullable Object> extends WorkflowHa
   @Override
   default RunDescription describe() {
     return plain().describe();
+  }
+
+  @Override
+  @SuppressWarnings("unchecked") // see plain()
+  default CompletableFuture<O> resultAsync(Duration timeout) {
+    return (CompletableFuture<O>) plain().resultAsync(timeout);
+  }
+
+  @Override
+  default CompletableFuture<@Nullable Void> signalAsync(
+      String signal, String requestId, @Nullable Object value) {
+    return plain().signalAsync(signal, requestId, value);
+  }
+
+  @Override
+  default <R extends @Nullable Object> CompletableFuture<R> updateAsync(
+      String update, String requestId, Class<R> resultClass, @Nullable Object value) {
+    return plain().updateAsync(update, requestId, resultClass, value);
+  }
+
+  @Override
+  default <R extends @Nullable Object> CompletableFuture<R> queryAsync(
+      String query, Class<R> resultClass, @Nullable Object argument) {
+    return plain().queryAsync(query, resultClass, argument);
   }
 }

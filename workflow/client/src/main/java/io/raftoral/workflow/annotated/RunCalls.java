@@ -3,11 +3,15 @@ package io.raftoral.workflow.annotated;
 import io.raftoral.workflow.Entry;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.WorkflowCalls;
+import io.raftoral.workflow.WorkflowHandle;
+import io.raftoral.workflow.base.Futures;
+import io.raftoral.workflow.client.AsyncMessages;
 import io.raftoral.workflow.payload.Payloads;
 import io.raftoral.workflow.weave.HandlerMethod.Kind;
 import java.io.Serializable;
 import java.nio.charset.StandardCharsets;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** Signals, queries and updates by method references, in terms of the plain client. */
@@ -17,6 +21,9 @@ public interface RunCalls<W> extends WorkflowCalls<W> {
 
   /** The run's id. */
   String id();
+
+  /** Returns the untyped handle of the run. */
+  WorkflowHandle<?> plain();
 
   @Override
   default void signal(Entry.NoneVoid<W> signal) {
@@ -211,6 +218,37 @@ public interface RunCalls<W> extends WorkflowCalls<W> {
       void update(
           Entry.ThreeVoid<W, A, B, C> update, String requestId, A first, B second, C third) {
     this.<@Nullable Object>change(update, requestId, first, second, third);
+  }
+
+  @Override
+  default <A extends @Nullable Object> CompletableFuture<@Nullable Void> signalAsync(
+      Entry.OneVoid<W, A> signal, String requestId, A argument) {
+    TypedHandler handler = Reference.of(signal).handler(Kind.SIGNAL);
+    return asyncMessages().signalJson(handler.name(), requestId, json(handler, argument));
+  }
+
+  @Override
+  default <A extends @Nullable Object, R extends @Nullable Object> CompletableFuture<R> updateAsync(
+      Entry.One<W, A, R> update, String requestId, A argument) {
+    TypedHandler handler = Reference.of(update).handler(Kind.UPDATE);
+    return Futures.<String, R>map(
+        asyncMessages().updateJson(handler.name(), requestId, json(handler, argument)),
+        json -> this.<R>answer(handler, json));
+  }
+
+  @Override
+  default <R extends @Nullable Object> CompletableFuture<R> queryAsync(Entry.None<W, R> query) {
+    TypedHandler handler = Reference.of(query).handler(Kind.QUERY);
+    return Futures.<String, R>map(
+        asyncMessages().queryJson(handler.name(), json(handler)),
+        json -> this.<R>answer(handler, json));
+  }
+
+  private AsyncMessages asyncMessages() {
+    if (plain() instanceof AsyncMessages messages) {
+      return messages;
+    }
+    throw new UnsupportedOperationException("this handle does not support asynchronous calls");
   }
 
   private void send(Serializable method, String requestId, @Nullable Object... arguments) {

@@ -55,6 +55,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -89,6 +90,9 @@ public final class ProtocolClient implements RaftoralClient {
   /** The first one is the outermost. */
   private final List<ClientInterceptor> interceptors;
 
+  /** Shared with the clients derived from this one, like the connections. */
+  private final AsyncCalls async;
+
   private final WaitDiagnosis waitDiagnosis;
   private final Tasks tasks;
 
@@ -110,7 +114,8 @@ public final class ProtocolClient implements RaftoralClient {
         false,
         Request.Command.ANY_RUN,
         "",
-        List.copyOf(interceptors));
+        List.copyOf(interceptors),
+        new AsyncCalls(interceptors, requester.needsCallerThread()));
     if (codec != null) {
       Discreet.tell(interceptors);
     }
@@ -128,7 +133,9 @@ public final class ProtocolClient implements RaftoralClient {
       boolean strict,
       long run,
       String by,
-      List<ClientInterceptor> interceptors) {
+      List<ClientInterceptor> interceptors,
+      AsyncCalls async) {
+    this.async = async;
     this.requester = requester;
     this.timeout = timeout;
     this.options = options;
@@ -142,12 +149,12 @@ public final class ProtocolClient implements RaftoralClient {
 
   @Override
   public RaftoralClient with(StartOptions changed) {
-    return new ProtocolClient(requester, timeout, changed, strict, run, by, interceptors);
+    return new ProtocolClient(requester, timeout, changed, strict, run, by, interceptors, async);
   }
 
   @Override
   public RaftoralClient strict() {
-    return new ProtocolClient(requester, timeout, options, true, run, by, interceptors);
+    return new ProtocolClient(requester, timeout, options, true, run, by, interceptors, async);
   }
 
   @Override
@@ -155,12 +162,13 @@ public final class ProtocolClient implements RaftoralClient {
     if (meant < 1) {
       throw new ConfigurationException("a run number must be at least 1, but is " + meant);
     }
-    return new ProtocolClient(requester, timeout, options, strict, meant, by, interceptors);
+    return new ProtocolClient(requester, timeout, options, strict, meant, by, interceptors, async);
   }
 
   @Override
   public RaftoralClient actingFor(String somebody) {
-    return new ProtocolClient(requester, timeout, options, strict, run, somebody, interceptors);
+    return new ProtocolClient(
+        requester, timeout, options, strict, run, somebody, interceptors, async);
   }
 
   @Override
@@ -272,9 +280,47 @@ public final class ProtocolClient implements RaftoralClient {
 
   @Override
   public String query(String id, String query, String json) {
-    return new String(
-        ask(new Request.Query(id, query, bytes(json)), Answer.Answered.class).json(),
-        StandardCharsets.UTF_8);
+    Request.Query request = new Request.Query(id, query, bytes(json));
+    return intercepted(request, () -> query(request));
+  }
+
+  private String query(Request.Query query) {
+    return new String(expected(Answer.Answered.class, send(query)).json(), StandardCharsets.UTF_8);
+  }
+
+  @Override
+  public <I, O extends @Nullable Object> CompletableFuture<WorkflowHandle<O>> startAsync(
+      WorkflowType<I, O> type, String id, I input) {
+    byte[] json = PAYLOADS.encode("the input of workflow \"" + id + "\"", type.inputType(), input);
+    StartCall start = prepareStart(type.name(), type.version(), id, json, options);
+    return async.submit(
+        start.call(),
+        start.request(),
+        request -> handleOf(id, sendStart(request), type.resultType()));
+  }
+
+  CompletableFuture<@Nullable Void> signalAsync(
+      String id, String signal, String requestId, String json) {
+    return this.<Request, @Nullable Void>submit(
+        new Request.Signal(id, requestId, signal, bytes(json), false, run, false, by),
+        request -> {
+          var ignored = expected(Answer.Accepted.class, send(request));
+          return null;
+        });
+  }
+
+  CompletableFuture<String> updateAsync(String id, String update, String requestId, String json) {
+    return submit(
+        new Request.Signal(id, requestId, update, bytes(json), true, run, false, by), this::update);
+  }
+
+  CompletableFuture<String> queryAsync(String id, String query, String json) {
+    return submit(new Request.Query(id, query, bytes(json)), this::query);
+  }
+
+  private <R extends Request, T extends @Nullable Object> CompletableFuture<T> submit(
+      R request, Function<R, T> exchange) {
+    return async.submit(Objects.requireNonNull(call(request)), () -> request, exchange);
   }
 
   @Override
@@ -625,7 +671,11 @@ public final class ProtocolClient implements RaftoralClient {
       String id, long run, Function<byte[], O> decoder) {
     Request.AwaitEnd request = new Request.AwaitEnd(id, run);
     return new RunHandle<>(
-        this, timeout, id, wait -> intercepted(request, () -> result(request, wait, decoder)));
+        this,
+        timeout,
+        id,
+        wait -> intercepted(request, () -> result(request, wait, decoder)),
+        wait -> submit(request, sent -> result(sent, wait, decoder)));
   }
 
   private <O extends @Nullable Object> O result(
@@ -655,6 +705,19 @@ public final class ProtocolClient implements RaftoralClient {
 
   /** The number of the run. */
   private long start(String type, int version, String id, byte[] inputJson, StartOptions own) {
+    StartCall start = prepareStart(type, version, id, inputJson, own);
+    return intercepted(0, start.call(), () -> sendStart(start.request().get()));
+  }
+
+  private long sendStart(Request request) {
+    return expected(Answer.Started.class, send(request)).run();
+  }
+
+  /** A start whose request is built once the interceptors have added their headers to the call. */
+  private record StartCall(ClientCall call, Supplier<Request> request) {}
+
+  private StartCall prepareStart(
+      String type, int version, String id, byte[] inputJson, StartOptions own) {
     StartOptions wanted = own.equals(StartOptions.DEFAULT) ? options : own;
     Duration limit = wanted.timeout();
     long limitMs = limit == null ? Request.Start.NO_TIMEOUT : limit.toMillis();
@@ -664,15 +727,12 @@ public final class ProtocolClient implements RaftoralClient {
     // Once for all attempts of an interceptor.
     String requestId = wanted.requestId() != null ? wanted.requestId() : plain ? "" : requestId();
     ClientCall call = new ClientCall("start", id, type, wanted.headers());
-    return intercepted(
-        0,
+    return new StartCall(
         call,
         () -> {
           Request.Start start =
               new Request.Start(type, version, id, inputJson, limitMs, call.headers(), delayMs);
-          return expected(
-                  Answer.Started.class, send(plain ? start : again(start, wanted, requestId)))
-              .run();
+          return plain ? start : again(start, wanted, requestId);
         });
   }
 

@@ -37,6 +37,14 @@ public interface Requester extends AutoCloseable {
     return false;
   }
 
+  /**
+   * Returns whether {@link #ask} must run on the caller's thread, as in a simulation. Asynchronous
+   * calls then block.
+   */
+  default boolean needsCallerThread() {
+    return false;
+  }
+
   /** Creates the threads, clock and network of a worker that uses this requester. */
   default WorkerRuntime newWorkerRuntime() {
     return new ThreadWorkerRuntime(this);

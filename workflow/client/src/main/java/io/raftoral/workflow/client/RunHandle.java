@@ -1,21 +1,23 @@
 package io.raftoral.workflow.client;
 
 import io.raftoral.workflow.ConfigurationException;
-import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RunDescription;
 import io.raftoral.workflow.TypeRef;
 import io.raftoral.workflow.WorkflowHandle;
+import io.raftoral.workflow.base.Futures;
 import java.lang.reflect.Type;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** A run by its id. */
-final class RunHandle<O extends @Nullable Object> implements WorkflowHandle<O> {
-  private final RaftoralClient client;
+final class RunHandle<O extends @Nullable Object> implements WorkflowHandle<O>, AsyncMessages {
+  private final ProtocolClient client;
   private final Duration timeout;
   private final String id;
   private final Function<Duration, O> results;
+  private final Function<Duration, CompletableFuture<O>> asyncResults;
 
   /**
    * A handle.
@@ -23,11 +25,17 @@ final class RunHandle<O extends @Nullable Object> implements WorkflowHandle<O> {
    * @param timeout how long its run may take to end unless the call says otherwise
    * @param results wait for the end
    */
-  RunHandle(RaftoralClient client, Duration timeout, String id, Function<Duration, O> results) {
+  RunHandle(
+      ProtocolClient client,
+      Duration timeout,
+      String id,
+      Function<Duration, O> results,
+      Function<Duration, CompletableFuture<O>> asyncResults) {
     this.client = client;
     this.timeout = timeout;
     this.id = id;
     this.results = results;
+    this.asyncResults = asyncResults;
   }
 
   @Override
@@ -42,11 +50,20 @@ final class RunHandle<O extends @Nullable Object> implements WorkflowHandle<O> {
 
   @Override
   public O result(Duration wait) {
+    return results.apply(checked(wait));
+  }
+
+  @Override
+  public CompletableFuture<O> resultAsync(Duration wait) {
+    return asyncResults.apply(checked(wait));
+  }
+
+  private static Duration checked(Duration wait) {
     if (wait.isNegative()) {
       throw new ConfigurationException(
           "the time to wait for a result must not be negative, but is " + wait);
     }
-    return results.apply(wait);
+    return wait;
   }
 
   @Override
@@ -104,6 +121,44 @@ final class RunHandle<O extends @Nullable Object> implements WorkflowHandle<O> {
       String query, TypeRef<R> result, @Nullable Object argument) {
     String json = client.query(id, query, json("the argument of query " + query, argument));
     return decoded("the result of query " + query, result.type(), json);
+  }
+
+  @Override
+  public CompletableFuture<@Nullable Void> signalAsync(
+      String signal, String requestId, @Nullable Object value) {
+    return signalJson(signal, requestId, json("the value of signal " + signal, value));
+  }
+
+  @Override
+  public <R extends @Nullable Object> CompletableFuture<R> updateAsync(
+      String update, String requestId, Class<R> resultClass, @Nullable Object value) {
+    return Futures.<String, R>map(
+        updateJson(update, requestId, json("the value of update " + update, value)),
+        json -> this.<R>decoded("the result of update " + update, resultClass, json));
+  }
+
+  @Override
+  public <R extends @Nullable Object> CompletableFuture<R> queryAsync(
+      String query, Class<R> resultClass, @Nullable Object argument) {
+    return Futures.<String, R>map(
+        queryJson(query, json("the argument of query " + query, argument)),
+        json -> this.<R>decoded("the result of query " + query, resultClass, json));
+  }
+
+  @Override
+  public CompletableFuture<@Nullable Void> signalJson(
+      String signal, String requestId, String json) {
+    return client.signalAsync(id, signal, requestId, json);
+  }
+
+  @Override
+  public CompletableFuture<String> updateJson(String update, String requestId, String json) {
+    return client.updateAsync(id, update, requestId, json);
+  }
+
+  @Override
+  public CompletableFuture<String> queryJson(String query, String json) {
+    return client.queryAsync(id, query, json);
   }
 
   @Override

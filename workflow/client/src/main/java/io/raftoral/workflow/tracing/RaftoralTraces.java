@@ -13,7 +13,9 @@ import io.raftoral.workflow.EffectContext;
 import io.raftoral.workflow.WorkflowInterceptor;
 import io.raftoral.workflow.base.Discreet;
 import io.raftoral.workflow.base.DiscreetException;
+import io.raftoral.workflow.base.Futures;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -62,6 +64,38 @@ public final class RaftoralTraces implements ClientInterceptor, WorkflowIntercep
 
   @Override
   public <T extends @Nullable Object> T intercept(ClientCall call, Supplier<T> next) {
+    Observation observation = observation(call);
+    return observation == null ? next.get() : observation.observe(next);
+  }
+
+  @Override
+  public <T extends @Nullable Object> CompletableFuture<T> interceptAsync(
+      ClientCall call, Supplier<CompletableFuture<T>> next) {
+    Observation observation = observation(call);
+    if (observation == null) {
+      return next.get();
+    }
+    observation.start();
+    CompletableFuture<T> future;
+    Observation.Scope scope = observation.openScope();
+    try (scope) {
+      future = next.get();
+    } catch (RuntimeException invalid) {
+      observation.error(invalid);
+      observation.stop();
+      throw invalid;
+    }
+    return future.whenComplete(
+        (value, failure) -> {
+          if (failure != null) {
+            observation.error(Futures.unwrap(failure));
+          }
+          observation.stop();
+        });
+  }
+
+  /** Returns the unstarted observation of a call, or null if such calls are not traced. */
+  private @Nullable Observation observation(ClientCall call) {
     Observation.Context context =
         switch (call.operation()) {
           case "start" -> {
@@ -86,11 +120,10 @@ public final class RaftoralTraces implements ClientInterceptor, WorkflowIntercep
           default -> null;
         };
     return context == null
-        ? next.get()
+        ? null
         : Observation.createNotStarted("raftoral." + call.operation(), () -> context, registry)
             .contextualName(call.operation() + " " + call.name())
-            .highCardinalityKeyValue("workflow.id", call.workflowId())
-            .observe(next);
+            .highCardinalityKeyValue("workflow.id", call.workflowId());
   }
 
   /** A run that has no room for the trace begins without. */
