@@ -60,6 +60,34 @@ class OlderJavaIT {
   }
 
   @Test
+  void aWorkerAndAsynchronousCallsRunOnJava21() throws Exception {
+    try (RaftoralNode node =
+        Raftoral.node("n1")
+            .listen("127.0.0.1:0")
+            .peers("n1=127.0.0.1:0")
+            .dataDir(directory)
+            .register(Approval.class)
+            .register(AsyncWorker.PURCHASE)
+            .start()) {
+      Run worker =
+          run(
+              "java",
+              "-cp",
+              "target/classes:target/test-classes:target/lib/*",
+              "com.example.client.AsyncWorker",
+              node.address());
+
+      assertThat(worker.code).as(worker.text).isZero();
+      assertThat(worker.text)
+          .contains(
+              "task: desk in attempt 2 on Java 21",
+              "remark: 5",
+              "status: WAITS",
+              "result: desk: APPROVED by Bob, oak");
+    }
+  }
+
+  @Test
   void whatNeedsANewerJavaSaysSo() throws Exception {
     String end =
         " needs Java 25 or newer, but this is Java 21, which supports only remote clients: RaftoralClient.connect(…)";
