@@ -9,15 +9,16 @@ public final class Raftoral {
   /**
    * Returns a builder for a cluster node. Call {@link NodeBuilder#start()} to start the node.
    *
-   * @param name the node's name, one of those passed to {@link NodeBuilder#peers}; may contain letters, digits and
-   *     {@code . _ -}
-   * @throws ConfigurationException if the name is empty or contains other characters, or if the Java version is older
-   *     than 25
+   * @param name the node's name, one of those passed to {@link NodeBuilder#peers}; may contain
+   *     letters, digits and {@code . _ -}
+   * @throws ConfigurationException if the name is empty or contains other characters, if the Java
+   *     version is older than 25, or if Jackson's annotations or Netty are too old
    */
   public static NodeBuilder node(String name) {
     if (!JavaRelease.RUNS_NODES) {
       throw new ConfigurationException(JavaRelease.tooOldFor("a node"));
     }
+    LibraryCheck.run();
     return new NodeBuilder(name);
   }
 }

@@ -45,9 +45,11 @@ public interface RaftoralClient extends AutoCloseable {
    * Creates a remote client with the given options. It connects on first use.
    *
    * @throws ConfigurationException if an address is malformed, or would be an unencrypted
-   *     connection to another host without {@code insecure}
+   *     connection to another host without {@code insecure}, or if Jackson's annotations or Netty
+   *     are too old
    */
   static RaftoralClient connect(ClientOptions options) {
+    LibraryCheck.run();
     return Providers.clients().connect(options);
   }
 
@@ -181,21 +183,29 @@ public interface RaftoralClient extends AutoCloseable {
   }
 
   /**
-   * Starts a run <a href="#async">asynchronously</a>; see {@link #start(WorkflowType, String, Object)}. Use {@link #with} for start options.
+   * Starts a run <a href="#async">asynchronously</a>; see {@link #start(WorkflowType, String,
+   * Object)}. Use {@link #with} for start options.
    */
-  default <I, O extends @Nullable Object> CompletableFuture<WorkflowHandle<O>> startAsync(WorkflowType<I, O> type, String id, I input) {
+  default <I, O extends @Nullable Object> CompletableFuture<WorkflowHandle<O>> startAsync(
+      WorkflowType<I, O> type, String id, I input) {
     throw new UnsupportedOperationException("this client does not support asynchronous calls");
   }
 
   /**
-   * Starts a run <a href="#async">asynchronously</a> from an entry method with one parameter and a result. For other entry methods, use {@link #startAsync(Class, String, Object...)}.
+   * Starts a run <a href="#async">asynchronously</a> from an entry method with one parameter and a
+   * result. For other entry methods, use {@link #startAsync(Class, String, Object...)}.
    */
-  default <W, A extends @Nullable Object, R extends @Nullable Object> CompletableFuture<TypedRun<W, R>> startAsync(Entry.One<W, A, R> entry, String id, A input) {
+  default <W, A extends @Nullable Object, R extends @Nullable Object>
+      CompletableFuture<TypedRun<W, R>> startAsync(Entry.One<W, A, R> entry, String id, A input) {
     return Providers.annotated().startAsync(this, entry, id, input);
   }
 
-  /** Starts a run of a workflow class <a href="#async">asynchronously</a>; see {@link #start(Class, String, Object...)}. */
-  default <W> CompletableFuture<WorkflowRun<W>> startAsync(Class<W> workflow, String id, @Nullable Object... input) {
+  /**
+   * Starts a run of a workflow class <a href="#async">asynchronously</a>; see {@link #start(Class,
+   * String, Object...)}.
+   */
+  default <W> CompletableFuture<WorkflowRun<W>> startAsync(
+      Class<W> workflow, String id, @Nullable Object... input) {
     return Providers.annotated().startAsync(this, workflow, id, input);
   }
 

@@ -41,6 +41,9 @@ final class RaftoralFailureAnalyzer extends AbstractFailureAnalyzer<Configuratio
     if (problem.contains(" needs Java ")) {
       return "Start it with that Java, or set raftoral.mode=client and raftoral.client.addresses.";
     }
+    if (problem.startsWith("libraries on the class path are too old")) {
+      return "Upgrade the libraries named in the description. With Spring Boot's parent POM, set the property netty.version, and add jackson-annotations to dependencyManagement.";
+    }
     Matcher foreign = FOREIGN.matcher(problem);
     if (!foreign.find()) {
       return "Correct the setting named in the description, and start the application again.";

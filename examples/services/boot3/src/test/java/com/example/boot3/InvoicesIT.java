@@ -1,0 +1,122 @@
+package com.example.boot3;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftoral.workflow.Raftoral;
+import io.raftoral.workflow.RaftoralNode;
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Runs the service as a process, with the pinned libraries and with older ones. */
+class InvoicesIT {
+  private static final String NEEDS_JACKSON =
+      "com.fasterxml.jackson.core:jackson-annotations 2.22 or newer is required";
+  private static final String NEEDS_NETTY = "io.netty:netty-bom 4.2.10.Final or newer is required";
+
+  private static RaftoralNode node;
+
+  @BeforeAll
+  static void startNode(@TempDir Path directory) {
+    node =
+        Raftoral.node("n1")
+            .cluster("invoices")
+            .listen("127.0.0.1:0")
+            .peers("n1=127.0.0.1:0")
+            .dataDir(directory)
+            .register(Invoices.INVOICE)
+            .start();
+  }
+
+  @AfterAll
+  static void stopNode() {
+    node.close();
+  }
+
+  @Test
+  void withThePinnedVersionsTheServiceIsAClientAndAWorker() throws Exception {
+    Run service = run(Invoices.class);
+
+    assertThat(service.exitCode).as(service.output).isZero();
+    assertThat(service.output)
+        .contains(
+            "invoice: {\"order_id\":\"order-42\",\"renderer\":\"Spring Boot 3.5.",
+            "observed starts: 1");
+    assertThat(node.client().handle("invoice-42").result()).contains("\"order_id\":\"order-42\"");
+  }
+
+  @Test
+  void withSpringBootsVersionsStartupFailsAndNamesTheRequiredOnes() throws Exception {
+    Run service = run(Invoices.class, "jackson-annotations-2.21", "netty-");
+
+    assertThat(service.exitCode).as(service.output).isOne();
+    assertThat(service.output)
+        .contains(
+            "APPLICATION FAILED TO START",
+            NEEDS_JACKSON,
+            "jackson-annotations-2.21.jar",
+            NEEDS_NETTY,
+            "netty-transport-4.1.",
+            "Upgrade the libraries")
+        .doesNotContain("NoClassDefFoundError", "\tat ");
+  }
+
+  @Test
+  void withoutSpringOnlyTheOldAnnotationsAreReported() throws Exception {
+    assertThat(run(Plain.class, "jackson-annotations-2.19").output.lines())
+        .filteredOn(line -> line.contains("is required"))
+        .hasSize(2)
+        .allMatch(line -> line.contains(NEEDS_JACKSON));
+  }
+
+  @Test
+  void withoutSpringOnlyTheOldNettyIsReported() throws Exception {
+    assertThat(run(Plain.class, "netty-").output.lines())
+        .filteredOn(line -> line.contains("is required"))
+        .hasSize(2)
+        .allMatch(line -> line.contains(NEEDS_NETTY));
+  }
+
+  private record Run(int exitCode, String output) {}
+
+  /** Runs a program, with the old jars that match the prefixes instead of the pinned ones. */
+  private Run run(Class<?> main, String... oldJarPrefixes) throws Exception {
+    List<String> classPath = new ArrayList<>(List.of("target/classes", "target/test-classes"));
+    classPath.addAll(jars("target/lib", ""));
+    for (String prefix : oldJarPrefixes) {
+      String withoutVersion = prefix.replaceAll("[0-9.]", "");
+      classPath.removeAll(jars("target/lib", withoutVersion));
+      classPath.addAll(jars("target/old-lib", prefix));
+    }
+    Process process =
+        new ProcessBuilder(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-XX:TieredStopAtLevel=1",
+                "-cp",
+                String.join(File.pathSeparator, classPath),
+                main.getName(),
+                "--raftoral.client.addresses=" + node.address())
+            .redirectErrorStream(true)
+            .start();
+    String output = new String(process.getInputStream().readAllBytes(), UTF_8);
+    return new Run(process.waitFor(), output);
+  }
+
+  private static List<String> jars(String directory, String prefix) throws IOException {
+    try (Stream<Path> files = Files.list(Path.of(directory))) {
+      return files
+          .filter(file -> file.getFileName().toString().startsWith(prefix))
+          .map(Path::toString)
+          .toList();
+    }
+  }
+}
