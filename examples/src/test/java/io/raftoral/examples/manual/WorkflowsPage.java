@@ -40,6 +40,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -352,6 +353,14 @@ interface WorkflowsPage {
   default void delete(RaftoralClient client) {
     client.delete("order-42");
     client.delete("order-42", 17);
+  }
+
+  default CompletableFuture<String> startAsynchronously(RaftoralClient client, Order order) {
+    CompletableFuture<String> receipt =
+        client
+            .startAsync(CHECKOUT, "order-42", order)
+            .thenCompose(run -> run.resultAsync(Duration.ofMinutes(5)));
+    return receipt;
   }
 
   final class Tenant {
