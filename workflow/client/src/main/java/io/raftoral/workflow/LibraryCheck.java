@@ -5,7 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import tools.jackson.core.Version;
 import tools.jackson.databind.cfg.PackageVersion;
-import tools.jackson.databind.introspect.JacksonAnnotationIntrospector;
+import tools.jackson.databind.json.JsonMapper;
 
 /**
  * Detects libraries that an application's BOM has downgraded too far, as that of Spring Boot 3
@@ -17,6 +17,8 @@ import tools.jackson.databind.introspect.JacksonAnnotationIntrospector;
 final class LibraryCheck {
   /** Jackson 3.N uses jackson-annotations 2.(20 + N). */
   private static final int ANNOTATIONS_MINOR_OFFSET = 20;
+
+  private record Probe(int value) {}
 
   private LibraryCheck() {}
 
@@ -51,8 +53,9 @@ final class LibraryCheck {
 
   private static boolean jacksonLinks() {
     try {
-      // Its static initializer loads the annotations that Jackson looks for.
-      var ignored = new JacksonAnnotationIntrospector();
+      // Jackson loads some annotations only when it first inspects a property.
+      JsonMapper mapper = new JsonMapper();
+      var ignored = mapper.readValue(mapper.writeValueAsString(new Probe(1)), Probe.class);
       return true;
     } catch (NoClassDefFoundError missingAnnotation) {
       return false;
