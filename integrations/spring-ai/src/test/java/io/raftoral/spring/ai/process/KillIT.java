@@ -36,7 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
  * process that acts for the run is killed before it hears the answer: what was in flight is asked for again, and nothing else.
  */
 @Timeout(1_800)
-class KillTest {
+class KillIT {
   private static final int MODEL_CALLS = 14;
   private static final int TOOL_CALLS = 5;
   private static final Pattern QUESTION = Pattern.compile("question (\\d) about (\\S+?)\"");
@@ -59,7 +59,7 @@ class KillTest {
   /** At which of them its owner is killed, repetitions left out. */
   private volatile int killedAt = -1;
 
-  KillTest() throws IOException {}
+  KillIT() throws IOException {}
 
   @AfterEach
   void close() {
