@@ -32,8 +32,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * An agent of fourteen calls of a model and five of tools, on three processes. Each time that something is asked of the outside world, the
- * process that acts for the run is killed before it hears the answer: what was in flight is asked for again, and nothing else.
+ * An agent of fourteen calls of a model and five of tools, on three processes. Each time that
+ * something is asked of the outside world, the process that acts for the run is killed before it
+ * hears the answer: what was in flight is asked for again, and nothing else.
  */
 @Timeout(1_800)
 class KillIT {
@@ -44,11 +45,14 @@ class KillIT {
 
   @TempDir private Path directory;
   private final Map<String, String> addresses =
-      IntStream.rangeClosed(1, 3).boxed().collect(Collectors.toMap(i -> "n" + i, i -> "127.0.0.1:" + FreePorts.next()));
+      IntStream.rangeClosed(1, 3)
+          .boxed()
+          .collect(Collectors.toMap(i -> "n" + i, i -> "127.0.0.1:" + FreePorts.next()));
   private final Map<String, Process> processes = new ConcurrentHashMap<>();
   private final ScriptedProvider provider = ScriptedProvider.start(0, this::reply);
   private final Office.Server office = new Office.Server(this::happens);
-  private final RaftoralClient client = RaftoralClient.connect(List.copyOf(addresses.values()), PATIENCE);
+  private final RaftoralClient client =
+      RaftoralClient.connect(List.copyOf(addresses.values()), PATIENCE);
 
   /** What the present run has asked of the outside world, in this order. */
   private final List<String> log = Collections.synchronizedList(new ArrayList<>());
@@ -70,7 +74,12 @@ class KillIT {
   }
 
   private ScriptedReply reply(ScriptedRequest request) {
-    MatchResult question = QUESTION.matcher(request.body().toString()).results().reduce((earlier, later) -> later).orElseThrow();
+    MatchResult question =
+        QUESTION
+            .matcher(request.body().toString())
+            .results()
+            .reduce((earlier, later) -> later)
+            .orElseThrow();
     String customer = question.group(2);
     boolean isNew = request.lastMessage().startsWith("question");
     happens("model " + question.group(1) + (isNew ? "" : ", " + request.lastMessage()));
@@ -78,10 +87,15 @@ class KillIT {
       return text("so " + request.lastMessage());
     }
     return switch (question.group(1)) {
-      case "2", "8" -> tool("orders", "{\"customer\": \"" + customer + "\"}").withThinking("I need the orders of " + customer);
+      case "2", "8" ->
+          tool("orders", "{\"customer\": \"" + customer + "\"}")
+              .withThinking("I need the orders of " + customer);
       // The model asks for the same again, as models do.
-      case "4", "5" -> tool("refund", "{\"order\": \"o-" + customer + "\"}").withThinking("They want their money back");
-      case "7" -> tool("write", "{\"customer\": \"" + customer + "\"}").withThinking("They should know");
+      case "4", "5" ->
+          tool("refund", "{\"order\": \"o-" + customer + "\"}")
+              .withThinking("They want their money back");
+      case "7" ->
+          tool("write", "{\"customer\": \"" + customer + "\"}").withThinking("They should know");
       default -> text("answer " + question.group(1));
     };
   }
@@ -105,15 +119,35 @@ class KillIT {
 
   private void start(String name) {
     String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
-    String peers = addresses.entrySet().stream().map(Object::toString).sorted().collect(Collectors.joining(","));
+    String peers =
+        addresses.entrySet().stream()
+            .map(Object::toString)
+            .sorted()
+            .collect(Collectors.joining(","));
     try {
       ProcessBuilder node =
           new ProcessBuilder(
-              java, "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx256m", "--enable-native-access=ALL-UNNAMED",
-              "--sun-misc-unsafe-memory-access=allow", "-cp", System.getProperty("java.class.path"), ClerkNode.class.getName(), name,
-              Objects.requireNonNull(addresses.get(name)), peers, directory.resolve(name).toString(), provider.baseUrl(), office.office().url());
+              java,
+              "-XX:TieredStopAtLevel=1",
+              "-XX:+UseSerialGC",
+              "-Xmx256m",
+              "--enable-native-access=ALL-UNNAMED",
+              "--sun-misc-unsafe-memory-access=allow",
+              "-cp",
+              System.getProperty("java.class.path"),
+              ClerkNode.class.getName(),
+              name,
+              Objects.requireNonNull(addresses.get(name)),
+              peers,
+              directory.resolve(name).toString(),
+              provider.baseUrl(),
+              office.office().url());
       File said = directory.resolve(name + ".log").toFile();
-      processes.put(name, node.redirectErrorStream(true).redirectOutput(ProcessBuilder.Redirect.appendTo(said)).start());
+      processes.put(
+          name,
+          node.redirectErrorStream(true)
+              .redirectOutput(ProcessBuilder.Redirect.appendTo(said))
+              .start());
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -123,7 +157,10 @@ class KillIT {
     Awaitility.await("all nodes")
         .atMost(PATIENCE)
         .ignoreExceptions()
-        .until(() -> client.clusterStatus().nodes().stream().filter(NodeStatus::reachable).count() == addresses.size());
+        .until(
+            () ->
+                client.clusterStatus().nodes().stream().filter(NodeStatus::reachable).count()
+                    == addresses.size());
   }
 
   private String answer(int killAt) {
@@ -135,9 +172,15 @@ class KillIT {
     return handle.result(PATIENCE);
   }
 
-  /** Without repetitions of a call before anything else was asked: an answer that was recorded is followed by the next question. */
+  /**
+   * Without repetitions of a call before anything else was asked: an answer that was recorded is
+   * followed by the next question.
+   */
   private static List<String> inARowOnce(List<String> all) {
-    return IntStream.range(0, all.size()).filter(i -> i == 0 || !all.get(i).equals(all.get(i - 1))).mapToObj(all::get).toList();
+    return IntStream.range(0, all.size())
+        .filter(i -> i == 0 || !all.get(i).equals(all.get(i - 1)))
+        .mapToObj(all::get)
+        .toList();
   }
 
   @Test
@@ -154,12 +197,18 @@ class KillIT {
       String killed = undisturbed.get(i);
       assertThat(answer(i)).as("killed at %s", killed).isEqualTo(answer);
       List<String> all = List.copyOf(log);
-      assertThat(inARowOnce(all)).as("killed at %s, what was asked: %s", killed, all).isEqualTo(undisturbed);
+      assertThat(inARowOnce(all))
+          .as("killed at %s, what was asked: %s", killed, all)
+          .isEqualTo(undisturbed);
       assertThat(all).as("killed at %s", killed).hasSizeGreaterThan(undisturbed.size());
       exact += all.size() == undisturbed.size() + 1 ? 1 : 0;
     }
-    // A machine that stands still for long takes the run from its owner, too: then what is in flight is repeated once more.
-    assertThat(exact).as("kills after which one call alone was repeated").isGreaterThan(undisturbed.size() / 2);
-    assertThat(office.done()).containsExactlyInAnyOrder("orders of ada", "refund of o-ada", "letter to ada");
+    // A machine that stands still for long takes the run from its owner, too: then what is in
+    // flight is repeated once more.
+    assertThat(exact)
+        .as("kills after which one call alone was repeated")
+        .isGreaterThan(undisturbed.size() / 2);
+    assertThat(office.done())
+        .containsExactlyInAnyOrder("orders of ada", "refund of o-ada", "letter to ada");
   }
 }
