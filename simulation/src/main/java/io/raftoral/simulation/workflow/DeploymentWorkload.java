@@ -15,6 +15,7 @@ import io.raftoral.workflow.wire.Request;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -68,6 +69,7 @@ final class DeploymentWorkload {
 
   private final Set<Long> removed = new TreeSet<>();
   private final Map<String, Run> runs = new TreeMap<>();
+  private final NavigableMap<Long, Phase> phaseByIndex = new TreeMap<>(Map.of(0L, Phase.OLD));
   private Phase phase = Phase.OLD;
   private boolean hasNewestFormat;
   private boolean rollingForward = true;
@@ -179,11 +181,11 @@ final class DeploymentWorkload {
     entry.confState().voters().forEach(removed::remove);
     entry.confState().votersOutgoing().forEach(removed::remove);
     entry.confState().learners().forEach(removed::remove);
-    updatePhase();
+    updatePhase(entry.index());
   }
 
   /** Reads a command that is applied for the first time. */
-  void read(WorkflowProto.Command command) {
+  void read(long index, WorkflowProto.Command command) {
     hasNewestFormat |= command.getRaise().getFormat() == Format.NEWEST;
     if (command.hasAnnounce()) {
       announced.put(
@@ -191,17 +193,18 @@ final class DeploymentWorkload {
           command.getAnnounce().getTypesList().stream()
               .anyMatch(
                   type -> type.getType().equals(DeployedPrograms.ORDER) && type.getVersion() == 2));
-      updatePhase();
+      updatePhase(index);
     }
   }
 
-  private void updatePhase() {
+  private void updatePhase(long index) {
     List<Boolean> builds =
         announced.keySet().stream()
             .filter(node -> !removed.contains(node))
             .map(announced::get)
             .toList();
     phase = !builds.contains(true) ? Phase.OLD : builds.contains(false) ? Phase.MIXED : Phase.NEW;
+    phaseByIndex.put(index, phase);
     runs.values().forEach(run -> run.phases.add(phase));
   }
 
@@ -214,9 +217,8 @@ final class DeploymentWorkload {
   boolean mayBlock(String workflowId, String problem) {
     Run run = runs.get(workflowId.replace("/child", ""));
     return run != null
-        && run.phases.contains(Phase.NEW)
-        && (problem.contains("no longer calls changed(")
-            || problem.contains("is not registered on node"));
+        && (problem.contains("no longer calls changed(") && run.phases.contains(Phase.NEW)
+            || problem.contains("is not registered on node") && run.mayUseNewTypes());
   }
 
   /** Which run has not ended; null if all have. */
@@ -261,10 +263,18 @@ final class DeploymentWorkload {
     private boolean skippedFee;
     private boolean started;
     private boolean hasSteps;
+
+    /** A node validates a start against its applied state, which may lag behind a rollback. */
+    private boolean sentToNodeThatSawNew;
+
     private boolean ended;
 
     Run(String id) {
       this.id = id;
+    }
+
+    boolean mayUseNewTypes() {
+      return phases.contains(Phase.NEW) || wantsSecondVersion && sentToNodeThatSawNew;
     }
 
     boolean awaitsChildType() {
@@ -284,6 +294,9 @@ final class DeploymentWorkload {
       hasSteps |= run != null && !run.journal().isEmpty();
       byte[] json = ("\"" + steps + "\"").getBytes(StandardCharsets.UTF_8);
       if (run == null) {
+        sentToNodeThatSawNew |=
+            phaseByIndex.headMap(engine.status().appliedIndex(), true).sequencedValues().getLast()
+                == Phase.NEW;
         String type = isParent ? DeployedPrograms.PARENT : DeployedPrograms.ORDER;
         var _ =
             engine
@@ -303,7 +316,8 @@ final class DeploymentWorkload {
     }
 
     void onFee(int node) {
-      if (skippedFee || !phases.contains(Phase.NEW)) {
+      // Every build that has version 2 has its marker.
+      if (skippedFee || !mayUseNewTypes()) {
         violated(
             node,
             "to keep the old path",
@@ -328,7 +342,7 @@ final class DeploymentWorkload {
         violated(0, "to wait for the type of its child", "the child was refused");
       } else if (result.equals(DeployedPrograms.NO_FEE) && phases.equals(Set.of(Phase.NEW))) {
         violated(0, "to take the new path", "it took the old one");
-      } else if (run.summary().version() == 2 && !phases.contains(Phase.NEW)) {
+      } else if (run.summary().version() == 2 && !mayUseNewTypes()) {
         violated(0, "to fall back to version 1", "it has version 2");
       }
     }

@@ -632,7 +632,7 @@ public final class RandomWorkflows implements EngineSetup {
     timetable.read(node, entry, command);
     upgrade.read(node, entry, command);
     if (deployments != null) {
-      deployments.read(command);
+      deployments.read(entry.index(), command);
     }
   }
 
