@@ -7,6 +7,7 @@ import io.raftoral.raft.driver.Group;
 import io.raftoral.raft.driver.StateMachine.RoleChange;
 import io.raftoral.raft.message.Message;
 import io.raftoral.storage.DataDirectory;
+import io.raftoral.storage.StorageException;
 import io.raftoral.transport.NettyTransport;
 import io.raftoral.transport.NodeCondition;
 import io.raftoral.workflow.RaftoralException;
@@ -20,6 +21,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.LongFunction;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -44,12 +46,19 @@ final class DiskSpaceMonitor implements AutoCloseable {
    */
   static final int RETENTION_WARNING_DIVISOR = 4;
 
+  /**
+   * That warning also requires a state of at least the free space divided by this value. If other
+   * data fills the disk, a retention period would not help.
+   */
+  static final int RELEVANT_STATE_DIVISOR = 100;
+
   private static final long MIB = 1 << 20;
   private static final Logger log = QueuedLog.of(DiskSpaceMonitor.class);
   private static final long CHECK_INTERVAL_MS = 1_000;
 
   private final DataDirectory directory;
   private final NodeEnvironment.DiskSpace space;
+  private final LongSupplier stateBytes;
   private final Members members;
   private final Group group;
   private final WorkflowEngine engine;
@@ -82,6 +91,7 @@ final class DiskSpaceMonitor implements AutoCloseable {
   DiskSpaceMonitor(
       DataDirectory directory,
       NodeEnvironment.DiskSpace space,
+      LongSupplier stateBytes,
       Members members,
       Group group,
       WorkflowEngine engine,
@@ -90,6 +100,7 @@ final class DiskSpaceMonitor implements AutoCloseable {
     this.directory = directory;
     this.unlimitedRetention = unlimitedRetention;
     this.space = space;
+    this.stateBytes = stateBytes;
     this.members = members;
     this.group = group;
     this.engine = engine;
@@ -221,8 +232,9 @@ final class DiskSpaceMonitor implements AutoCloseable {
       needsRetention =
           unlimitedRetention
               && room.freeBytes() < room.totalBytes() / RETENTION_WARNING_DIVISOR
+              && stateBytes.getAsLong() >= room.freeBytes() / RELEVANT_STATE_DIVISOR
               && engine.status().endedRuns() > 0;
-    } catch (IOException e) {
+    } catch (IOException | StorageException e) {
       log.debug("Node {} cannot determine its free disk space", members.self().name(), e);
       condition = NodeCondition.SILENT;
     }

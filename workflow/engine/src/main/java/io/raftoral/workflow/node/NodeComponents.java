@@ -176,6 +176,7 @@ final class NodeComponents {
               new DiskSpaceMonitor(
                   directory,
                   room,
+                  stateStore::sizeBytes,
                   members,
                   group,
                   engine,

@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -27,6 +28,7 @@ class FullDiskTest {
 
   @TempDir private Path directory;
   private final Map<String, Long> freeMib = new ConcurrentHashMap<>();
+  private final AtomicLong totalMib = new AtomicLong(20_000);
   private @Nullable OddMachines machines;
 
   @BeforeEach
@@ -43,7 +45,7 @@ class FullDiskTest {
                 new NodeEnvironment(
                     () ->
                         new NodeEnvironment.DiskUsage(
-                            freeMib.getOrDefault(name, 0L) * MIB, 20_000 * MIB),
+                            freeMib.getOrDefault(name, 0L) * MIB, totalMib.get() * MIB),
                     System::currentTimeMillis));
   }
 
@@ -84,11 +86,27 @@ class FullDiskTest {
   }
 
   @Test
-  void runsThatAreKeptForEverAreWarnedOfBeforeTheDiskIsFull() {
+  void aDiskThatOtherDataFillsCausesNoRetentionWarning() {
     assertThat(client().start(ECHO, "kept", 7).result()).isEqualTo(7);
+
+    // The second reading proves that the first has been evaluated.
+    for (long mib : new long[] {4_000, 3_999}) {
+      freeMib.replaceAll((name, free) -> mib);
+      await().atMost(TestCluster.PATIENCE).until(() -> leader().freeDiskBytes() == mib * MIB);
+    }
+
+    assertThat(leader().warnings()).isEmpty();
+  }
+
+  @Test
+  void runsThatAreKeptForEverAreWarnedOfBeforeTheDiskIsFull() {
+    for (int run = 0; run < 100; run++) {
+      assertThat(client().start(ECHO, "kept-" + run, run).result()).isEqualTo(run);
+    }
     assertThat(leader().warnings()).isEmpty();
 
-    freeMib.replaceAll((name, free) -> 4_000L);
+    totalMib.set(6);
+    freeMib.replaceAll((name, free) -> 1L);
 
     await()
         .atMost(TestCluster.PATIENCE)
@@ -98,7 +116,7 @@ class FullDiskTest {
                     .singleElement()
                     .asString()
                     .contains(
-                        "4000 MiB", "finished runs are kept forever, 1 so far", "set a retention"));
+                        "1 MiB", "finished runs are kept forever, 100 so far", "set a retention"));
   }
 
   @Test
