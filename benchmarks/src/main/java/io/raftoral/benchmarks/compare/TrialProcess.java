@@ -85,8 +85,16 @@ public final class TrialProcess {
       };
     } finally {
       end(process);
-      Runtime.getRuntime().removeShutdownHook(killer);
       Files.deleteIfExists(errors);
+      removeHook(killer);
+    }
+  }
+
+  private static void removeHook(Thread hook) {
+    try {
+      Runtime.getRuntime().removeShutdownHook(hook);
+    } catch (IllegalStateException _) {
+      // The JVM is shutting down, and the hook has already run.
     }
   }
 
