@@ -96,6 +96,50 @@ class RetentionTest {
   }
 
   @Test
+  void runsThatFinishedBetweenPassesDoNotEnlargeTheNextBatch() {
+    TestCluster one =
+        program.on(TestCluster.of(1, config -> config.withRetentionMs(10_000), program.type));
+    one.elect(1);
+    one.settle();
+    int finished = 0;
+    long largestBatch = 0;
+    // 200 runs per second, for longer than they are retained.
+    for (int round = 0; round < 2_600; round++) {
+      long deleted = finished - one.engine(1).status().endedRuns();
+      one.submit("program", "w" + finished++, "\"a\"");
+      one.advance(5);
+      largestBatch =
+          Math.max(largestBatch, finished - one.engine(1).status().endedRuns() - deleted);
+    }
+
+    assertThat(largestBatch).as("runs deleted within 5 ms").isBetween(16L, 32L);
+    assertThat(one.engine(1).status().endedRuns()).isLessThan(2_300);
+  }
+
+  @Test
+  void batchesDoNotPileUpWhileTheLogIsNotApplied() {
+    TestCluster three = three();
+    for (int i = 0; i < 1_000; i++) {
+      three.submit("program", "w" + i, "\"a\"");
+    }
+    three.settle();
+    while (three.engine(1).status().endedRuns() == 1_000) {
+      three.advance(5);
+    }
+    long before = three.engine(1).status().endedRuns();
+
+    for (int i = 0; i < 40; i++) {
+      three.runtime.pass(5);
+      three.runtime.runUntilIdle();
+    }
+    three.settle();
+
+    assertThat(three.engine(1).status().endedRuns()).isEqualTo(before - 16);
+    three.advance(1_000);
+    assertThat(three.engine(1).status().endedRuns()).isZero();
+  }
+
+  @Test
   void deletionKeepsUpWithRunsThatFinishFasterThanItsBaseRate() {
     TestCluster one =
         program.on(TestCluster.of(1, config -> config.withRetentionMs(1_000), program.type));

@@ -42,6 +42,9 @@ public final class Proposer {
   /** Written by the apply thread. */
   private volatile long leaderTerm = PASSIVE;
 
+  /** Written by the apply thread. */
+  private volatile long appliedIndex;
+
   private final AtomicLong overloadedUntilNanos;
 
   /** Creates the proposer for {@code group}. */
@@ -146,6 +149,7 @@ public final class Proposer {
    * thread only.
    */
   public void applied(long index) {
+    appliedIndex = index;
     Sample sample = currentSample.get();
     if (sample != null && sample.index <= index) {
       long nanos = runtime.nanoTime() - sample.startNanos;
@@ -153,6 +157,11 @@ public final class Proposer {
       latencies.commandApplied(nanos);
       currentSample.set(null);
     }
+  }
+
+  /** Returns the last index that was passed to {@link #applied}. */
+  public long appliedIndex() {
+    return appliedIndex;
   }
 
   /** Discards the latency sample after a role change, which may have lost its command. */

@@ -1,6 +1,8 @@
 package io.raftoral.workflow.engine.lifecycle;
 
 import io.raftoral.proto.log.QueuedLog;
+import io.raftoral.raft.ProposalResult;
+import io.raftoral.raft.driver.Group.ProposalListener;
 import io.raftoral.workflow.engine.cluster.RetentionPolicy;
 import io.raftoral.workflow.engine.replica.RunServices;
 import io.raftoral.workflow.engine.state.model.Command;
@@ -15,7 +17,9 @@ import org.slf4j.Logger;
  * <p><b>Pacing.</b> A fixed rate either delays workflows or falls behind them. So the scan has a
  * low base rate, and earns credit on top of it: for every run that finishes, it may examine two
  * more. Deletion thus outpaces any rate at which the cluster finishes runs, and slows down with the
- * applier when that is the bottleneck.
+ * applier when that is the bottleneck. Credit from the time between passes is not spent: a pass
+ * would start with a burst of large batches, and every workflow would wait behind them. For the
+ * same reason, a batch without credit waits until the previous batch has been applied.
  *
  * <p><b>Prefetching.</b> Expired runs have long left every cache. Each command also names the next
  * batch, which followers read in the background, so that the apply thread does not wait for the
@@ -31,8 +35,8 @@ final class Retention {
   private static final int CREDIT_PER_RUN = 2;
 
   /**
-   * With this much credit the next pass starts early, so that a busy cluster deletes in small
-   * bursts.
+   * With this much credit the next pass starts early, so that a busy cluster does not accumulate
+   * expired runs.
    */
   private static final int CREDIT_FOR_PASS = 16_384;
 
@@ -83,7 +87,7 @@ final class Retention {
    * Deletes the runs with one retention period during one term. Its steps run serially on the
    * background thread.
    */
-  private final class Sweeper {
+  private final class Sweeper implements ProposalListener {
     private final long term;
     private final long periodMs;
     private final ExpiryScan scan;
@@ -100,6 +104,9 @@ final class Retention {
 
     private long credit;
 
+    /** The log index of the latest batch; {@link Long#MAX_VALUE} until it is appended. */
+    private volatile long batchIndex;
+
     Sweeper(long term, long periodMs) {
       this.term = term;
       this.periodMs = periodMs;
@@ -112,6 +119,16 @@ final class Retention {
       if (services.proposer().isLeader(term)) {
         services.runtime().schedule(delayMs, () -> services.runtime().runInBackground(this::step));
       }
+    }
+
+    @Override
+    public void appended(long appendedTerm, long index) {
+      batchIndex = index;
+    }
+
+    @Override
+    public void refused(ProposalResult.Reason reason, long leader) {
+      batchIndex = 0;
     }
 
     private void step() {
@@ -128,6 +145,11 @@ final class Retention {
           }
           scanning = true;
           passFoundRuns = false;
+          credit = 0;
+        }
+        if (credit < BASE_BATCH && services.proposer().appliedIndex() < batchIndex) {
+          schedule(BATCH_PAUSE_MS);
+          return;
         }
         proposeBatch();
         if (scanning || !announced.isEmpty()) {
@@ -186,9 +208,11 @@ final class Retention {
       }
       if (!announced.isEmpty() || !next.isEmpty()) {
         // If the command is lost, the next pass finds the runs again.
+        batchIndex = Long.MAX_VALUE;
         services
             .proposer()
-            .propose(new Command.RemoveFinished(nowMs, nowMs - periodMs, true, announced, next));
+            .propose(
+                new Command.RemoveFinished(nowMs, nowMs - periodMs, true, announced, next), this);
       }
       announced = next;
     }

@@ -32,7 +32,7 @@ public final class DueIndex {
     for (Command.RunRef ref : runs) {
       RunInfo info = reader.info(ref.slot(), ref.run());
       if (info != null) {
-        var _ = reader.info(info.workflowId());
+        var _ = reader.isNewest(info);
       }
     }
   }
@@ -42,7 +42,7 @@ public final class DueIndex {
    * children through it.
    */
   public boolean mustRetain(RunInfo info) {
-    RunInfo successor = reader.info(info.workflowId());
+    RunInfo successor = reader.isNewest(info) ? null : reader.info(info.workflowId());
     if (successor != null && successor.origin().family() == info.run()) {
       return true;
     }

@@ -658,13 +658,14 @@ public final class StateWriter extends StateReader {
       }
       RunInfo info =
           RecordCodec.decodeInfo(ref.run(), getRequired(keys.info(ref.slot(), ref.run())));
+      boolean newest = isNewest(info);
       if (command.keepAwaited()
               && head.status() != RunStatus.CONTINUED_AS_NEW
               && hasOpenParent(info)
-          || hasInheritedChildren(info)) {
+          || !newest && hasInheritedChildren(info)) {
         continue;
       }
-      if (isNewest(info)) {
+      if (newest) {
         byte[] id = keys.id(info.workflowId());
         delete(id);
         ids.remove(id);
