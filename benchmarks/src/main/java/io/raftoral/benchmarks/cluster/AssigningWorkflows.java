@@ -4,6 +4,7 @@ import io.raftoral.workflow.LogStoreType;
 import io.raftoral.workflow.ReplicatedVar;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.annotation.AllowNondeterminism;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -127,6 +128,9 @@ public final class AssigningWorkflows implements AutoCloseable {
    * The same operations on every replica. Only the active one waits for callers; the others wait
    * for the journal.
    */
+  @AllowNondeterminism(
+      reason = "The waits only pace the owner; every replica records the same operations",
+      rules = {"io", "wait"})
   private int run(WorkflowContext context, int input, BooleanSupplier active) {
     ReplicatedVar<String> variable = context.replicated("v", String.class, "");
     Turn turn = turns.get(context.workflowId());
