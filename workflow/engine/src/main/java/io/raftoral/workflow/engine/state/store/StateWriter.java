@@ -28,6 +28,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -81,6 +82,9 @@ public final class StateWriter extends StateReader {
 
   /** A run with more keys is deleted with a range tombstone. */
   private static final int MAX_POINT_DELETES = 128;
+
+  /** So is a run with more bytes, because listing its keys also reads their values from disk. */
+  private static final int MAX_POINT_DELETE_BYTES = 64 << 10;
 
   /**
    * Open runs by number, least recently used first. A changed run is not evicted before the batch
@@ -261,17 +265,30 @@ public final class StateWriter extends StateReader {
    * @param unwritten whether the open batch may hold keys of the range that a scan does not see
    */
   private void deleteRange(KeyLayout.Range range, boolean unwritten) {
-    if (!unwritten) {
-      List<byte[]> found = new ArrayList<>();
-      scan(range, (key, _) -> found.add(key) && found.size() <= MAX_POINT_DELETES);
-      if (found.size() <= MAX_POINT_DELETES) {
-        found.forEach(this::delete);
-        return;
-      }
+    List<byte[]> few = unwritten ? null : keysIfSmall(range);
+    if (few != null) {
+      few.forEach(this::delete);
+      return;
     }
     written.removeAll(range);
     deletedRanges.put(range.from(), range.to());
     batch.deleteRange(range.from(), range.to());
+  }
+
+  /** Returns the keys of a range, or null if it is too large to delete key by key. */
+  private @Nullable List<byte[]> keysIfSmall(KeyLayout.Range range) {
+    List<byte[]> found = new ArrayList<>();
+    long[] bytes = {0};
+    BooleanSupplier isSmall =
+        () -> found.size() <= MAX_POINT_DELETES && bytes[0] <= MAX_POINT_DELETE_BYTES;
+    scan(
+        range,
+        (key, value) -> {
+          found.add(key);
+          bytes[0] += value.length;
+          return isSmall.getAsBoolean();
+        });
+    return isSmall.getAsBoolean() ? found : null;
   }
 
   /** Whether the batch should be written now, to bound its memory use and write latency. */

@@ -9,6 +9,7 @@ import io.raftoral.raft.driver.StateMachine.Committed;
 import io.raftoral.raft.driver.StateMachine.SnapshotView;
 import io.raftoral.raft.membership.ConfState;
 import io.raftoral.raft.message.SnapshotMetadata;
+import io.raftoral.storage.StateStore;
 import io.raftoral.storage.memory.MemoryDisk;
 import io.raftoral.storage.memory.MemoryStateStore;
 import io.raftoral.storage.table.ForwardingTable;
@@ -488,6 +489,48 @@ class ApplierTest {
     assertThat(applier.meta().endedRuns()).isZero();
     assertThat(applier.meta().openRuns()).isEqualTo(1);
     assertThat(StateImage.digest(keys, store)).isEqualTo(StateImage.digest(keys, other));
+  }
+
+  @Test
+  void deletingARunWithLargeValuesReadsFewOfThem() {
+    long[] scannedBytes = {0};
+    Table watched =
+        new ForwardingTable(new MemoryDisk().attach()) {
+          @Override
+          public void scan(
+              RawBatch.Family family, byte[] from, byte[] to, StateStore.Visitor visitor) {
+            super.scan(
+                family,
+                from,
+                to,
+                (key, value) -> {
+                  scannedBytes[0] += value.length;
+                  return visitor.visit(key, value);
+                });
+          }
+        };
+    TableStateStore watchedStore = new TableStateStore(watched, "watched");
+    Applier other = new Applier(keys, watchedStore);
+    RunInfo run = new RunInfo(1, KeyLayout.slot("w"), "w", "type", 1, json("1"), 100);
+    List<Command> commands = new ArrayList<>();
+    commands.add(new Command.Start(100, "w", "type", 1, json("1")));
+    for (int step = 0; step < 20; step++) {
+      commands.add(checkpoint(run, FIRST, step, step + 1, assign("a", "1".repeat(50_000))));
+    }
+    commands.add(checkpoint(run, FIRST, 20, 21, Outcome.Ended.of(new Result.Value(json("1")))));
+    commands.add(
+        new Command.RemoveFinished(
+            9_000, 8_000, true, List.of(new Command.RunRef(1, run.slot())), List.of()));
+
+    for (Command command : commands) {
+      scannedBytes[0] = 0;
+      other.apply(
+          List.of(new Committed.Commands(++index, 1, List.of(CommandCodec.encode(command)))));
+    }
+
+    assertThat(scannedBytes[0]).as("read by the deletion").isLessThan(150_000);
+    assertThat(other.meta().openRuns() + other.meta().endedRuns()).isZero();
+    assertThat(new StateReader(keys, watchedStore).info(run.slot(), 1)).isNull();
   }
 
   @Test
