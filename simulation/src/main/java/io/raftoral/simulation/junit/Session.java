@@ -310,13 +310,28 @@ final class Session {
     return engine == null ? 0 : engine.status().appliedIndex();
   }
 
+  private long highestApplied() {
+    return IntStream.rangeClosed(1, size).mapToLong(this::applied).max().orElse(0);
+  }
+
+  /**
+   * Returns a workflow's owner once it has applied everything that any node had applied before this
+   * call. This stands in for the read barrier of a real node.
+   */
+  int awaitUpToDateOwner(String workflowId) {
+    long end = highestApplied();
+    await(
+        "an up-to-date owner for " + workflowId,
+        () -> {
+          int owner = control.actsFor(workflowId);
+          return owner != 0 && applied(owner) >= end;
+        });
+    return control.actsFor(workflowId);
+  }
+
   /** Lets time pass until every node has applied what one of them has by now. */
   void awaitCatchUp() {
-    long newest = 0;
-    for (int node = 1; node <= size; node++) {
-      newest = Math.max(newest, applied(node));
-    }
-    long end = newest;
+    long end = highestApplied();
     await(
         "all nodes to catch up",
         () -> IntStream.rangeClosed(1, size).allMatch(node -> applied(node) >= end));

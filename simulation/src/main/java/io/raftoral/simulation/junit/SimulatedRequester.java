@@ -34,6 +34,14 @@ final class SimulatedRequester implements Requester {
 
   @Override
   public Answer ask(Request request, Deadline deadline) {
+    Answer response = dispatch(request, deadline);
+    if (response instanceof Answer.Refused refused) {
+      throw refused.refusal().toException(refused.message());
+    }
+    return response;
+  }
+
+  private Answer dispatch(Request request, Deadline deadline) {
     return switch (request) {
       case Request.Strict strict -> {
         active().views().strictJson().check(strict.asked());
@@ -44,13 +52,13 @@ final class SimulatedRequester implements Requester {
       case Request.Command command -> execute(command);
       case Request.AskMembers ignored -> SimWorker.members(cluster.session().size());
       case Request.Wait wait -> await(wait, deadline);
-      case Request.Query query -> answer(() -> actsFor(query.workflowId()), query);
-      case Request.Describe describe -> actsFor(describe.workflowId()).views().answer(describe);
-      case Request.History history -> actsFor(history.workflowId()).views().answer(history);
+      case Request.Query query -> answer(() -> readFrom(query.workflowId()), query);
+      case Request.Describe describe -> readFrom(describe.workflowId()).views().answer(describe);
+      case Request.History history -> readFrom(history.workflowId()).views().answer(history);
       case Request.Read read -> answer(this::active, read);
       case Request.Replicas replicas when replicas.decision() == Decision.NONE ->
           new Answer.Replicas(
-              List.of(actsFor(replicas.workflowId()).views().replica(replicas.workflowId())));
+              List.of(readFrom(replicas.workflowId()).views().replica(replicas.workflowId())));
       default ->
           throw new UnsupportedOperationException(
               "operator requests are not simulated; use SimulatedCluster to find the leader and the running nodes");
@@ -115,6 +123,10 @@ final class SimulatedRequester implements Requester {
 
   private WorkflowEngine actsFor(String workflowId) {
     return cluster.engine(cluster.actsFor(workflowId));
+  }
+
+  private WorkflowEngine readFrom(String workflowId) {
+    return cluster.engine(cluster.session().awaitUpToDateOwner(workflowId));
   }
 
   private WorkflowEngine active() {

@@ -328,7 +328,7 @@ public class VirtualCluster implements AutoCloseable {
 
   /** Returns a description of a run, as seen by the node that executes it. */
   public RunDescription describe(String id) {
-    return describe(actsFor(id), id);
+    return describe(session().awaitUpToDateOwner(id), id);
   }
 
   /** The node that acts for a workflow; lets time pass until there is one. */

@@ -1,0 +1,81 @@
+package io.raftoral.simulation.junit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftoral.workflow.HistoryEntry;
+import io.raftoral.workflow.Owners;
+import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.WorkflowType;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** A read from a workflow's owner includes everything that the test has already observed. */
+class OwnerReadsTest {
+  /** Enough IDs for every node to own some. */
+  private static final List<String> IDS = IntStream.range(0, 12).mapToObj(i -> "w" + i).toList();
+
+  private static final WorkflowType<String, String> ECHO =
+      WorkflowType.of(
+          "echo",
+          1,
+          String.class,
+          String.class,
+          (context, text) -> context.sideEffect("echo", String.class, _ -> text).call());
+
+  @RegisterExtension
+  final SimulatedCluster cluster =
+      SimulatedCluster.of(3).owners(Owners.EVERY_NODE).register(ECHO).build();
+
+  @Test
+  void aRunCanBeDeletedRightAfterItsResult() {
+    for (String id : IDS) {
+      cluster.start(ECHO, id, "a").result();
+
+      assertThat(cluster.client().delete(id)).isTrue();
+    }
+  }
+
+  @Test
+  void aDeletedRunIsGoneAtOnce() {
+    for (String id : IDS) {
+      cluster.start(ECHO, id, "a").result();
+      cluster.advance(Duration.ofSeconds(1));
+      cluster.client().delete(id);
+
+      assertThat(cluster.client().delete(id)).isFalse();
+    }
+  }
+
+  @Test
+  void aSimulatedRunIsCompletedRightAfterItsResult() {
+    for (String id : IDS) {
+      SimulatedRun<String> run = cluster.start(ECHO, id, "a");
+      run.result();
+
+      assertThat(run.describe().summary().status()).isEqualTo(RunStatus.COMPLETED);
+    }
+  }
+
+  @Test
+  void aClientSeesARunCompletedRightAfterItsResult() {
+    for (String id : IDS) {
+      cluster.client().start(ECHO, id, "a").result();
+
+      assertThat(cluster.client().describe(id).summary().status()).isEqualTo(RunStatus.COMPLETED);
+    }
+  }
+
+  @Test
+  void theHistoryIsCompleteRightAfterTheResult() {
+    for (String id : IDS) {
+      cluster.start(ECHO, id, "a").result();
+      List<HistoryEntry> atOnce = cluster.client().history(id).toList();
+      cluster.advance(Duration.ofSeconds(1));
+
+      assertThat(atOnce).isNotEmpty().hasSameSizeAs(cluster.client().history(id).toList());
+    }
+  }
+}
