@@ -96,6 +96,30 @@
         </pluginManagement>
       </build>
     </profile>
+    <!-- For .ci/run: the default tests, the database servers, a rolling upgrade and two of the standalone projects. .ci/lint runs the
+         linter, and `.ci/nightly all` the remaining tests. -->
+    <profile>
+      <id>ci</id>
+      <properties>
+        <compiler.checks>-XDchecks=none</compiler.checks>
+        <invoker.skip>false</invoker.skip>
+        <invoker.test>tutorial,plain</invoker.test>
+      </properties>
+      <build>
+        <pluginManagement>
+          <plugins>
+            <plugin>
+              <groupId>org.apache.maven.plugins</groupId>
+              <artifactId>maven-surefire-plugin</artifactId>
+              <configuration>
+                <excludes combine.self="override"/>
+                <excludesFile>${maven.multiModuleProjectDirectory}/.ci/long-tests</excludesFile>
+              </configuration>
+            </plugin>
+          </plugins>
+        </pluginManagement>
+      </build>
+    </profile>
     <!-- ./mvnw verify -Dquick: without the linter, which takes three quarters of the compiler's time, and without the tests that
          kill processes, cut networks and run whole clusters again and again. -->
     <profile>
