@@ -32,7 +32,8 @@ class MetricsServerTest {
   private static String scrape(MetricsServer metrics) throws Exception {
     try (HttpClient http = HttpClient.newHttpClient()) {
       URI uri = URI.create("http://127.0.0.1:" + metrics.port() + "/metrics");
-      HttpResponse<String> answer = http.send(HttpRequest.newBuilder(uri).build(), HttpResponse.BodyHandlers.ofString());
+      HttpResponse<String> answer =
+          http.send(HttpRequest.newBuilder(uri).build(), HttpResponse.BodyHandlers.ofString());
       assertThat(answer.statusCode()).isEqualTo(200);
       return answer.body();
     }
@@ -51,7 +52,11 @@ class MetricsServerTest {
 
   private static RaftoralNode start(Path directory) {
     var builder =
-        Raftoral.node("n1").listen("127.0.0.1:0").peers("n1=127.0.0.1:0").dataDir(directory).cluster("metered");
+        Raftoral.node("n1")
+            .listen("127.0.0.1:0")
+            .peers("n1=127.0.0.1:0")
+            .dataDir(directory)
+            .cluster("metered");
     SampleWorkflows.all(new MemoryLedger(), Duration.ZERO).forEach(builder::register);
     return builder.start();
   }
@@ -65,7 +70,9 @@ class MetricsServerTest {
       for (int i = 0; i < 40; i++) {
         Socket socket = new Socket(InetAddress.getLoopbackAddress(), metrics.port());
         slow.add(socket);
-        socket.getOutputStream().write("GET /metrics HTTP/1.1\r\nHost:".getBytes(StandardCharsets.US_ASCII));
+        socket
+            .getOutputStream()
+            .write("GET /metrics HTTP/1.1\r\nHost:".getBytes(StandardCharsets.US_ASCII));
       }
       assertThat(scrape(metrics)).contains("raftoral_raft_term");
     } finally {
@@ -81,16 +88,26 @@ class MetricsServerTest {
         MetricsServer metrics = MetricsServer.open("127.0.0.1:0")) {
       metrics.serve(node);
       for (int i = 0; i < 5; i++) {
-        var _ = node.client().start("sleeper", "s" + i, "{\"millis\": 1}").result(Duration.ofSeconds(20));
+        var _ =
+            node.client()
+                .start("sleeper", "s" + i, "{\"millis\": 1}")
+                .result(Duration.ofSeconds(20));
       }
-      assertThatThrownBy(() -> node.client().start("nonsense", "n", "{}")).isInstanceOf(RefusedException.class);
+      assertThatThrownBy(() -> node.client().start("nonsense", "n", "{}"))
+          .isInstanceOf(RefusedException.class);
       var _ = node.client().start("sleeper", "long", "{\"millis\": 600000}");
 
-      // A scrape may be half a second old.
-      String scrape =
-          await().until(
-              () -> scrape(metrics),
-              text -> value(text, "raftoral_engine_runs_open") == 1 && value(text, "raftoral_engine_runs_ended") == 5);
+      // Values are cached for half a second, and the cache can be refreshed during a scrape. So
+      // only
+      // the scrape after the first that shows the last event is current in every line.
+      var _ =
+          await()
+              .until(
+                  () -> scrape(metrics),
+                  text ->
+                      value(text, "raftoral_engine_runs_open") == 1
+                          && value(text, "raftoral_engine_runs_ended") == 5);
+      String scrape = scrape(metrics);
       String[] common = {"cluster=\"metered\"", "node=\"n1\""};
       assertThat(value(scrape, "raftoral_raft_role", "role=\"leader\"")).isEqualTo(1);
       assertThat(value(scrape, "raftoral_raft_role", "role=\"follower\"")).isZero();
@@ -102,11 +119,17 @@ class MetricsServerTest {
       assertThat(value(scrape, "raftoral_log_sync_seconds", "quantile=\"0.99\"")).isPositive();
       assertThat(value(scrape, "raftoral_engine_runs_open")).isEqualTo(1);
       assertThat(value(scrape, "raftoral_engine_runs_ended")).isEqualTo(5);
-      assertThat(value(scrape, "raftoral_transport_connections_refused_total", "cause=\"certificate\"")).isZero();
-      assertThat(value(scrape, "raftoral_raft_proposal_seconds", "quantile=\"0.5\"")).isBetween(1e-5, 10.0);
+      assertThat(
+              value(
+                  scrape, "raftoral_transport_connections_refused_total", "cause=\"certificate\""))
+          .isZero();
+      assertThat(value(scrape, "raftoral_raft_proposal_seconds", "quantile=\"0.5\""))
+          .isBetween(1e-5, 10.0);
       assertThat(value(scrape, "raftoral_raft_leader_changes_total")).isEqualTo(1);
-      assertThat(value(scrape, "raftoral_engine_starts_refused_total", "cause=\"unknown_type\"")).isEqualTo(1);
-      assertThat(value(scrape, "raftoral_engine_starts_refused_total", "cause=\"overloaded\"")).isZero();
+      assertThat(value(scrape, "raftoral_engine_starts_refused_total", "cause=\"unknown_type\""))
+          .isEqualTo(1);
+      assertThat(value(scrape, "raftoral_engine_starts_refused_total", "cause=\"overloaded\""))
+          .isZero();
       assertThat(scrape).contains("jvm_memory_used_bytes");
     }
   }
