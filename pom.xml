@@ -313,8 +313,8 @@
     <!-- Maven Central requires a Javadoc jar, so modules without public API attach an empty one in this phase. -->
     <empty-javadoc.phase>none</empty-javadoc.phase>
 
-    <!-- JVM flags of the forked javac: Error Prone needs javac's internals; C1 and the serial collector halve the build. -->
-    <surefire.jvm>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC</surefire.jvm>
+    <!-- Test JVMs are short-lived, so C1 and the serial collector cost least. The sizes avoid full collections while classes load. -->
+    <surefire.jvm>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=256m -XX:MetaspaceSize=256m -XX:+UseSerialGC</surefire.jvm>
     <surefire.extra/>
     <invoker.skip>true</invoker.skip>
     <surefire.patience>1200</surefire.patience>
@@ -446,10 +446,11 @@
           <configuration>
             <release>${java.release}</release>
             <testRelease>25</testRelease>
-            <fork>true</fork>
             <parameters>true</parameters>
             <showWarnings>true</showWarnings>
             <compilerArgs>
+              <!-- If Maven runs on an older JDK, javac is forked with these -J options. Otherwise it runs inside Maven, which is
+                   faster, with the options in .mvn/jvm.config. -->
               <arg>-J-XX:TieredStopAtLevel=1</arg>
               <arg>-J-XX:+UseSerialGC</arg>
               <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
