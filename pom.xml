@@ -7,7 +7,7 @@
 
   <groupId>io.raftoral</groupId>
   <artifactId>raftoral-parent</artifactId>
-  <version>0.4.0-SNAPSHOT</version>
+  <version>0.4.0</version>
   <packaging>pom</packaging>
   <name>Raftoral for Java</name>
   <description>Workflows that survive the machines they run on: Raft, hot shadowing, no database.</description>
@@ -273,7 +273,7 @@
     <compiler.checks>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/generated-sources/.* -Xep:NullAway:ERROR -Xep:ArrayRecordComponent:OFF -Xep:DoNotCallSuggester:OFF -Xep:OperatorPrecedence:OFF -XepOpt:NullAway:AnnotatedPackages=io.raftoral -XepOpt:NullAway:JSpecifyMode=true -XepOpt:NullAway:TreatGeneratedAsUnannotated=true</compiler.checks>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <!-- Reproducible archives: the same sources give the same bytes. -->
-    <project.build.outputTimestamp>2026-11-23T00:00:00Z</project.build.outputTimestamp>
+    <project.build.outputTimestamp>2026-12-28T00:00:00Z</project.build.outputTimestamp>
 
     <version.archunit>1.5.0</version.archunit>
     <version.assertj>3.27.7</version.assertj>
