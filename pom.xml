@@ -120,8 +120,7 @@
         </pluginManagement>
       </build>
     </profile>
-    <!-- ./mvnw verify -Dquick: without the linter, which takes three quarters of the compiler's time, and without the tests that
-         kill processes, cut networks and run whole clusters again and again. -->
+    <!-- ./mvnw verify -Dquick: without the linter, which takes three quarters of the compiler's time, and without .ci/slow-tests. -->
     <profile>
       <id>quick</id>
       <activation><property><name>quick</name></property></activation>
@@ -135,20 +134,7 @@
               <groupId>org.apache.maven.plugins</groupId>
               <artifactId>maven-surefire-plugin</artifactId>
               <configuration>
-                <excludes combine.children="append">
-                  <exclude>**/*CrashTest.java</exclude>
-                  <exclude>**/PowerCut*Test.java</exclude>
-                  <exclude>**/DiskLogStoreTest.java</exclude>
-                  <exclude>**/BadNetwork*Test.java</exclude>
-                  <exclude>**/Hostile*Test.java</exclude>
-                  <exclude>**/TlsTest.java</exclude>
-                  <exclude>**/RequestTest.java</exclude>
-                  <exclude>**/ExactlyOnceTest.java</exclude>
-                  <exclude>**/EveryFeatureTest.java</exclude>
-                  <exclude>**/DeterminismTest.java</exclude>
-                  <exclude>**/compatibility/*Test.java</exclude>
-                  <exclude>**/simulation/properties/*.java</exclude>
-                </excludes>
+                <excludesFile>${maven.multiModuleProjectDirectory}/.ci/slow-tests</excludesFile>
               </configuration>
             </plugin>
           </plugins>
