@@ -6,7 +6,7 @@
   <!-- Without a parent: whoever imports this is told versions of Raftoral's own artifacts, and of nothing else. -->
   <groupId>io.raftoral</groupId>
   <artifactId>raftoral-bom</artifactId>
-  <version>0.4.0</version>
+  <version>0.5.0-SNAPSHOT</version>
   <packaging>pom</packaging>
   <name>Raftoral :: bom</name>
   <description>The versions of Raftoral's artifacts that belong together.</description>

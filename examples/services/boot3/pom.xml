@@ -16,7 +16,7 @@
 
   <properties>
     <java.version>21</java.version>
-    <version.raftoral>0.4.0</version.raftoral>
+    <version.raftoral>0.5.0-SNAPSHOT</version.raftoral>
     <!-- Spring Boot 3.5 selects Netty 4.1. -->
     <netty.version>4.2.20.Final</netty.version>
   </properties>

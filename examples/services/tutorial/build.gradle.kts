@@ -6,9 +6,9 @@ repositories {
 }
 
 dependencies {
-  implementation("io.raftoral:raftoral-workflow:0.4.0")
+  implementation("io.raftoral:raftoral-workflow:0.5.0-SNAPSHOT")
   runtimeOnly("org.slf4j:slf4j-simple:2.0.17")
-  testImplementation("io.raftoral:raftoral-simulation:0.4.0")
+  testImplementation("io.raftoral:raftoral-simulation:0.5.0-SNAPSHOT")
   testImplementation("org.junit.jupiter:junit-jupiter:5.14.1")
   testRuntimeOnly("org.junit.platform:junit-platform-launcher")
 }

@@ -116,7 +116,7 @@ public final class RaftoralCli {
    * directory.
    */
   static final class Version implements CommandLine.IVersionProvider {
-    private static final String UNPACKAGED = "0.4.0";
+    private static final String UNPACKAGED = "0.5.0-SNAPSHOT";
 
     @Override
     public String[] getVersion() {

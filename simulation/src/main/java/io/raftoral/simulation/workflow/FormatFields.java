@@ -20,13 +20,16 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which fields commands and records may have in a format of the group: those of the release that brought it. Releases ignore a field that
- * they do not know, so one that comes too early makes nodes differ, and nothing else says so.
+ * Which fields commands and records may have in a format of the group: those of the release that
+ * brought it. Releases ignore a field that they do not know, so one that comes too early makes
+ * nodes differ, and nothing else says so.
  *
- * <p>The resource of each format has a line for each message, with its name and the numbers of its fields.
+ * <p>The resource of each format has a line for each message, with its name and the numbers of its
+ * fields.
  */
 final class FormatFields {
-  private static final List<Map<String, Set<Integer>>> BY_FORMAT = List.of(read(Format.FIRST), read(Format.SECOND), read(Format.THIRD));
+  private static final List<Map<String, Set<Integer>>> BY_FORMAT =
+      List.of(read(Format.FIRST), read(Format.SECOND), read(Format.THIRD), read(Format.FOURTH));
 
   private FormatFields() {}
 
@@ -40,7 +43,12 @@ final class FormatFields {
           .map(line -> line.split(" "))
           .collect(
               Collectors.toMap(
-                  words -> words[0], words -> Arrays.stream(words).skip(1).map(Integer::valueOf).collect(Collectors.toSet())));
+                  words -> words[0],
+                  words ->
+                      Arrays.stream(words)
+                          .skip(1)
+                          .map(Integer::valueOf)
+                          .collect(Collectors.toSet())));
     } catch (IOException e) {
       throw new UncheckedIOException("cannot read the fields of format " + format, e);
     }
@@ -60,9 +68,11 @@ final class FormatFields {
       }
       for (Object value : set.getValue() instanceof List<?> all ? all : List.of(set.getValue())) {
         Message inner =
-            value instanceof Message nested ? nested
-                : value instanceof ByteString bytes && field.getName().equals("outcomes") ? parse(WorkflowProto.Outcome.getDefaultInstance(), bytes)
-                : null;
+            value instanceof Message nested
+                ? nested
+                : value instanceof ByteString bytes && field.getName().equals("outcomes")
+                    ? parse(WorkflowProto.Outcome.getDefaultInstance(), bytes)
+                    : null;
         String found = inner == null ? null : strange(known, inner);
         if (found != null) {
           return found;
@@ -85,7 +95,8 @@ final class FormatFields {
     try {
       return kind.getParserForType().parseFrom(bytes);
     } catch (InvalidProtocolBufferException malformed) {
-      throw new IllegalStateException("no " + kind.getDescriptorForType().getName() + ": " + malformed.getMessage(), malformed);
+      throw new IllegalStateException(
+          "no " + kind.getDescriptorForType().getName() + ": " + malformed.getMessage(), malformed);
     }
   }
 }
