@@ -22,7 +22,11 @@ public final class ClusterChecks implements DiskObserver {
   /** What holds whatever was lost. */
   private static final Set<Invariant> AFTER_FOUNDING =
       Set.of(
-          Invariant.I5_SAME_STATE, Invariant.I12_BOUNDS, Invariant.STORED_AS_WRITTEN, Invariant.PROGRESS, Invariant.NO_CRASH);
+          Invariant.I5_SAME_STATE,
+          Invariant.I12_BOUNDS,
+          Invariant.STORED_AS_WRITTEN,
+          Invariant.PROGRESS,
+          Invariant.NO_CRASH);
 
   private final World world;
   private final ClusterInspection view;
@@ -44,7 +48,12 @@ public final class ClusterChecks implements DiskObserver {
    * @param maxWritesInFlight the driver's bound
    */
   public ClusterChecks(
-      World world, ClusterInspection view, ConfState bootstrap, boolean leasesHold, int maxWritesInFlight, Marks marks) {
+      World world,
+      ClusterInspection view,
+      ConfState bootstrap,
+      boolean leasesHold,
+      int maxWritesInFlight,
+      Marks marks) {
     this.world = world;
     this.view = view;
     this.bootstrap = bootstrap;
@@ -56,7 +65,9 @@ public final class ClusterChecks implements DiskObserver {
   private GroupChecks group(long group) {
     GroupChecks known = groups.get(group);
     if (known == null) {
-      known = new GroupChecks(new GroupScope(group, view, bootstrap, marks, this::violated), leasesHold);
+      known =
+          new GroupChecks(
+              new GroupScope(group, view, bootstrap, marks, this::violated), leasesHold);
       groups.put(group, known);
     }
     return known;
@@ -72,7 +83,10 @@ public final class ClusterChecks implements DiskObserver {
     return proposals;
   }
 
-  /** The number of the configuration that a node's core counts by, and of the newest that is committed. */
+  /**
+   * The number of the configuration that a node's core counts by, and of the newest that is
+   * committed.
+   */
   public int configurationInForce(int node, long group) {
     return group(group).configurationNumber(node);
   }
@@ -88,12 +102,13 @@ public final class ClusterChecks implements DiskObserver {
   }
 
   /**
-   * Whether those who satisfy {@code test} are a majority of each half of a configuration: written down a second time and
-   * as plainly as can be, so that a bug in the core's own is found.
+   * Whether those who satisfy {@code test} are a majority of each half of a configuration: written
+   * down a second time and as plainly as can be, so that a bug in the core's own is found.
    */
   public static boolean quorum(ConfState configuration, LongPredicate test) {
     return majority(configuration.voters(), test)
-        && (configuration.votersOutgoing().isEmpty() || majority(configuration.votersOutgoing(), test));
+        && (configuration.votersOutgoing().isEmpty()
+            || majority(configuration.votersOutgoing(), test));
   }
 
   private static boolean majority(List<Long> voters, LongPredicate test) {
@@ -104,7 +119,9 @@ public final class ClusterChecks implements DiskObserver {
     return 2 * count > voters.size();
   }
 
-  /** Something is wrong; only the first report counts, for what follows it may be its consequence. */
+  /**
+   * Something is wrong; only the first report counts, for what follows it may be its consequence.
+   */
   public void violated(Invariant invariant, int node, String expected, String actual) {
     boolean counts = founding == null || AFTER_FOUNDING.contains(invariant);
     if (violation == null && counts) {
@@ -175,8 +192,8 @@ public final class ClusterChecks implements DiskObserver {
   }
 
   /**
-   * The core of a node made a transition. Every node has to be watched through the tracer of its {@code GroupConfig}: what
-   * leads and what is committed is known from nowhere else.
+   * The core of a node made a transition. Every node has to be watched through the tracer of its
+   * {@code GroupConfig}: what leads and what is committed is known from nowhere else.
    */
   public void core(int node, long group, TraceEvent event) {
     if (founding == null) {
@@ -197,7 +214,8 @@ public final class ClusterChecks implements DiskObserver {
   }
 
   /** A node has applied an entry; {@code digest} is of its state then, 0 if not known. */
-  public void applied(int node, long group, long index, long term, long digest, @Nullable ConfState configuration) {
+  public void applied(
+      int node, long group, long index, long term, long digest, @Nullable ConfState configuration) {
     if (founding == null) {
       group(group).applied(node, index, term, digest, configuration);
     } else {
@@ -237,7 +255,8 @@ public final class ClusterChecks implements DiskObserver {
 
   @Override
   public void durable(int node, long group, LogImage media) {
-    world.note(media.lastIndex() * 31 + media.hashAt(media.lastIndex()) + media.hardState().hashCode());
+    world.note(
+        media.lastIndex() * 31 + media.hashAt(media.lastIndex()) + media.hardState().hashCode());
     if (founding == null) {
       group(group).durable(node, media);
     }
@@ -253,7 +272,11 @@ public final class ClusterChecks implements DiskObserver {
   @Override
   public void outstanding(int node, int writes) {
     if (writes > maxWritesInFlight) {
-      violated(Invariant.I12_BOUNDS, node, maxWritesInFlight + " writes in flight at most", writes + " in flight");
+      violated(
+          Invariant.I12_BOUNDS,
+          node,
+          maxWritesInFlight + " writes in flight at most",
+          writes + " in flight");
     }
   }
 
@@ -269,14 +292,20 @@ public final class ClusterChecks implements DiskObserver {
     }
     CommittedLog committed = group(group).committed();
     if (index > committed.last()) {
-      violated(Invariant.I3_COMMITTED_STAYS, 0, "snapshots of committed entries, up to " + committed.last(),
+      violated(
+          Invariant.I3_COMMITTED_STAYS,
+          0,
+          "snapshots of committed entries, up to " + committed.last(),
           "a snapshot at " + index);
       return LogImage.NO_HASH;
     }
     return committed.hash(index);
   }
 
-  /** State of the nodes that checks read, besides the events that they are told of. Reading it changes nothing. */
+  /**
+   * State of the nodes that checks read, besides the events that they are told of. Reading it
+   * changes nothing.
+   */
   public interface ClusterInspection {
     /** Nodes are numbered from 1 to this. */
     int nodes();

@@ -16,12 +16,12 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The invariants of one Raft group, checked as things happen: when a node asks its disk for a write, when the write is
- * durable, when a message leaves, when an entry is applied.
+ * The invariants of one Raft group, checked as things happen: when a node asks its disk for a
+ * write, when the write is durable, when a message leaves, when an entry is applied.
  *
- * <p>All comparisons of logs are comparisons of prefix hashes, so each check costs O(1), or O(nodes) where a quorum is
- * counted. Nothing here asks production code for its opinion: quorums, votes and commitment are derived from what is on
- * the simulated disks.
+ * <p>All comparisons of logs are comparisons of prefix hashes, so each check costs O(1), or
+ * O(nodes) where a quorum is counted. Nothing here asks production code for its opinion: quorums,
+ * votes and commitment are derived from what is on the simulated disks.
  */
 final class GroupChecks {
   private record Slot(long index, long term) {}
@@ -52,7 +52,10 @@ final class GroupChecks {
     return committed;
   }
 
-  /** The number of the configuration that a node's core counts by; if the node is down, would begin to count by. */
+  /**
+   * The number of the configuration that a node's core counts by; if the node is down, would begin
+   * to count by.
+   */
   int configurationNumber(int node) {
     return scope.configurationNumber(node);
   }
@@ -72,7 +75,8 @@ final class GroupChecks {
     elections.lostData(node);
   }
 
-  // --- disk ---------------------------------------------------------------------------------------------------------
+  // --- disk
+  // ---------------------------------------------------------------------------------------------------------
 
   void issued(int node, LogWrite write, LogImage issued, boolean overwritten) {
     if (overwritten) {
@@ -83,11 +87,15 @@ final class GroupChecks {
       long hash = issued.hashAt(entry.index());
       Long known = prefixes.putIfAbsent(slot, hash);
       if (known != null && known != hash) {
-        scope.violated(Invariant.I2_LOG_MATCHING, node,
-            "the log up to " + slot + " as other nodes have it", "another log, written by node " + node);
+        scope.violated(
+            Invariant.I2_LOG_MATCHING,
+            node,
+            "the log up to " + slot + " as other nodes have it",
+            "another log, written by node " + node);
       }
       if (entry.index() <= committed.last() && committed.hash(entry.index()) != hash) {
-        // Overwriting a committed entry is never legal: what a node holds beyond its commit index may be replaced, but only
+        // Overwriting a committed entry is never legal: what a node holds beyond its commit index
+        // may be replaced, but only
         // by what was committed.
         checkOverwrite(node, entry);
       }
@@ -98,7 +106,11 @@ final class GroupChecks {
     HardState state = write.hardState();
     if (state != null) {
       if (state.commit() < issuedCommit[node]) {
-        scope.violated(Invariant.I6_MONOTONE, node, "commit index of at least " + issuedCommit[node], "" + state.commit());
+        scope.violated(
+            Invariant.I6_MONOTONE,
+            node,
+            "commit index of at least " + issuedCommit[node],
+            "" + state.commit());
       }
       issuedCommit[node] = state.commit();
       if (state.vote() != durableState[node].vote() || state.term() != durableState[node].term()) {
@@ -109,29 +121,38 @@ final class GroupChecks {
   }
 
   /**
-   * This write may be the last that a power cut leaves: a node that starts from there must not count by members that are
-   * gone.
+   * This write may be the last that a power cut leaves: a node that starts from there must not
+   * count by members that are gone.
    */
   private void checkOneChange(int node, LogImage issued) {
-    long commit = Math.max(Math.max(issued.hardState().commit(), scope.durableState(node)), issued.startIndex());
+    long commit =
+        Math.max(
+            Math.max(issued.hardState().commit(), scope.durableState(node)), issued.startIndex());
     if (commit >= issued.lastIndex()) {
       return;
     }
     long changes =
-        issued.entries(commit + 1, issued.lastIndex() + 1).stream().filter(Entry.Membership.class::isInstance).count();
+        issued.entries(commit + 1, issued.lastIndex() + 1).stream()
+            .filter(Entry.Membership.class::isInstance)
+            .count();
     if (changes > 1) {
-      scope.violated(Invariant.ONE_CHANGE, node,
+      scope.violated(
+          Invariant.ONE_CHANGE,
+          node,
           "the commit index of a change of members no later on the disk than the next change",
           changes + " changes up to " + issued.lastIndex() + ", and commit index " + commit);
     }
   }
 
   private void checkOverwrite(int node, Entry entry) {
-    // A node that is behind may legally hold a wrong tail, which a later leader replaces; but no node may *newly* write an
+    // A node that is behind may legally hold a wrong tail, which a later leader replaces; but no
+    // node may *newly* write an
     // entry of the term in which, or after which, another entry was committed at this index.
     long committedTerm = committed.term(entry.index());
     if (entry.term() >= committedTerm) {
-      scope.violated(Invariant.I3_COMMITTED_STAYS, node,
+      scope.violated(
+          Invariant.I3_COMMITTED_STAYS,
+          node,
           "entry " + entry.index() + " of term " + committedTerm + ", which is committed",
           "an entry of term " + entry.term() + " written in its place");
     }
@@ -140,8 +161,12 @@ final class GroupChecks {
   void durable(int node, LogImage media) {
     long replacedAt = media.start().index();
     if (replacedAt > scope.durableState(node)) {
-      scope.violated(Invariant.COMPACTION, node,
-          "a durable state that contains the snapshot at " + replacedAt + " before the log is replaced",
+      scope.violated(
+          Invariant.COMPACTION,
+          node,
+          "a durable state that contains the snapshot at "
+              + replacedAt
+              + " before the log is replaced",
           "the durable state ends at " + scope.durableState(node));
     }
     HardState state = media.hardState();
@@ -159,8 +184,11 @@ final class GroupChecks {
       scope.mark(Mark.NODE_BACK_AFTER_DATA_LOSS);
     }
     if (media.lastIndex() < Math.min(state.commit(), committed.last())) {
-      scope.violated(Invariant.I3_COMMITTED_STAYS, node,
-          "a durable log up to its durable commit index " + state.commit(), "a log up to " + media.lastIndex());
+      scope.violated(
+          Invariant.I3_COMMITTED_STAYS,
+          node,
+          "a durable log up to its durable commit index " + state.commit(),
+          "a log up to " + media.lastIndex());
     }
   }
 
@@ -168,12 +196,16 @@ final class GroupChecks {
     scope.mark(Mark.LOG_COMPACTED);
     long durable = scope.durableState(node);
     if (index > durable) {
-      scope.violated(Invariant.COMPACTION, node,
-          "compaction up to " + durable + " at most, the durable index of the state", "compaction up to " + index);
+      scope.violated(
+          Invariant.COMPACTION,
+          node,
+          "compaction up to " + durable + " at most, the durable index of the state",
+          "compaction up to " + index);
     }
   }
 
-  // --- network ------------------------------------------------------------------------------------------------------
+  // --- network
+  // ------------------------------------------------------------------------------------------------------
 
   void sending(int node, Message message) {
     switch (message) {
@@ -211,9 +243,16 @@ final class GroupChecks {
 
   private void voted(int node, Message.VoteResponse response) {
     HardState state = durableState[node];
-    if (state.term() < response.term() || (state.term() == response.term() && state.votedFor() != response.to())) {
-      scope.violated(Invariant.I7_DURABLE_FIRST, node,
-          "its vote for node " + response.to() + " in term " + response.term() + " durable before it is sent",
+    if (state.term() < response.term()
+        || (state.term() == response.term() && state.votedFor() != response.to())) {
+      scope.violated(
+          Invariant.I7_DURABLE_FIRST,
+          node,
+          "its vote for node "
+              + response.to()
+              + " in term "
+              + response.term()
+              + " durable before it is sent",
           "on its disk: " + state);
     }
     elections.cast(node, response.term(), response.to());
@@ -222,23 +261,33 @@ final class GroupChecks {
   private void acknowledged(int node, Message.AppendAccepted accepted) {
     LogImage media = scope.media(node);
     if (durableState[node].term() < accepted.term()) {
-      scope.violated(Invariant.I7_DURABLE_FIRST, node,
-          "term " + accepted.term() + " durable before an append is acknowledged", "on its disk: " + durableState[node]);
+      scope.violated(
+          Invariant.I7_DURABLE_FIRST,
+          node,
+          "term " + accepted.term() + " durable before an append is acknowledged",
+          "on its disk: " + durableState[node]);
     }
     if (media.lastIndex() < accepted.matchIndex() && durableState[node].term() == accepted.term()) {
-      scope.violated(Invariant.I7_DURABLE_FIRST, node,
+      scope.violated(
+          Invariant.I7_DURABLE_FIRST,
+          node,
           "entries up to " + accepted.matchIndex() + " durable before they are acknowledged",
           "a durable log up to " + media.lastIndex());
       return;
     }
     int leader = elections.leaderOf(accepted.term());
-    LogImage log = leader == 0 || durableState[node].term() != accepted.term() ? null : scope.issued(leader);
+    LogImage log =
+        leader == 0 || durableState[node].term() != accepted.term() ? null : scope.issued(leader);
     if (log != null && log.hardState().term() == accepted.term()) {
       long mine = media.hashAt(accepted.matchIndex());
       long theirs = log.hashAt(accepted.matchIndex());
       if (mine != LogImage.NO_HASH && theirs != LogImage.NO_HASH && mine != theirs) {
-        scope.violated(Invariant.I7_DURABLE_FIRST, node,
-            "the leader's log up to " + accepted.matchIndex() + " durable before it is acknowledged",
+        scope.violated(
+            Invariant.I7_DURABLE_FIRST,
+            node,
+            "the leader's log up to "
+                + accepted.matchIndex()
+                + " durable before it is acknowledged",
             "another log is durable up to there");
       }
     }
@@ -246,16 +295,23 @@ final class GroupChecks {
 
   private void checkSnapshot(int node, Message.InstallSnapshot install) {
     long index = install.snapshot().metadata().index();
-    if (index <= committed.last() && committed.term(index) != install.snapshot().metadata().term()) {
-      scope.violated(Invariant.I3_COMMITTED_STAYS, node,
+    if (index <= committed.last()
+        && committed.term(index) != install.snapshot().metadata().term()) {
+      scope.violated(
+          Invariant.I3_COMMITTED_STAYS,
+          node,
           "a snapshot at " + index + " of term " + committed.term(index),
           "term " + install.snapshot().metadata().term());
     }
   }
 
-  // --- the core and what it drives ----------------------------------------------------------------------------------
+  // --- the core and what it drives
+  // ----------------------------------------------------------------------------------
 
-  /** The core of a node tells what it does. What it says about quorums is not believed, only when it acts on one. */
+  /**
+   * The core of a node tells what it does. What it says about quorums is not believed, only when it
+   * acts on one.
+   */
   void core(int node, TraceEvent event) {
     scope.core(node, event);
     switch (event.kind()) {
@@ -269,7 +325,8 @@ final class GroupChecks {
         if (event.role() == RoleName.LEADER) {
           commitment.leaderCommits(node, event);
         } else {
-          // What the core has just appended is not even on its way to the disk: logs are compared when it is.
+          // What the core has just appended is not even on its way to the disk: logs are compared
+          // when it is.
           commitment.knowsCommitted(node, event.commit(), "from a leader");
         }
       }

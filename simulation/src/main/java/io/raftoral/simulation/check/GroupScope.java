@@ -9,8 +9,9 @@ import io.raftoral.simulation.disk.LogImage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the checks of one Raft group have in common: the group's one true log, the sight of its nodes, and which
- * configuration each node's core counts by, which has to be the one that its log leads to.
+ * What the checks of one Raft group have in common: the group's one true log, the sight of its
+ * nodes, and which configuration each node's core counts by, which has to be the one that its log
+ * leads to.
  */
 final class GroupScope {
   private final long group;
@@ -52,8 +53,9 @@ final class GroupScope {
   }
 
   /**
-   * Whether a node holds the log with this hash durably, or did before it lost its disks: what it acknowledged then may
-   * still arrive, and is right as long as the node does not vote before it holds as much again.
+   * Whether a node holds the log with this hash durably, or did before it lost its disks: what it
+   * acknowledged then may still arrive, and is right as long as the node does not vote before it
+   * holds as much again.
    */
   boolean acknowledges(int node, long index, long hash) {
     return media(node).hashAt(index) == hash || formerMedia(node).hashAt(index) == hash;
@@ -80,18 +82,20 @@ final class GroupScope {
     report.violated(invariant, node, expected, actual);
   }
 
-  // ------------------------------------------------------------------------------------ configurations
+  // ------------------------------------------------------------------------------------
+  // configurations
 
   /** What a node's core counts by. */
   ConfState inForce(int node) {
     return committed.configuration(inForce[node]);
   }
 
-  /** The number of the configuration that a node's core counts by; if the node is down, would begin to count by. */
+  /**
+   * The number of the configuration that a node's core counts by; if the node is down, would begin
+   * to count by.
+   */
   int configurationNumber(int node) {
-    return issued(node) != null
-        ? inForce[node]
-        : committed.configurationAt(durableState(node));
+    return issued(node) != null ? inForce[node] : committed.configurationAt(durableState(node));
   }
 
   /** A core tells what it does. */
@@ -102,7 +106,8 @@ final class GroupScope {
       inForce[node] = committed.configurationAt(durableState(node));
       same(node, event.configuration());
     } else if (event.kind() == TraceEvent.Kind.APPLY_CONFIGURATION) {
-      // Right after its log was replaced the configuration is the snapshot's; otherwise it is the next in the log.
+      // Right after its log was replaced the configuration is the snapshot's; otherwise it is the
+      // next in the log.
       inForce[node] =
           before == TraceEvent.Kind.APPEND
               ? committed.configurationAt(event.commit())
@@ -114,7 +119,11 @@ final class GroupScope {
   private void same(int node, ConfState actual) {
     ConfState expected = inForce(node);
     if (!expected.equals(actual)) {
-      violated(Invariant.I5_SAME_STATE, node, "configuration " + expected + ", by the committed log", "" + actual);
+      violated(
+          Invariant.I5_SAME_STATE,
+          node,
+          "configuration " + expected + ", by the committed log",
+          "" + actual);
     }
   }
 
@@ -122,8 +131,12 @@ final class GroupScope {
   void countsByNewest(int node, TraceEvent event) {
     int newest = committed.configurationAt(Math.min(event.commit(), committed.last()));
     if (inForce[node] < newest) {
-      violated(Invariant.I1_ONE_LEADER_PER_TERM, node,
-          "a candidate that counts votes by " + committed.configuration(newest) + ", which it knows to be committed",
+      violated(
+          Invariant.I1_ONE_LEADER_PER_TERM,
+          node,
+          "a candidate that counts votes by "
+              + committed.configuration(newest)
+              + ", which it knows to be committed",
           "it counts by " + inForce(node));
     }
   }

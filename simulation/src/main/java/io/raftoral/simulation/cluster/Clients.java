@@ -10,7 +10,9 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The clients of replicated registers, what they know of them, and what is known of their requests. */
+/**
+ * The clients of replicated registers, what they know of them, and what is known of their requests.
+ */
 final class Clients {
   private final SimCluster cluster;
   private final List<SimClient> clients = new ArrayList<>();

@@ -6,8 +6,9 @@ import io.raftoral.simulation.world.World;
 import java.util.Arrays;
 
 /**
- * Nodes that take less than they are sent. The transports that send to them say so, as the real one does when a connection
- * stays above its high-water mark, and from then on no append may leave until it says that the way is free.
+ * Nodes that take less than they are sent. The transports that send to them say so, as the real one
+ * does when a connection stays above its high-water mark, and from then on no append may leave
+ * until it says that the way is free.
  */
 final class Congestion {
   /** Far more than a driver that runs needs to take up what it was told. */
@@ -73,8 +74,8 @@ final class Congestion {
   }
 
   /**
-   * What a process hears is how things are when it hears it: one that stood still takes up all that waits for it in any
-   * order, and the last change must not come first.
+   * What a process hears is how things are when it hears it: one that stood still takes up all that
+   * waits for it in any order, and the last change must not come first.
    */
   private void tell(SimProcess process, int to) {
     int from = process.nodeId();
@@ -96,7 +97,10 @@ final class Congestion {
         && message instanceof Message.AppendRequest
         && world.nowNanos() > Math.max(heard, cluster.node(from).pausedUntilNanos) + GRACE_NANOS) {
       cluster.violated(
-          Invariant.I12_BOUNDS, from, "no append to node " + message.to() + ", the way there is congested", "" + message);
+          Invariant.I12_BOUNDS,
+          from,
+          "no append to node " + message.to() + ", the way there is congested",
+          "" + message);
     }
   }
 }

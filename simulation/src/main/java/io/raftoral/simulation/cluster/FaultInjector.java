@@ -17,8 +17,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes the faults of a plan happen. What a fault leaves open (which half, which links) is drawn from a stream named
- * after the fault itself, so that it stays the same when other faults are taken out of the plan.
+ * Makes the faults of a plan happen. What a fault leaves open (which half, which links) is drawn
+ * from a stream named after the fault itself, so that it stays the same when other faults are taken
+ * out of the plan.
  */
 final class FaultInjector {
   /** Above the numbers of all sessions of ordinary clients. */
@@ -89,7 +90,9 @@ final class FaultInjector {
       }
       case Fault.ClockJump f -> {
         SimNode node = find(f.target(), random);
-        if (node != null && (f.jumpMs() > 0 || world.nowNanos() > node.clock.suspendedUntilNanos() + longestLeaseNanos())) {
+        if (node != null
+            && (f.jumpMs() > 0
+                || world.nowNanos() > node.clock.suspendedUntilNanos() + longestLeaseNanos())) {
           node.clock.jump(f.jumpMs());
         }
       }
@@ -128,8 +131,11 @@ final class FaultInjector {
       case Fault.NewDisks f -> {
         SimNode spared = find(f.spared(), random);
         int founders = cluster.plan().nodes();
-        for (int i = 0; spared != null && cluster.mayLoseMost() && i < Math.min(f.lost(), founders - 1); i++) {
-          replaceDisks(cluster.node((spared.id + i) % founders + 1), random.between(0, f.durationMs()));
+        for (int i = 0;
+            spared != null && cluster.mayLoseMost() && i < Math.min(f.lost(), founders - 1);
+            i++) {
+          replaceDisks(
+              cluster.node((spared.id + i) % founders + 1), random.between(0, f.durationMs()));
         }
       }
       case Fault.Reconfigure f -> {
@@ -170,14 +176,17 @@ final class FaultInjector {
   }
 
   /**
-   * A machine is suspended, unless its wall clock is set back within the same lease: with one clock that stands still and
-   * one that is wrong, the node cannot know that the lease is over. Healing sets clocks right, so the same holds for it.
+   * A machine is suspended, unless its wall clock is set back within the same lease: with one clock
+   * that stands still and one that is wrong, the node cannot know that the lease is over. Healing
+   * sets clocks right, so the same holds for it.
    */
   private void suspend(SimNode node, long ms) {
     long leaseNanos = longestLeaseNanos();
     long untilNanos =
-        Math.min(world.nowNanos() + ms * 1_000_000, cluster.plan().faultMs() * 1_000_000 - leaseNanos);
-    if (world.nowNanos() > node.clock.setBackNanos() + leaseNanos && untilNanos > world.nowNanos()) {
+        Math.min(
+            world.nowNanos() + ms * 1_000_000, cluster.plan().faultMs() * 1_000_000 - leaseNanos);
+    if (world.nowNanos() > node.clock.setBackNanos() + leaseNanos
+        && untilNanos > world.nowNanos()) {
       node.clock.suspend(untilNanos - world.nowNanos());
       node.suspend();
     }
@@ -200,8 +209,15 @@ final class FaultInjector {
     // A client still takes this node for the leader, and reads there when others may lead.
     long readMs = random.between(0, 4 * cluster.knobs().electionTimeoutMs());
     Input.Read read = new Input.Read(random.nextInt(cluster.plan().workload().keys()));
-    after(readMs, () ->
-        cluster.clients().request(node.id, new History.Call(client, 0, read, world.nowNanos()), SimClient.Answer.NOBODY));
+    after(
+        readMs,
+        () ->
+            cluster
+                .clients()
+                .request(
+                    node.id,
+                    new History.Call(client, 0, read, world.nowNanos()),
+                    SimClient.Answer.NOBODY));
   }
 
   /** A record goes bad, if enough good disks are left for the cluster to be expected to recover. */
@@ -230,7 +246,9 @@ final class FaultInjector {
   /** An operator asks for a change until the lost node is no member any more. */
   private void replace(long group, int lost) {
     ConfState configuration = cluster.checks().configuration(group);
-    boolean member = configuration.voters().contains((long) lost) || configuration.learners().contains((long) lost);
+    boolean member =
+        configuration.voters().contains((long) lost)
+            || configuration.learners().contains((long) lost);
     if (!member && configuration.votersOutgoing().isEmpty()) {
       return;
     }
@@ -238,13 +256,19 @@ final class FaultInjector {
     if (process != null && member) {
       List<ConfChange.Change> changes = new ArrayList<>();
       changes.add(new ConfChange.Change(ConfChange.Kind.REMOVE, lost));
-      for (int id = cluster.plan().nodes() + 1; id <= cluster.nodes() && changes.size() == 1; id++) {
+      for (int id = cluster.plan().nodes() + 1;
+          id <= cluster.nodes() && changes.size() == 1;
+          id++) {
         if (!cluster.node(id).retired && !configuration.voters().contains((long) id)) {
           changes.add(new ConfChange.Change(ConfChange.Kind.ADD_VOTER, id));
         }
       }
-      process.group(group).handle().proposeChange(
-          new ConfChange(ConfChange.Transition.JOINT_IMPLICIT, changes), ProposalListener.IGNORE);
+      process
+          .group(group)
+          .handle()
+          .proposeChange(
+              new ConfChange(ConfChange.Transition.JOINT_IMPLICIT, changes),
+              ProposalListener.IGNORE);
     }
     long againMs = 2 * cluster.knobs().electionTimeoutMs();
     after(againMs, () -> replace(group, lost));
@@ -266,13 +290,14 @@ final class FaultInjector {
     }
     List<ConfChange.Change> changes = new ArrayList<>();
     for (Fault.MemberChange change : f.changes()) {
-      changes.add(new ConfChange.Change(
-          switch (change.change()) {
-            case ADD_VOTER -> ConfChange.Kind.ADD_VOTER;
-            case ADD_LEARNER -> ConfChange.Kind.ADD_LEARNER;
-            case REMOVE -> ConfChange.Kind.REMOVE;
-          },
-          change.node()));
+      changes.add(
+          new ConfChange.Change(
+              switch (change.change()) {
+                case ADD_VOTER -> ConfChange.Kind.ADD_VOTER;
+                case ADD_LEARNER -> ConfChange.Kind.ADD_LEARNER;
+                case REMOVE -> ConfChange.Kind.REMOVE;
+              },
+              change.node()));
     }
     ConfChange.Transition transition =
         switch (f.passage()) {
@@ -280,7 +305,10 @@ final class FaultInjector {
           case JOINT -> ConfChange.Transition.JOINT_IMPLICIT;
           case JOINT_EXPLICIT -> ConfChange.Transition.JOINT_EXPLICIT;
         };
-    process.group(group).handle().proposeChange(new ConfChange(transition, changes), ProposalListener.IGNORE);
+    process
+        .group(group)
+        .handle()
+        .proposeChange(new ConfChange(transition, changes), ProposalListener.IGNORE);
   }
 
   private void partition(Fault.Partition f, SimRandom random) {
@@ -340,11 +368,15 @@ final class FaultInjector {
 
   /** Undoes something later, unless healing has undone everything by then. */
   private void after(long ms, Runnable undo) {
-    world.after(ms * 1_000_000, World.NOBODY, EventKind.FAULT, () -> {
-      if (!cluster.healed()) {
-        undo.run();
-      }
-    });
+    world.after(
+        ms * 1_000_000,
+        World.NOBODY,
+        EventKind.FAULT,
+        () -> {
+          if (!cluster.healed()) {
+            undo.run();
+          }
+        });
   }
 
   private @Nullable SimNode find(Target target, SimRandom random) {
@@ -371,7 +403,9 @@ final class FaultInjector {
     SimNode best = null;
     for (int id = 1; id <= cluster.nodes(); id++) {
       SimNode node = cluster.node(id);
-      if (id != leader && node.isUp() && (best == null || sign * lastIndex(node, group) > sign * lastIndex(best, group))) {
+      if (id != leader
+          && node.isUp()
+          && (best == null || sign * lastIndex(node, group) > sign * lastIndex(best, group))) {
         best = node;
       }
     }

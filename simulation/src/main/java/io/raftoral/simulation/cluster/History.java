@@ -19,12 +19,14 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What clients asked and were answered, in which order the log has their commands, and whether they saw one copy of the data.
+ * What clients asked and were answered, in which order the log has their commands, and whether they
+ * saw one copy of the data.
  *
- * <p>The log names an order: each command at the place where it was first applied, each read after the entries that its
- * node had applied. If the registers' specification, run in that order, gives every answer, and no operation stands
- * before one that was answered before it was called, then the order proves the history linearizable, in O(n log n). Only
- * where it does not, the search decides, on the register in question.
+ * <p>The log names an order: each command at the place where it was first applied, each read after
+ * the entries that its node had applied. If the registers' specification, run in that order, gives
+ * every answer, and no operation stands before one that was answered before it was called, then the
+ * order proves the history linearizable, in O(n log n). Only where it does not, the search decides,
+ * on the register in question.
  */
 public final class History {
   private static final long BUDGET_STEPS = 5_000_000;
@@ -87,7 +89,12 @@ public final class History {
     for (Answered a : answered) {
       if (key == null || a.call().input().key() == key) {
         operations.add(
-            new Operation<>(a.call().client(), a.call().input(), a.output(), a.call().callNanos(), a.returnNanos()));
+            new Operation<>(
+                a.call().client(),
+                a.call().input(),
+                a.output(),
+                a.call().callNanos(),
+                a.returnNanos()));
       }
     }
     for (Call call : abandoned) {
@@ -108,7 +115,8 @@ public final class History {
     return (index << ORDINAL_BITS) + (1 << ORDINAL_BITS) - 1;
   }
 
-  // ----------------------------------------------------------------------------------------- the check
+  // ----------------------------------------------------------------------------------------- the
+  // check
 
   /**
    * What was found.
@@ -117,7 +125,8 @@ public final class History {
    */
   public record Outcome(boolean undecided, @Nullable String problem) {}
 
-  private record Step(long position, long callNanos, long returnNanos, Input input, @Nullable Output output) {}
+  private record Step(
+      long position, long callNanos, long returnNanos, Input input, @Nullable Output output) {}
 
   /** Checks a history. */
   public static Outcome check(History history) {
@@ -128,7 +137,8 @@ public final class History {
     boolean undecided = false;
     for (Map.Entry<Integer, String> suspect : suspects.entrySet()) {
       CheckResult result =
-          new LinearizabilityChecker(BUDGET_STEPS).check(Register.MODEL, history.operations(suspect.getKey()));
+          new LinearizabilityChecker(BUDGET_STEPS)
+              .check(Register.MODEL, history.operations(suspect.getKey()));
       switch (result.verdict()) {
         case LINEARIZABLE -> {}
         case UNKNOWN -> undecided = true;
@@ -138,7 +148,8 @@ public final class History {
       }
     }
     String first = suspects.firstEntry().getValue();
-    return new Outcome(undecided, undecided ? first + "\nthe search for another order was not finished" : null);
+    return new Outcome(
+        undecided, undecided ? first + "\nthe search for another order was not finished" : null);
   }
 
   /** Registers whose answers the log's order does not explain, with the first reason. */
@@ -157,19 +168,31 @@ public final class History {
         long id = id(answer.call().client(), answer.call().sequence());
         Placed command = placed.get(id);
         if (command == null) {
-          suspects.putIfAbsent(input.key(), "answered, but in no log: " + Register.MODEL.describe(input, answer.output()));
+          suspects.putIfAbsent(
+              input.key(),
+              "answered, but in no log: " + Register.MODEL.describe(input, answer.output()));
           continue;
         }
         position = command.position();
         answeredIds.add(id);
       }
-      steps.computeIfAbsent(input.key(), key -> new ArrayList<>())
-          .add(new Step(position, answer.call().callNanos(), answer.returnNanos(), input, answer.output()));
+      steps
+          .computeIfAbsent(input.key(), key -> new ArrayList<>())
+          .add(
+              new Step(
+                  position,
+                  answer.call().callNanos(),
+                  answer.returnNanos(),
+                  input,
+                  answer.output()));
     }
     for (Placed command : history.placedCommands()) {
       if (!answeredIds.contains(id(command.client(), command.sequence()))) {
-        steps.computeIfAbsent(command.input().key(), key -> new ArrayList<>())
-            .add(new Step(command.position(), Long.MAX_VALUE, Long.MAX_VALUE, command.input(), null));
+        steps
+            .computeIfAbsent(command.input().key(), key -> new ArrayList<>())
+            .add(
+                new Step(
+                    command.position(), Long.MAX_VALUE, Long.MAX_VALUE, command.input(), null));
       }
     }
     steps.forEach(
@@ -189,14 +212,20 @@ public final class History {
       Output output = step.output();
       long after = Register.MODEL.stepUnknown(value, step.input());
       if (output != null && Register.MODEL.step(value, step.input(), output).isEmpty()) {
-        return "by the log the register held " + value + " before " + Register.MODEL.describe(step.input(), output);
+        return "by the log the register held "
+            + value
+            + " before "
+            + Register.MODEL.describe(step.input(), output);
       }
       value = after;
     }
     return realTimeProblem(steps);
   }
 
-  /** Walking backwards, the earliest return seen so far must not lie before a call that the log has earlier. */
+  /**
+   * Walking backwards, the earliest return seen so far must not lie before a call that the log has
+   * earlier.
+   */
   private static @Nullable String realTimeProblem(List<Step> byPosition) {
     long earliestReturn = Long.MAX_VALUE;
     Step earliest = null;

@@ -11,8 +11,9 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Registers and client sessions: what the simulated clients replicate. A client's command is applied once; sent again,
- * it gets the answer it got the first time. The digest changes with every entry at the cost of what the entry touched.
+ * Registers and client sessions: what the simulated clients replicate. A client's command is
+ * applied once; sent again, it gets the answer it got the first time. The digest changes with every
+ * entry at the cost of what the entry touched.
  */
 final class KvState {
   private record Session(long sequence, Output answer) {}
@@ -51,7 +52,9 @@ final class KvState {
     contents += part(key, after) - (registers.containsKey(key) ? part(key, before) : 0);
     registers.put(key, after);
     Output answer = new Output(after, ok);
-    contents += part(command.client(), command.sequence(), answer) - (session == null ? 0 : part(command.client(), session.sequence(), session.answer()));
+    contents +=
+        part(command.client(), command.sequence(), answer)
+            - (session == null ? 0 : part(command.client(), session.sequence(), session.answer()));
     sessions.put(command.client(), new Session(command.sequence(), answer));
     return new Applied(answer, false);
   }
@@ -69,7 +72,10 @@ final class KvState {
   }
 
   private static long part(int client, long sequence, Output answer) {
-    return SimRandom.mix(SimRandom.mix(SimRandom.mix(client + 0x5e551L) ^ sequence) + answer.value() * 2 + (answer.ok() ? 1 : 0));
+    return SimRandom.mix(
+        SimRandom.mix(SimRandom.mix(client + 0x5e551L) ^ sequence)
+            + answer.value() * 2
+            + (answer.ok() ? 1 : 0));
   }
 
   /** The contents as bytes; the metadata travels beside them. */
@@ -126,8 +132,10 @@ final class KvState {
       bytes.putInt(client).putLong(sequence).putLong(attempt);
       switch (input) {
         case Input.Read read -> bytes.put((byte) 0).putInt(read.key()).putLong(0).putLong(0);
-        case Input.Write write -> bytes.put((byte) 1).putInt(write.key()).putLong(write.value()).putLong(0);
-        case Input.Cas cas -> bytes.put((byte) 2).putInt(cas.key()).putLong(cas.expected()).putLong(cas.value());
+        case Input.Write write ->
+            bytes.put((byte) 1).putInt(write.key()).putLong(write.value()).putLong(0);
+        case Input.Cas cas ->
+            bytes.put((byte) 2).putInt(cas.key()).putLong(cas.expected()).putLong(cas.value());
         case Input.Add add -> bytes.put((byte) 3).putInt(add.key()).putLong(add.delta()).putLong(0);
       }
       return bytes.array();

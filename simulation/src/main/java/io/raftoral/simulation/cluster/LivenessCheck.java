@@ -17,14 +17,18 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a cluster must be capable of once faults are over and it has come to rest: to keep its leader and be quiet; then to
- * serve reads on every member, to hand leadership over, to change its members, and to do without a leader that is cut off or
- * removed. Faults find what is done wrongly; this finds what is not done any more.
+ * What a cluster must be capable of once faults are over and it has come to rest: to keep its
+ * leader and be quiet; then to serve reads on every member, to hand leadership over, to change its
+ * members, and to do without a leader that is cut off or removed. Faults find what is done wrongly;
+ * this finds what is not done any more.
  */
 public final class LivenessCheck {
   private static final long REST_ELECTION_TIMEOUTS = 4;
 
-  /** How often in an election timeout a leader has others confirm that it leads, so that owners of workflows may act, at most. */
+  /**
+   * How often in an election timeout a leader has others confirm that it leads, so that owners of
+   * workflows may act, at most.
+   */
   private static final long ROUNDS_FOR_PERMITS = 10;
 
   /** A heartbeat has an answer, and a member that is down is probed besides. */
@@ -63,8 +67,8 @@ public final class LivenessCheck {
   }
 
   /**
-   * Whether a node that was removed from a group still runs, because another group needs it. It may campaign for ever, and
-   * without pre-vote it is heard.
+   * Whether a node that was removed from a group still runs, because another group needs it. It may
+   * campaign for ever, and without pre-vote it is heard.
    */
   private boolean hasOutsiders(long group) {
     for (int id = 1; id <= cluster.nodes(); id++) {
@@ -77,7 +81,8 @@ public final class LivenessCheck {
 
   /** Elections without a cause: the engine hands leadership on as long as it takes. */
   private long campaigns() {
-    return groupsLeftAlone.stream().mapToLong(checks::elections).sum() - cluster.marks().count(Mark.LEADERSHIP_TRANSFERRED);
+    return groupsLeftAlone.stream().mapToLong(checks::elections).sum()
+        - cluster.marks().count(Mark.LEADERSHIP_TRANSFERRED);
   }
 
   private long timeoutNanos() {
@@ -94,13 +99,18 @@ public final class LivenessCheck {
     if (campaigns() > elections) {
       return campaigns() - elections + " elections, though nothing was wrong";
     }
-    long heartbeats = REST_ELECTION_TIMEOUTS * cluster.knobs().electionTicks() / cluster.knobs().heartbeatTicks() + 1;
+    long heartbeats =
+        REST_ELECTION_TIMEOUTS * cluster.knobs().electionTicks() / cluster.knobs().heartbeatTicks()
+            + 1;
     if (cluster.workflows() != null) {
       heartbeats += REST_ELECTION_TIMEOUTS * ROUNDS_FOR_PERMITS;
     }
-    long bound = MESSAGES_PER_HEARTBEAT * heartbeats * cluster.nodes() * cluster.groups() + SOME_MESSAGES;
+    long bound =
+        MESSAGES_PER_HEARTBEAT * heartbeats * cluster.nodes() * cluster.groups() + SOME_MESSAGES;
     long sent = cluster.messagesSent() - messages;
-    return sent > bound ? sent + " messages, though nothing was asked; " + bound + " would be many" : null;
+    return sent > bound
+        ? sent + " messages, though nothing was asked; " + bound + " would be many"
+        : null;
   }
 
   /** Asks the questions, one after the other, each again until it is answered. */
@@ -128,44 +138,49 @@ public final class LivenessCheck {
   private void loseTheLeader() {
     int[] lost = {0};
     boolean[] back = {false};
-    Question steppedDown = new Question(
-        "a leader that nobody answers to step down",
-        () -> {
-          if (lost[0] == 0) {
-            lost[0] = leading(1).node();
-            cutOff(lost[0], true);
-          }
-        },
-        () -> lost[0] != 0 && !leads(lost[0]));
-    Question replaced = new Question(
-        "a leader that others hear",
-        () -> {
-          if (!back[0]) {
-            back[0] = true;
-            cutOff(lost[0], false);
-          }
-        },
-        () -> back[0] && leads(leading(1).node()));
+    Question steppedDown =
+        new Question(
+            "a leader that nobody answers to step down",
+            () -> {
+              if (lost[0] == 0) {
+                lost[0] = leading(1).node();
+                cutOff(lost[0], true);
+              }
+            },
+            () -> lost[0] != 0 && !leads(lost[0]));
+    Question replaced =
+        new Question(
+            "a leader that others hear",
+            () -> {
+              if (!back[0]) {
+                back[0] = true;
+                cutOff(lost[0], false);
+              }
+            },
+            () -> back[0] && leads(leading(1).node()));
     topics.add(List.of(steppedDown, replaced));
   }
 
   /** The leader is no member any more: it has to make way, and does not count for a quorum. */
   private void removeTheLeader() {
     int[] removed = {0};
-    topics.add(List.of(new Question(
-        "a leader that was removed to make way for another",
-        () -> {
-          removed[0] = removed[0] == 0 ? leading(1).node() : removed[0];
-          ConfChange change =
-              new ConfChange(
-                  ConfChange.Transition.AUTO, List.of(new ConfChange.Change(ConfChange.Kind.REMOVE, removed[0])));
-          leading(1).handle().proposeChange(change, ProposalListener.IGNORE);
-        },
-        () ->
-            removed[0] != 0
-                && !checks.configuration(1).voters().contains((long) removed[0])
-                && leading(1).node() != removed[0]
-                && leads(leading(1).node()))));
+    topics.add(
+        List.of(
+            new Question(
+                "a leader that was removed to make way for another",
+                () -> {
+                  removed[0] = removed[0] == 0 ? leading(1).node() : removed[0];
+                  ConfChange change =
+                      new ConfChange(
+                          ConfChange.Transition.AUTO,
+                          List.of(new ConfChange.Change(ConfChange.Kind.REMOVE, removed[0])));
+                  leading(1).handle().proposeChange(change, ProposalListener.IGNORE);
+                },
+                () ->
+                    removed[0] != 0
+                        && !checks.configuration(1).voters().contains((long) removed[0])
+                        && leading(1).node() != removed[0]
+                        && leads(leading(1).node()))));
   }
 
   private boolean leads(int node) {
@@ -195,18 +210,23 @@ public final class LivenessCheck {
     }
     int target = voters.get(random.nextInt(voters.size()));
     if (members.votersOutgoing().isEmpty()) {
-      topics.add(List.of(new Question(
-          "leadership of group " + group + " to be handed to node " + target,
-          () -> leading(group).transferLeadership(target),
-          () -> leading(group).node() == target)));
+      topics.add(
+          List.of(
+              new Question(
+                  "leadership of group " + group + " to be handed to node " + target,
+                  () -> leading(group).transferLeadership(target),
+                  () -> leading(group).node() == target)));
       int before = checks.configurations(group, 0).size();
       ConfChange again =
           new ConfChange(
-              ConfChange.Transition.AUTO, List.of(new ConfChange.Change(ConfChange.Kind.ADD_VOTER, target)));
-      topics.add(List.of(new Question(
-          "the members of group " + group + " to be changed",
-          () -> leading(group).handle().proposeChange(again, ProposalListener.IGNORE),
-          () -> checks.configurations(group, 0).size() > before)));
+              ConfChange.Transition.AUTO,
+              List.of(new ConfChange.Change(ConfChange.Kind.ADD_VOTER, target)));
+      topics.add(
+          List.of(
+              new Question(
+                  "the members of group " + group + " to be changed",
+                  () -> leading(group).handle().proposeChange(again, ProposalListener.IGNORE),
+                  () -> checks.configurations(group, 0).size() > before)));
     }
   }
 
@@ -232,23 +252,29 @@ public final class LivenessCheck {
 
   private void read(long group, int node) {
     boolean[] confirmed = {false};
-    topics.add(List.of(new Question(
-        "a read of group " + group + " on node " + node + " to be confirmed",
-        () -> {
-          SimProcess process = cluster.node(node).process;
-          if (process != null) {
-            process.group(group).handle().read(new ReadListener() {
-              @Override
-              public void confirmed(long index) {
-                confirmed[0] = true;
-              }
+    topics.add(
+        List.of(
+            new Question(
+                "a read of group " + group + " on node " + node + " to be confirmed",
+                () -> {
+                  SimProcess process = cluster.node(node).process;
+                  if (process != null) {
+                    process
+                        .group(group)
+                        .handle()
+                        .read(
+                            new ReadListener() {
+                              @Override
+                              public void confirmed(long index) {
+                                confirmed[0] = true;
+                              }
 
-              @Override
-              public void failed() {}
-            });
-          }
-        },
-        () -> confirmed[0])));
+                              @Override
+                              public void failed() {}
+                            });
+                  }
+                },
+                () -> confirmed[0])));
   }
 
   private void askAgain() {
@@ -267,13 +293,17 @@ public final class LivenessCheck {
 
   /** Looks whether it is answered; after {@code looks} in vain it is asked again. */
   private void watch(Question question, int looks) {
-    world.after(timeoutNanos() / 5, World.NOBODY, EventKind.CLIENT, () -> {
-      if (looks == 0 || question.done().getAsBoolean()) {
-        askAgain();
-      } else {
-        watch(question, looks - 1);
-      }
-    });
+    world.after(
+        timeoutNanos() / 5,
+        World.NOBODY,
+        EventKind.CLIENT,
+        () -> {
+          if (looks == 0 || question.done().getAsBoolean()) {
+            askAgain();
+          } else {
+            watch(question, looks - 1);
+          }
+        });
   }
 
   /** What has not been done yet, null if everything has. */

@@ -2,7 +2,10 @@ package io.raftoral.simulation.cluster;
 
 import io.raftoral.simulation.world.World;
 
-/** A node's clocks: one that runs steadily, if not at the true speed, and one that tells the time of day and may jump. */
+/**
+ * A node's clocks: one that runs steadily, if not at the true speed, and one that tells the time of
+ * day and may jump.
+ */
 final class NodeClock {
   static final long EPOCH_MS = 1_767_225_600_000L;
 
@@ -16,13 +19,19 @@ final class NodeClock {
   private long leaptNanos;
   private long setBackNanos = Long.MIN_VALUE / 2;
 
-  /** For how long it was suspended before {@link #suspendedNanos}, when it was suspended last, and until when. */
+  /**
+   * For how long it was suspended before {@link #suspendedNanos}, when it was suspended last, and
+   * until when.
+   */
   private long sleptNanos;
 
   private long suspendedNanos;
   private long suspendedUntilNanos;
 
-  /** A clock whose monotonic side began at {@code offsetNanos}, as those of machines do that did not boot together. */
+  /**
+   * A clock whose monotonic side began at {@code offsetNanos}, as those of machines do that did not
+   * boot together.
+   */
   NodeClock(World world, long offsetNanos) {
     this.world = world;
     this.anchorLocal = offsetNanos;
@@ -36,7 +45,9 @@ final class NodeClock {
 
   /** The wall clock. */
   long nowMs() {
-    return EPOCH_MS + wallOffsetMs + (nanoTime() - wallAnchor + leaptNanos + sleptNanos()) / 1_000_000;
+    return EPOCH_MS
+        + wallOffsetMs
+        + (nanoTime() - wallAnchor + leaptNanos + sleptNanos()) / 1_000_000;
   }
 
   /** How much time has passed for the machine. */
@@ -44,7 +55,10 @@ final class NodeClock {
     return world.nowNanos() - sleptNanos();
   }
 
-  /** For how long the machine was suspended so far: its monotonic clock stood still, and its wall clock did not. */
+  /**
+   * For how long the machine was suspended so far: its monotonic clock stood still, and its wall
+   * clock did not.
+   */
   long sleptNanos() {
     return sleptNanos + Math.min(world.nowNanos(), suspendedUntilNanos) - suspendedNanos;
   }

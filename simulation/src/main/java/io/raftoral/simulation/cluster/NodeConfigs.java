@@ -18,8 +18,9 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * How drivers and groups of a run are configured: by the plan's knobs, and with limits that the seed draws. Checks I12 where
- * it can be seen from outside: what waits in a driver, and how much it hands out at once.
+ * How drivers and groups of a run are configured: by the plan's knobs, and with limits that the
+ * seed draws. Checks I12 where it can be seen from outside: what waits in a driver, and how much it
+ * hands out at once.
  */
 final class NodeConfigs {
   /** Small, so that snapshots travel in several parts which can be lost one by one. */
@@ -36,7 +37,8 @@ final class NodeConfigs {
    *
    * @param asInProduction whether limits are those that users' nodes have, and not drawn
    */
-  NodeConfigs(SimCluster cluster, World world, Knobs knobs, List<Long> bootstrap, boolean asInProduction) {
+  NodeConfigs(
+      SimCluster cluster, World world, Knobs knobs, List<Long> bootstrap, boolean asInProduction) {
     this.cluster = cluster;
     this.knobs = knobs;
     this.bootstrap = bootstrap;
@@ -71,7 +73,10 @@ final class NodeConfigs {
         .withReads(4 * knobs.electionTicks(), 2 * knobs.heartbeatTicks())
         .withTransfer(
             new SnapshotTransfer(
-                SNAPSHOT_PART_BYTES, 10 * SNAPSHOT_PART_BYTES, 2 * knobs.heartbeatTicks(), 10 * knobs.electionTicks()))
+                SNAPSHOT_PART_BYTES,
+                10 * SNAPSHOT_PART_BYTES,
+                2 * knobs.heartbeatTicks(),
+                10 * knobs.electionTicks()))
         .withLimits(limits);
   }
 
@@ -94,7 +99,8 @@ final class NodeConfigs {
         .withCompaction(knobs.snapshotEntries(), 1L << 30, knobs.snapshotEntries() / 4);
   }
 
-  // ------------------------------------------------------------------------------------------- bounds
+  // -------------------------------------------------------------------------------------------
+  // bounds
 
   /** Proposals and reads of a group, right after one was asked for. */
   void waiting(int node, int proposals, int reads) {
@@ -105,7 +111,11 @@ final class NodeConfigs {
   /** Entries that leave in one message; one alone may be larger. */
   void sending(int node, Message message) {
     if (message instanceof Message.AppendRequest append && append.entries().size() > 1) {
-      hold(node, "bytes in a message", append.entries().stream().mapToLong(Entry::sizeBytes).sum(), knobs.maxBytesPerMessage());
+      hold(
+          node,
+          "bytes in a message",
+          append.entries().stream().mapToLong(Entry::sizeBytes).sum(),
+          knobs.maxBytesPerMessage());
     }
   }
 

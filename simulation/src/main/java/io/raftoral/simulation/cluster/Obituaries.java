@@ -5,8 +5,8 @@ import io.raftoral.simulation.world.World;
 import io.raftoral.simulation.world.World.EventKind;
 
 /**
- * Who is told that another node's process has ended. A kernel says so when it refuses connections; a firewall may say the same of a
- * process that lives on behind it.
+ * Who is told that another node's process has ended. A kernel says so when it refuses connections;
+ * a firewall may say the same of a process that lives on behind it.
  */
 final class Obituaries {
   private static final long MEAN_NANOS = 5_000_000;
@@ -42,7 +42,11 @@ final class Obituaries {
   void died(int node) {
     SimNetwork network = cluster.network();
     for (int other = 1; other <= cluster.nodes(); other++) {
-      toldOfDeath[other][node] = other != node && random.chance(HEARS) && !network.isCut(other, node) && !network.isCut(node, other);
+      toldOfDeath[other][node] =
+          other != node
+              && random.chance(HEARS)
+              && !network.isCut(other, node)
+              && !network.isCut(node, other);
       if (toldOfDeath[other][node]) {
         tell(other, node);
       }
@@ -72,7 +76,9 @@ final class Obituaries {
   boolean appearsGone(int observer, int node) {
     SimNetwork network = cluster.network();
     return toldOfDeath[observer][node] && cluster.node(node).process == null
-        || rejects[observer][node] && network.isCut(observer, node) && network.isCut(node, observer);
+        || rejects[observer][node]
+            && network.isCut(observer, node)
+            && network.isCut(node, observer);
   }
 
   private void tell(int to, int gone) {

@@ -14,7 +14,10 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** The end of the faults: what is healed, whether that can be enough, and what is still missing until all is at rest. */
+/**
+ * The end of the faults: what is healed, whether that can be enough, and what is still missing
+ * until all is at rest.
+ */
 final class Recovery {
   private static final long GROUP = SimCluster.GROUP;
 
@@ -29,8 +32,8 @@ final class Recovery {
   }
 
   /**
-   * Faults end: links are whole, clocks are right, members run. In some runs only a quorum comes back, drawn at random, and
-   * the others never do.
+   * Faults end: links are whole, clocks are right, members run. In some runs only a quorum comes
+   * back, drawn at random, and the others never do.
    */
   void heal() {
     cluster.trace(TraceLine.Kind.FAULT, 0, "healed");
@@ -40,7 +43,8 @@ final class Recovery {
     if (heal.chance(0.3) && !checks.foundedAnew()) {
       keepOnlyACore(heal);
     }
-    // A workflow's time never goes back: after a day's leap, clocks that were right would have it sleep for a day.
+    // A workflow's time never goes back: after a day's leap, clocks that were right would have it
+    // sleep for a day.
     long aheadMs = 0;
     for (int id = 1; cluster.engines() != null && id <= cluster.nodes(); id++) {
       aheadMs = Math.max(aheadMs, cluster.node(id).clock.furthestOffsetMs());
@@ -64,8 +68,8 @@ final class Recovery {
   }
 
   /**
-   * All members know who is one: nodes that are no members are switched off, as an operator would do. Until then it may
-   * campaign, and without pre-vote it is heard.
+   * All members know who is one: nodes that are no members are switched off, as an operator would
+   * do. Until then it may campaign, and without pre-vote it is heard.
    */
   void switchOffOutsiders() {
     Set<Long> members = members();
@@ -124,7 +128,10 @@ final class Recovery {
     int leader = checks.newestLeader(group);
     SimProcess leading = leader == 0 ? null : cluster.node(leader).process;
     if (leading == null || !leading.group(group).leads()) {
-      return "there is no leader; the last one was node " + leader + " in term " + checks.newestTerm(group);
+      return "there is no leader; the last one was node "
+          + leader
+          + " in term "
+          + checks.newestTerm(group);
     }
     long end = leading.log().issued(group).lastIndex();
     if (checks.committed(group) < end) {
@@ -137,7 +144,11 @@ final class Recovery {
       }
       SimProcess process = node.process;
       if (process != null && process.group(group).unanswered() > 0) {
-        return "node " + member + " has not answered " + process.group(group).unanswered() + " proposals and reads";
+        return "node "
+            + member
+            + " has not answered "
+            + process.group(group).unanswered()
+            + " proposals and reads";
       }
     }
     return null;
@@ -154,8 +165,9 @@ final class Recovery {
   }
 
   /**
-   * Whether this node may lose its data: the others can decide without it, and most founders have a log. Otherwise those
-   * that have none would found the group anew, which could not be told from its beginning.
+   * Whether this node may lose its data: the others can decide without it, and most founders have a
+   * log. Otherwise those that have none would found the group anew, which could not be told from
+   * its beginning.
    */
   boolean mayLoseData(int node) {
     for (long group = 1; group <= cluster.groups(); group++) {
@@ -172,12 +184,16 @@ final class Recovery {
   }
 
   /**
-   * Whether most nodes may lose their data. The checks can tell what becomes of that where clients have registers in one group
-   * whose members are its founders, and where a leader without a quorum notices it.
+   * Whether most nodes may lose their data. The checks can tell what becomes of that where clients
+   * have registers in one group whose members are its founders, and where a leader without a quorum
+   * notices it.
    */
   boolean mayLoseMost() {
     boolean foundersAlone = cluster.groups() == 1 && checks.configurations(GROUP, 0).size() == 1;
-    return cluster.engines() == null && foundersAlone && everybodyChecksItsQuorum() && checks.committed(GROUP) > 0;
+    return cluster.engines() == null
+        && foundersAlone
+        && everybodyChecksItsQuorum()
+        && checks.committed(GROUP) > 0;
   }
 
   boolean everybodyChecksItsQuorum() {
@@ -234,8 +250,9 @@ final class Recovery {
   }
 
   /**
-   * Whether these nodes are a quorum in every group. A configuration counts from when it is committed until none of them
-   * may still count by it: a node that does not know that a member was removed still asks for its vote.
+   * Whether these nodes are a quorum in every group. A configuration counts from when it is
+   * committed until none of them may still count by it: a node that does not know that a member was
+   * removed still asks for its vote.
    */
   private boolean canDecide(Set<Long> alive) {
     for (long group = 1; group <= cluster.groups(); group++) {
@@ -250,7 +267,8 @@ final class Recovery {
         return false;
       }
       for (ConfState configuration : checks.configurations(group, oldest)) {
-        if (!ClusterChecks.quorum(configuration, voter -> alive.contains(voter) && remembers((int) voter, number))) {
+        if (!ClusterChecks.quorum(
+            configuration, voter -> alive.contains(voter) && remembers((int) voter, number))) {
           return false;
         }
       }
@@ -259,14 +277,17 @@ final class Recovery {
   }
 
   /**
-   * Whether a node must have a vote: not before it has caught up, if it may have lost its data. A node has caught up that
-   * knows everything to be committed that any node holds, whatever it says itself; it may wait for an entry that is not
-   * committed yet.
+   * Whether a node must have a vote: not before it has caught up, if it may have lost its data. A
+   * node has caught up that knows everything to be committed that any node holds, whatever it says
+   * itself; it may wait for an entry that is not committed yet.
    */
   private boolean remembers(int node, long group) {
     HardState state = cluster.media(node, group).hardState();
     boolean founder = node <= cluster.plan().nodes();
-    boolean amnesic = state.amnesic() || state.equals(HardState.EMPTY) && (founder || cluster.node(node).lostData);
-    return !amnesic || (checks.committed(group) > 0 ? state.commit() >= lastIndex(group) : isBlank(group));
+    boolean amnesic =
+        state.amnesic()
+            || state.equals(HardState.EMPTY) && (founder || cluster.node(node).lostData);
+    return !amnesic
+        || (checks.committed(group) > 0 ? state.commit() >= lastIndex(group) : isBlank(group));
   }
 }

@@ -11,9 +11,9 @@ import io.raftoral.simulation.world.World.EventKind;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client: one operation at a time, sent again under the same number to another node when no answer comes, and given
- * up after a while. After an operation whose end it does not know it goes on under a new session, as a process does that
- * was started again.
+ * A client: one operation at a time, sent again under the same number to another node when no
+ * answer comes, and given up after a while. After an operation whose end it does not know it goes
+ * on under a new session, as a process does that was started again.
  */
 final class SimClient {
   private static final long ATTEMPT_NANOS = 400_000_000L;
@@ -66,8 +66,8 @@ final class SimClient {
   }
 
   /**
-   * The cluster is healed: so that progress can be seen, a client that thinks asks at once, and one that was done asks for
-   * something more.
+   * The cluster is healed: so that progress can be seen, a client that thinks asks at once, and one
+   * that was done asks for something more.
    */
   void heal() {
     completedSinceHeal = 0;
@@ -142,11 +142,17 @@ final class SimClient {
     }
     int mine = ++attempt;
     int node = target;
-    timeout = world.after(ATTEMPT_NANOS, World.NOBODY, EventKind.CLIENT, () -> retry(mine, Mark.REQUEST_TIMED_OUT));
+    timeout =
+        world.after(
+            ATTEMPT_NANOS,
+            World.NOBODY,
+            EventKind.CLIENT,
+            () -> retry(mine, Mark.REQUEST_TIMED_OUT));
     long delay = latency();
     // Made now: by the time the request arrives, the client may have gone on to another operation.
     Attempt answer = new Attempt(mine);
-    world.after(delay, node, EventKind.CLIENT, () -> cluster.clients().request(node, current, answer));
+    world.after(
+        delay, node, EventKind.CLIENT, () -> cluster.clients().request(node, current, answer));
   }
 
   private long latency() {
@@ -212,14 +218,22 @@ final class SimClient {
 
     @Override
     public void refused(int leader, Mark why) {
-      world.after(latency(), World.NOBODY, EventKind.CLIENT, () -> {
-        if (mine == attempt && call != null) {
-          cluster.marks().hit(why);
-          cancelTimeout();
-          target = leader > 0 ? leader : anyNode();
-          world.after(random.exponential(RETRY_NANOS), World.NOBODY, EventKind.CLIENT, SimClient.this::again);
-        }
-      });
+      world.after(
+          latency(),
+          World.NOBODY,
+          EventKind.CLIENT,
+          () -> {
+            if (mine == attempt && call != null) {
+              cluster.marks().hit(why);
+              cancelTimeout();
+              target = leader > 0 ? leader : anyNode();
+              world.after(
+                  random.exponential(RETRY_NANOS),
+                  World.NOBODY,
+                  EventKind.CLIENT,
+                  SimClient.this::again);
+            }
+          });
     }
 
     private void accept(Output output, long position) {

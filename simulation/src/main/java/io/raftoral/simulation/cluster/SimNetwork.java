@@ -14,12 +14,12 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The links between nodes, each in one direction, and the messages on them, which are looked at when they leave and when
- * they arrive. A link has its own stream of random numbers, its own cut, and its own memory of what it delivered last, for
- * links that keep an order.
+ * The links between nodes, each in one direction, and the messages on them, which are looked at
+ * when they leave and when they arrive. A link has its own stream of random numbers, its own cut,
+ * and its own memory of what it delivered last, for links that keep an order.
  *
- * <p>A cut drops what is sent while it lasts; what is under way already arrives. A message that is late may arrive
- * minutes later, at another incarnation of its receiver.
+ * <p>A cut drops what is sent while it lasts; what is under way already arrives. A message that is
+ * late may arrive minutes later, at another incarnation of its receiver.
  */
 final class SimNetwork {
   private static final long LATE_MEAN_NANOS = 20_000_000_000L;
@@ -93,7 +93,8 @@ final class SimNetwork {
   }
 
   /** How all links behave from now on. */
-  void quality(double newLoss, double newDuplicate, double newReorder, double newLate, double newSlowdown) {
+  void quality(
+      double newLoss, double newDuplicate, double newReorder, double newLate, double newSlowdown) {
     loss = newLoss;
     duplicate = newDuplicate;
     reorder = newReorder;
@@ -107,7 +108,10 @@ final class SimNetwork {
     quality(0, 0, 0, 0, 1);
   }
 
-  /** Another machine stands in this node's place: what is under way to the old one does not reach it. */
+  /**
+   * Another machine stands in this node's place: what is under way to the old one does not reach
+   * it.
+   */
   void forget(int node) {
     machines[node]++;
   }
@@ -153,7 +157,9 @@ final class SimNetwork {
     }
     int copies = luck.chance(duplicate) ? 2 : 1;
     for (int i = 0; i < copies; i++) {
-      double nanos = (knobs.latencyMicros() * 1_000 + luck.exponential(knobs.jitterMicros() * 1_000.0)) * slowdown;
+      double nanos =
+          (knobs.latencyMicros() * 1_000 + luck.exponential(knobs.jitterMicros() * 1_000.0))
+              * slowdown;
       long lateNanos = luck.chance(late) ? luck.exponential(LATE_MEAN_NANOS) : 0;
       world.after((long) nanos + lateNanos, to, EventKind.DELIVER, arrives);
     }
@@ -162,18 +168,24 @@ final class SimNetwork {
   private void lost(int from, int to, long group, Message message) {
     SimProcess sender = cluster.node(from).process;
     if (message instanceof Message.InstallSnapshot && news.chance(0.5)) {
-      world.after(news.between(1, 100_000_000), from, EventKind.DELIVER, () -> {
-        if (sender != null) {
-          sender.snapshotLost(group, to);
-        }
-      });
+      world.after(
+          news.between(1, 100_000_000),
+          from,
+          EventKind.DELIVER,
+          () -> {
+            if (sender != null) {
+              sender.snapshotLost(group, to);
+            }
+          });
     }
   }
 
   private void transmit(int from, int life, int to, long group, Message message, SimRandom luck) {
     int link = link(from, to);
     boolean veryLate = luck.chance(late);
-    double nanos = (knobs.latencyMicros() * 1_000 + luck.exponential(knobs.jitterMicros() * 1_000.0)) * slowdown;
+    double nanos =
+        (knobs.latencyMicros() * 1_000 + luck.exponential(knobs.jitterMicros() * 1_000.0))
+            * slowdown;
     long at = world.nowNanos() + (long) nanos;
     if (veryLate) {
       at += luck.exponential(LATE_MEAN_NANOS);
@@ -182,22 +194,33 @@ final class SimNetwork {
       lastNanos[link] = at;
     }
     int machine = machines[to];
-    world.at(at, to, EventKind.DELIVER, () -> {
-      if (machine == machines[to]) {
-        deliver(from, life, to, group, message, veryLate);
-      }
-    });
+    world.at(
+        at,
+        to,
+        EventKind.DELIVER,
+        () -> {
+          if (machine == machines[to]) {
+            deliver(from, life, to, group, message, veryLate);
+          }
+        });
   }
 
-  /** The same append comes twice, and the first time it has found other entries in the log than it brings. */
+  /**
+   * The same append comes twice, and the first time it has found other entries in the log than it
+   * brings.
+   */
   private void conflicts(int to, long group, Message.AppendRequest append) {
     LogImage log = cluster.issued(to, group);
     if (append.equals(conflicting[to])) {
       cluster.marks().hit(Mark.CONFLICTING_APPEND_REPEATED);
       conflicting[to] = null;
     } else if (log != null
-        && append.entries().stream().anyMatch(entry ->
-            entry.index() > log.startIndex() && entry.index() <= log.lastIndex() && log.termAt(entry.index()) != entry.term())) {
+        && append.entries().stream()
+            .anyMatch(
+                entry ->
+                    entry.index() > log.startIndex()
+                        && entry.index() <= log.lastIndex()
+                        && log.termAt(entry.index()) != entry.term())) {
       conflicting[to] = append;
     }
   }
@@ -207,15 +230,19 @@ final class SimNetwork {
     long promisedNanos = cluster.knobs().electionTimeoutMs() * 1_000_000;
     for (int id = 1; id <= cluster.nodes(); id++) {
       boolean other = id != to && id != candidate;
-      if (other && world.nowNanos() - cluster.node(to).diedNanos < promisedNanos && cluster.holdsLease(id, group)) {
+      if (other
+          && world.nowNanos() - cluster.node(to).diedNanos < promisedNanos
+          && cluster.holdsLease(id, group)) {
         cluster.marks().hit(Mark.VOTER_RESTARTED_WITHIN_LEASE);
       }
     }
   }
 
-  private void deliver(int from, int senderLife, int to, long group, Message message, boolean late) {
+  private void deliver(
+      int from, int senderLife, int to, long group, Message message, boolean late) {
     SimProcess process = cluster.node(to).process;
-    // Where links are whole, nothing comes from a machine that is gone: a dead leader's late appends would hold voters back.
+    // Where links are whole, nothing comes from a machine that is gone: a dead leader's late
+    // appends would hold voters back.
     boolean gone = cluster.healed() && !cluster.node(from).isUp();
     if (process == null || gone) {
       return;

@@ -18,8 +18,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A machine: its disks and clock, which outlive the process, and the process that runs on it, if one does: how it begins, ends
- * and comes back, and whether its end is explained by what befell the node.
+ * A machine: its disks and clock, which outlive the process, and the process that runs on it, if
+ * one does: how it begins, ends and comes back, and whether its end is explained by what befell the
+ * node.
  */
 final class SimNode {
   private static final long FOREVER_MS = Long.MAX_VALUE / 4_000_000;
@@ -37,14 +38,18 @@ final class SimNode {
   final NodeClock clock;
   @Nullable SimProcess process;
   int incarnation;
+
   /** When its process was gone last. */
   long diedNanos = Long.MIN_VALUE / 2;
 
   long pausedUntilNanos;
+
   /** How much longer than usual each step of a state machine takes. */
   long slowApplyNanos;
+
   /** What the node is configured with instead of what the plan's knobs say. */
   Fault.@Nullable Reconfigure flags;
+
   /** Switched off for good, by an operator or because its disk is damaged or gone. */
   boolean retired;
 
@@ -90,7 +95,8 @@ final class SimNode {
     return process != null;
   }
 
-  // --- the process --------------------------------------------------------------------------------------------------
+  // --- the process
+  // --------------------------------------------------------------------------------------------------
 
   /** Starts a process that is down, unless its machine is gone for good. */
   void start() {
@@ -104,8 +110,11 @@ final class SimNode {
     try {
       SimProcess started = new SimProcess(cluster, world, this);
       if (disk.damaged()) {
-        cluster.violated(Invariant.STORED_AS_WRITTEN, id,
-            "node " + id + " to notice that a bit of its log has flipped", "it starts as if nothing were wrong");
+        cluster.violated(
+            Invariant.STORED_AS_WRITTEN,
+            id,
+            "node " + id + " to notice that a bit of its log has flipped",
+            "it starts as if nothing were wrong");
       }
       process = started;
       started.start();
@@ -131,7 +140,8 @@ final class SimNode {
   /**
    * A process dies and is started again after a while.
    *
-   * @param power whether its machine dies with it, so that what was not synced is lost, wholly or in part
+   * @param power whether its machine dies with it, so that what was not synced is lost, wholly or
+   *     in part
    */
   void crash(boolean power, long downMs, String why) {
     SimProcess dying = process;
@@ -213,7 +223,8 @@ final class SimNode {
       engineState.heal();
       cluster.marks().hit(Mark.NODE_STOPPED_BY_DISK);
       crash(false, shortly(), "stops: " + cause.getMessage());
-    } else if (cluster.checks().hasDataOfBefore(id) && String.valueOf(cause.getMessage()).contains("founded anew")) {
+    } else if (cluster.checks().hasDataOfBefore(id)
+        && String.valueOf(cause.getMessage()).contains("founded anew")) {
       cluster.marks().hit(Mark.STOPPED_FOR_ANOTHER_FOUNDING);
       stop(false, "stops: " + cause.getMessage());
     } else {

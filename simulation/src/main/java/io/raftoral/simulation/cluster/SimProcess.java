@@ -18,8 +18,8 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
- * One life of a node's process: the production driver with its core, hosted by the event queue instead of threads. Dies
- * without a word: nothing of it runs after {@link #kill()}.
+ * One life of a node's process: the production driver with its core, hosted by the event queue
+ * instead of threads. Dies without a word: nothing of it runs after {@link #kill()}.
  */
 final class SimProcess implements DriverHost, Transport, SimRuntime.Host {
   private static final long PUMP_NANOS = 3_000;
@@ -100,7 +100,9 @@ final class SimProcess implements DriverHost, Transport, SimRuntime.Host {
     return busy;
   }
 
-  /** Whether it leads a group, as far as it knows, of which another node was elected leader since. */
+  /**
+   * Whether it leads a group, as far as it knows, of which another node was elected leader since.
+   */
   boolean isDeposed() {
     for (SimGroup group : groups) {
       if (group.leads() && cluster.checks().newestLeader(group.id()) != node.id) {
@@ -114,9 +116,12 @@ final class SimProcess implements DriverHost, Transport, SimRuntime.Host {
     return group(id).term();
   }
 
-  // --- running on the event queue -----------------------------------------------------------------------------------
+  // --- running on the event queue
+  // -----------------------------------------------------------------------------------
 
-  /** Runs {@code action} on this process, later if the process is paused, not at all if it is dead. */
+  /**
+   * Runs {@code action} on this process, later if the process is paused, not at all if it is dead.
+   */
   private void run(EventKind kind, Runnable action) {
     if (!alive) {
       return;
@@ -148,23 +153,30 @@ final class SimProcess implements DriverHost, Transport, SimRuntime.Host {
   public World.Event after(long localNanos, EventKind kind, Runnable action) {
     long dueNanos = node.clock.nanoTime() + localNanos;
     long sleptNanos = node.clock.sleptNanos();
-    return plan(node.clock.trueNanos(localNanos), kind, () -> {
-      // While the machine was suspended no time has passed for its timers.
-      long leftNanos = node.clock.sleptNanos() == sleptNanos ? 0 : dueNanos - node.clock.nanoTime();
-      if (leftNanos > 0) {
-        after(leftNanos, kind, action);
-      } else {
-        action.run();
-      }
-    });
+    return plan(
+        node.clock.trueNanos(localNanos),
+        kind,
+        () -> {
+          // While the machine was suspended no time has passed for its timers.
+          long leftNanos =
+              node.clock.sleptNanos() == sleptNanos ? 0 : dueNanos - node.clock.nanoTime();
+          if (leftNanos > 0) {
+            after(leftNanos, kind, action);
+          } else {
+            action.run();
+          }
+        });
   }
 
   private void scheduleTick(long localNanos) {
-    after(localNanos, EventKind.TICK, () -> {
-      scheduleTick(cluster.configs().tickNanos());
-      driver.tick();
-      turn();
-    });
+    after(
+        localNanos,
+        EventKind.TICK,
+        () -> {
+          scheduleTick(cluster.configs().tickNanos());
+          driver.tick();
+          turn();
+        });
   }
 
   private void died(Throwable cause) {
@@ -234,23 +246,29 @@ final class SimProcess implements DriverHost, Transport, SimRuntime.Host {
   }
 
   private void scheduleBackground(SimGroup group) {
-    plan(random.exponential(cluster.knobs().syncMicros() * 1_000.0), EventKind.DISK_SYNC, () -> {
-      group.inBackground(group.background.element());
-      group.background.poll();
-      if (!group.background.isEmpty()) {
-        scheduleBackground(group);
-      }
-    });
+    plan(
+        random.exponential(cluster.knobs().syncMicros() * 1_000.0),
+        EventKind.DISK_SYNC,
+        () -> {
+          group.inBackground(group.background.element());
+          group.background.poll();
+          if (!group.background.isEmpty()) {
+            scheduleBackground(group);
+          }
+        });
   }
 
   private void scheduleApply(ArrayDeque<Runnable> applying) {
-    plan(applyNanos(), EventKind.APPLY, () -> {
-      applying.element().run();
-      applying.poll();
-      if (!applying.isEmpty()) {
-        scheduleApply(applying);
-      }
-    });
+    plan(
+        applyNanos(),
+        EventKind.APPLY,
+        () -> {
+          applying.element().run();
+          applying.poll();
+          if (!applying.isEmpty()) {
+            scheduleApply(applying);
+          }
+        });
   }
 
   private long applyNanos() {
@@ -290,7 +308,8 @@ final class SimProcess implements DriverHost, Transport, SimRuntime.Host {
     died(cause);
   }
 
-  // --- network ------------------------------------------------------------------------------------------------------
+  // --- network
+  // ------------------------------------------------------------------------------------------------------
 
   @Override
   public void send(long groupId, List<Message> messages) {
@@ -303,10 +322,12 @@ final class SimProcess implements DriverHost, Transport, SimRuntime.Host {
   }
 
   void receive(long groupId, Message message) {
-    run(EventKind.DELIVER, () -> {
-      world.note(message.term() * 31 + message.from());
-      driver.received(groupId, message);
-    });
+    run(
+        EventKind.DELIVER,
+        () -> {
+          world.note(message.term() * 31 + message.from());
+          driver.received(groupId, message);
+        });
   }
 
   void snapshotLost(long groupId, long to) {
@@ -317,12 +338,16 @@ final class SimProcess implements DriverHost, Transport, SimRuntime.Host {
     run(EventKind.DELIVER, () -> driver.gone(other));
   }
 
-  /** Tells the driver whether the way to a node is congested, which is asked for when the process comes to it. */
+  /**
+   * Tells the driver whether the way to a node is congested, which is asked for when the process
+   * comes to it.
+   */
   void congested(int to, BooleanSupplier congested) {
     run(EventKind.DELIVER, () -> driver.congested(to, congested.getAsBoolean()));
   }
 
-  // --- the replicas -------------------------------------------------------------------------------------------------
+  // --- the replicas
+  // -------------------------------------------------------------------------------------------------
 
   /** Has the registers answer a request. */
   void request(History.Call call, SimClient.Answer answer) {

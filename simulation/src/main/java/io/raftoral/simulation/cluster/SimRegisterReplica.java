@@ -27,8 +27,9 @@ import java.util.TreeMap;
 import java.util.function.LongConsumer;
 
 /**
- * Replicated registers in one life of a process, and the requests of clients for them. Their state becomes durable now and
- * then, at moments drawn from the seed, so that after a crash it stands anywhere behind the log.
+ * Replicated registers in one life of a process, and the requests of clients for them. Their state
+ * becomes durable now and then, at moments drawn from the seed, so that after a crash it stands
+ * anywhere behind the log.
  */
 final class SimRegisterReplica implements StateMachine {
   private static final double FLUSH_CHANCE = 0.1;
@@ -63,7 +64,8 @@ final class SimRegisterReplica implements StateMachine {
     return proposals + reads;
   }
 
-  // --- clients ------------------------------------------------------------------------------------------------------
+  // --- clients
+  // ------------------------------------------------------------------------------------------------------
 
   void request(History.Call call, SimClient.Answer answer) {
     if (call.input() instanceof Input.Read) {
@@ -79,26 +81,33 @@ final class SimRegisterReplica implements StateMachine {
     long proposal = cluster.clients().nextProposal();
     proposals++;
     byte[] bytes =
-        new KvCommand(call.client(), call.sequence(), proposal, call.input()).encode(cluster.valueBytes());
-    home.handle().propose(bytes, new ProposalListener() {
-      private boolean told;
+        new KvCommand(call.client(), call.sequence(), proposal, call.input())
+            .encode(cluster.valueBytes());
+    home.handle()
+        .propose(
+            bytes,
+            new ProposalListener() {
+              private boolean told;
 
-      @Override
-      public void appended(long appendTerm, long index) {
-        told = once(told, "a proposal");
-        proposals--;
-        cluster.checks().proposals().appended(home.node(), proposal, home.id(), appendTerm, index);
-      }
+              @Override
+              public void appended(long appendTerm, long index) {
+                told = once(told, "a proposal");
+                proposals--;
+                cluster
+                    .checks()
+                    .proposals()
+                    .appended(home.node(), proposal, home.id(), appendTerm, index);
+              }
 
-      @Override
-      public void refused(ProposalResult.Reason reason, long leader) {
-        told = once(told, "a proposal");
-        proposals--;
-        cluster.checks().proposals().refused(home.node(), proposal);
-        waiting.remove(command, answer);
-        answer.refused((int) leader, Mark.COMMAND_REFUSED);
-      }
-    });
+              @Override
+              public void refused(ProposalResult.Reason reason, long leader) {
+                told = once(told, "a proposal");
+                proposals--;
+                cluster.checks().proposals().refused(home.node(), proposal);
+                waiting.remove(command, answer);
+                answer.refused((int) leader, Mark.COMMAND_REFUSED);
+              }
+            });
     cluster.configs().waiting(home.node(), proposals, reads);
   }
 
@@ -111,44 +120,57 @@ final class SimRegisterReplica implements StateMachine {
     }
     long committed = cluster.checks().committed(home.id());
     reads++;
-    home.handle().read(new ReadListener() {
-      private boolean told;
+    home.handle()
+        .read(
+            new ReadListener() {
+              private boolean told;
 
-      @Override
-      public void confirmed(long index) {
-        told = once(told, "a read");
-        reads--;
-        if (index < committed) {
-          cluster.checks().violated(Invariant.I8_LINEARIZABLE, home.node(),
-              "a read of what was committed when it was asked for, up to " + committed + " at least",
-              "it is confirmed at " + index);
-        }
-        if (!home.leads()) {
-          cluster.marks().hit(Mark.READ_ON_FOLLOWER);
-        }
-        whenApplied(index, applied ->
-            answer.done(new Output(state.value(key), true), History.after(applied)));
-      }
+              @Override
+              public void confirmed(long index) {
+                told = once(told, "a read");
+                reads--;
+                if (index < committed) {
+                  cluster
+                      .checks()
+                      .violated(
+                          Invariant.I8_LINEARIZABLE,
+                          home.node(),
+                          "a read of what was committed when it was asked for, up to "
+                              + committed
+                              + " at least",
+                          "it is confirmed at " + index);
+                }
+                if (!home.leads()) {
+                  cluster.marks().hit(Mark.READ_ON_FOLLOWER);
+                }
+                whenApplied(
+                    index,
+                    applied ->
+                        answer.done(new Output(state.value(key), true), History.after(applied)));
+              }
 
-      @Override
-      public void failed() {
-        told = once(told, "a read");
-        reads--;
-        answer.refused(0, Mark.READ_FAILED);
-      }
-    });
+              @Override
+              public void failed() {
+                told = once(told, "a read");
+                reads--;
+                answer.refused(0, Mark.READ_FAILED);
+              }
+            });
     cluster.configs().waiting(home.node(), proposals, reads);
   }
 
   /** The client is told once what came of it. */
   private boolean once(boolean told, String what) {
     if (told) {
-      cluster.checks().violated(Invariant.PROPOSALS, home.node(), "one answer to " + what, "a second one");
+      cluster
+          .checks()
+          .violated(Invariant.PROPOSALS, home.node(), "one answer to " + what, "a second one");
     }
     return true;
   }
 
-  // --- the state machine --------------------------------------------------------------------------------------------
+  // --- the state machine
+  // --------------------------------------------------------------------------------------------
 
   @Override
   public SnapshotMetadata applied() {
@@ -165,7 +187,8 @@ final class SimRegisterReplica implements StateMachine {
     cluster.configs().applying(home.node(), batch);
     for (Committed entry : batch) {
       if (entry.index() != state.applied().index() + 1) {
-        throw new IllegalStateException("entry " + entry.index() + " applied after " + state.applied().index());
+        throw new IllegalStateException(
+            "entry " + entry.index() + " applied after " + state.applied().index());
       }
       switch (entry) {
         case Committed.Commands commands -> {
@@ -188,7 +211,10 @@ final class SimRegisterReplica implements StateMachine {
 
   private void apply(KvCommand command, Committed entry, int ordinal) {
     KvState.Applied applied = state.apply(command);
-    cluster.checks().proposals().applied(home.node(), command.attempt(), home.id(), entry.term(), entry.index());
+    cluster
+        .checks()
+        .proposals()
+        .applied(home.node(), command.attempt(), home.id(), entry.term(), entry.index());
     if (applied.duplicate()) {
       cluster.marks().hit(Mark.DUPLICATE_COMMAND_SUPPRESSED);
     } else {

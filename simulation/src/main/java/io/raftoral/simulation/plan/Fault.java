@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * One thing that goes wrong (or that an operator does) at one time. All times are virtual, in milliseconds since the run
- * began; what lasts, ends by itself.
+ * One thing that goes wrong (or that an operator does) at one time. All times are virtual, in
+ * milliseconds since the run began; what lasts, ends by itself.
  */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "fault")
 @JsonSubTypes({
@@ -47,7 +47,8 @@ public sealed interface Fault {
   /**
    * A process dies and starts again.
    *
-   * @param power whether the machine dies with it, so that what was not synced is lost, wholly or in part
+   * @param power whether the machine dies with it, so that what was not synced is lost, wholly or
+   *     in part
    */
   record Crash(long atMs, Target target, long durationMs, boolean power) implements Fault {}
 
@@ -59,7 +60,10 @@ public sealed interface Fault {
     AFTER_WRITE,
     /** It is durable and was not reported. */
     AFTER_SYNC,
-    /** A snapshot has taken the place of the state, and the log is still the one from before; whatever the countdown says. */
+    /**
+     * A snapshot has taken the place of the state, and the log is still the one from before;
+     * whatever the countdown says.
+     */
     AFTER_SNAPSHOT
   }
 
@@ -68,9 +72,12 @@ public sealed interface Fault {
    *
    * @param countdown from 1
    */
-  record CrashAtDisk(long atMs, Target target, long durationMs, DiskPoint point, int countdown) implements Fault {}
+  record CrashAtDisk(long atMs, Target target, long durationMs, DiskPoint point, int countdown)
+      implements Fault {}
 
-  /** All nodes lose power at once; each starts again at a time of its own within {@code durationMs}. */
+  /**
+   * All nodes lose power at once; each starts again at a time of its own within {@code durationMs}.
+   */
   record PowerCut(long atMs, long durationMs) implements Fault {}
 
   /** Which links a partition cuts. */
@@ -94,7 +101,8 @@ public sealed interface Fault {
    *
    * @param flapMs if positive, the cut comes and goes at this period
    */
-  record Partition(long atMs, long durationMs, Cut cut, Target target, long flapMs) implements Fault {}
+  record Partition(long atMs, long durationMs, Cut cut, Target target, long flapMs)
+      implements Fault {}
 
   /**
    * The network is bad for a while, everywhere.
@@ -106,18 +114,27 @@ public sealed interface Fault {
    * @param slowdown factor on the delays
    */
   record Links(
-      long atMs, long durationMs, double loss, double duplicate, double reorder, double late, double slowdown)
+      long atMs,
+      long durationMs,
+      double loss,
+      double duplicate,
+      double reorder,
+      double late,
+      double slowdown)
       implements Fault {}
 
   /** The target takes less than it is sent, and its senders are told to hold appends back. */
   record Congestion(long atMs, Target target, long durationMs) implements Fault {}
 
-  /** A process stands still, as if stopped by a signal or a long collection; what arrives waits for it. */
+  /**
+   * A process stands still, as if stopped by a signal or a long collection; what arrives waits for
+   * it.
+   */
   record Pause(long atMs, Target target, long durationMs) implements Fault {}
 
   /**
-   * A machine is suspended, as when a lid is closed: its process stands still, and so does its monotonic clock, while its wall
-   * clock goes on.
+   * A machine is suspended, as when a lid is closed: its process stands still, and so does its
+   * monotonic clock, while its wall clock goes on.
    */
   record Suspend(long atMs, Target target, long durationMs) implements Fault {}
 
@@ -133,8 +150,8 @@ public sealed interface Fault {
   /**
    * A node's next disk operation fails; the node has to stop, and is started again.
    *
-   * @param sync whether the sync fails, when it is unknown what was written; else the write, which leaves nothing (a full
-   *     disk)
+   * @param sync whether the sync fails, when it is unknown what was written; else the write, which
+   *     leaves nothing (a full disk)
    */
   record DiskError(long atMs, Target target, long durationMs, boolean sync) implements Fault {}
 
@@ -142,8 +159,8 @@ public sealed interface Fault {
   record SlowApply(long atMs, Target target, long durationMs, long stepMs) implements Fault {}
 
   /**
-   * A node loses its disks and does not come back: it is removed, and a spare machine is added in its place, by one joint
-   * change that is asked for until it is done.
+   * A node loses its disks and does not come back: it is removed, and a spare machine is added in
+   * its place, by one joint change that is asked for until it is done.
    */
   record Wipe(long atMs, Target target) implements Fault {}
 
@@ -151,20 +168,30 @@ public sealed interface Fault {
   record NewDisk(long atMs, Target target, long durationMs) implements Fault {}
 
   /**
-   * Several nodes lose their disks at once, whether or not the others can decide without them, and come back with empty ones.
-   * If they are most founders, they may found the group anew.
+   * Several nodes lose their disks at once, whether or not the others can decide without them, and
+   * come back with empty ones. If they are most founders, they may found the group anew.
    *
    * @param spared keeps its data; those that follow it by number lose theirs
    * @param lost how many those are
    */
   record NewDisks(long atMs, Target spared, int lost, long durationMs) implements Fault {}
 
-  /** A node is stopped and started again with other flags, as in a rolling upgrade of the configuration. */
+  /**
+   * A node is stopped and started again with other flags, as in a rolling upgrade of the
+   * configuration.
+   */
   record Reconfigure(
-      long atMs, Target target, long durationMs, boolean preVote, boolean checkQuorum, int maxInFlightMessages)
+      long atMs,
+      Target target,
+      long durationMs,
+      boolean preVote,
+      boolean checkQuorum,
+      int maxInFlightMessages)
       implements Fault {}
 
-  /** A bit of a stored record flips while the node is down: it must refuse to start, and stays down. */
+  /**
+   * A bit of a stored record flips while the node is down: it must refuse to start, and stays down.
+   */
   record BitFlip(long atMs, Target target) implements Fault {}
 
   /** Leadership is handed to {@code target}. */
@@ -203,17 +230,18 @@ public sealed interface Fault {
   }
 
   /**
-   * Many clients write at once, all through one node, and never come back for the answer. What a leader takes that is cut
-   * off becomes the tail of a log that others will overwrite; what a leader takes that is not makes its log grow past what
-   * a node that is down can be sent. Where workflows run, clients start them at once, or ask them to end.
+   * Many clients write at once, all through one node, and never come back for the answer. What a
+   * leader takes that is cut off becomes the tail of a log that others will overwrite; what a
+   * leader takes that is not makes its log grow past what a node that is down can be sent. Where
+   * workflows run, clients start them at once, or ask them to end.
    *
    * @param writes how many, or how many clients
    */
   record Rush(long atMs, Target target, int writes) implements Fault {}
 
   /**
-   * Which node a fault hits. Symbolic targets are looked up when the fault fires, so that a fault keeps its meaning when
-   * others are taken out of the plan.
+   * Which node a fault hits. Symbolic targets are looked up when the fault fires, so that a fault
+   * keeps its meaning when others are taken out of the plan.
    *
    * @param kind how the node is found
    * @param node the node's number, from 1; 0 unless {@code kind} is {@link Kind#NODE}
@@ -248,7 +276,10 @@ public sealed interface Fault {
       return new Target(Kind.NODE, number);
     }
 
-    /** Reads what {@link #toString()} writes: {@code leader}, {@code longest-log-follower}, …, {@code node-2}. */
+    /**
+     * Reads what {@link #toString()} writes: {@code leader}, {@code longest-log-follower}, …,
+     * {@code node-2}.
+     */
     @JsonCreator
     public static Target parse(String text) {
       if (text.startsWith("node-")) {
@@ -260,7 +291,9 @@ public sealed interface Fault {
     @Override
     @JsonValue
     public String toString() {
-      return kind == Kind.NODE ? "node-" + node : kind.name().toLowerCase(Locale.ROOT).replace('_', '-');
+      return kind == Kind.NODE
+          ? "node-" + node
+          : kind.name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
   }
 }

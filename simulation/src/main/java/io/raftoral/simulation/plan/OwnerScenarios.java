@@ -8,8 +8,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What the rules for owners of workflows are there for, each brought about on purpose: a process that acts is cut off, comes back or gives
- * workflows away while somebody else is about to act for them.
+ * What the rules for owners of workflows are there for, each brought about on purpose: a process
+ * that acts is cut off, comes back or gives workflows away while somebody else is about to act for
+ * them.
  */
 final class OwnerScenarios {
   private final SimRandom random;
@@ -54,8 +55,8 @@ final class OwnerScenarios {
   }
 
   /**
-   * A node is not heard until others get its workflows, and is heard again while that is being written. It applies entries slowly then,
-   * and may believe that it acts for them still.
+   * A node is not heard until others get its workflows, and is heard again while that is being
+   * written. It applies entries slowly then, and may believe that it acts for them still.
    */
   private List<Fault> backBesideItsHeirs() {
     long cutMs = atMs + tenths(5, 10);
@@ -69,7 +70,10 @@ final class OwnerScenarios {
         new Fault.DiskSlow(cutMs + timeoutMs / 2, heir, 2 * timeoutMs, slowMs));
   }
 
-  /** A node is cut off when leadership has just been handed over: the new leader has never heard of it, and it has a permit of the old one. */
+  /**
+   * A node is cut off when leadership has just been handed over: the new leader has never heard of
+   * it, and it has a permit of the old one.
+   */
   private List<Fault> unknownToANewLeader() {
     long handedMs = atMs + tenths(5, 10);
     List<Fault> faults = new ArrayList<>();
@@ -80,8 +84,9 @@ final class OwnerScenarios {
   }
 
   /**
-   * A question is answered late, since the leader has to wait for a node that stands still until it knows that it still leads. The node
-   * that has asked is not heard any more, and then hears nothing either.
+   * A question is answered late, since the leader has to wait for a node that stands still until it
+   * knows that it still leads. The node that has asked is not heard any more, and then hears
+   * nothing either.
    */
   private List<Fault> lateAnswer() {
     long cutMs = atMs + tenths(5, 10);
@@ -95,8 +100,9 @@ final class OwnerScenarios {
   }
 
   /**
-   * A node that has not heard the leader for a while leads when that one's process ends, and the node whose vote it got is cut off: that
-   * one's permit is as new as can be. Nothing may have been written meanwhile, so this succeeds now and then.
+   * A node that has not heard the leader for a while leads when that one's process ends, and the
+   * node whose vote it got is cut off: that one's permit is as new as can be. Nothing may have been
+   * written meanwhile, so this succeeds now and then.
    */
   private List<Fault> leaderThatHeardNothing() {
     // Of those that know of a death the one with the lowest number campaigns first.
@@ -111,7 +117,10 @@ final class OwnerScenarios {
         new Fault.Partition(diedMs + tenths(1, 3), 2 * timeoutMs, Cut.ISOLATE, voter, 0));
   }
 
-  /** A node that was restarted gets workflows from others while clients end them, and hears of that late. */
+  /**
+   * A node that was restarted gets workflows from others while clients end them, and hears of that
+   * late.
+   */
   private List<Fault> givenAndEnded() {
     // If it is back soon, it takes over from its own former process, and is given little.
     boolean soon = random.chance(0.25);
@@ -130,17 +139,30 @@ final class OwnerScenarios {
 
   /** Messages are lost, and what they asked for may have happened all the same. */
   private List<Fault> lostAnswers() {
-    return List.of(new Fault.Links(atMs, tenths(10, 40), 0.1 + random.unit() * 0.3, random.pick(0.0, 0.3), 0, 0, 1));
+    return List.of(
+        new Fault.Links(
+            atMs, tenths(10, 40), 0.1 + random.unit() * 0.3, random.pick(0.0, 0.3), 0, 0, 1));
   }
 
-  /** A node with long-running effects is cut off until about the end of its grace period, or well beyond it. */
+  /**
+   * A node with long-running effects is cut off until about the end of its grace period, or well
+   * beyond it.
+   */
   private List<Fault> gracePeriodRunsOut() {
     return List.of(
         new Fault.Transfer(atMs, leader),
-        new Fault.Partition(atMs + tenths(10, 20), tenths(28, 55), random.pick(Cut.ISOLATE, Cut.ISOLATE, Cut.MUTE), random.pick(away, leader), 0));
+        new Fault.Partition(
+            atMs + tenths(10, 20),
+            tenths(28, 55),
+            random.pick(Cut.ISOLATE, Cut.ISOLATE, Cut.MUTE),
+            random.pick(away, leader),
+            0));
   }
 
-  /** Leadership moves while such a node is cut off: the new leader knows of its grace period only from the log. */
+  /**
+   * Leadership moves while such a node is cut off: the new leader knows of its grace period only
+   * from the log.
+   */
   private List<Fault> gracePeriodAcrossAnElection() {
     long cutMs = atMs + tenths(10, 20);
     return List.of(
@@ -159,7 +181,9 @@ final class OwnerScenarios {
           case 1 -> new Fault.Pause(atMs, any, lastsMs);
           case 2 -> new Fault.Suspend(atMs, any, lastsMs);
           case 3 -> new Fault.SlowApply(atMs, any, lastsMs, tenths(1, 10));
-          default -> new Fault.Partition(atMs, lastsMs, random.pick(Cut.values()), any, random.pick(0L, timeoutMs));
+          default ->
+              new Fault.Partition(
+                  atMs, lastsMs, random.pick(Cut.values()), any, random.pick(0L, timeoutMs));
         });
   }
 }

@@ -1,7 +1,5 @@
 package io.raftoral.simulation.plan;
 
-import io.raftoral.simulation.plan.PlanJson;
-import io.raftoral.simulation.plan.SimPlan;
 import io.raftoral.workflow.base.TextInput;
 import java.io.IOException;
 import java.io.InputStream;
@@ -17,7 +15,10 @@ import tools.jackson.databind.SerializationFeature;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.ObjectNode;
 
-/** Plans as JSON text. A field that is not known is an error: a plan that is only half understood replays something else. */
+/**
+ * Plans as JSON text. A field that is not known is an error: a plan that is only half understood
+ * replays something else.
+ */
 public final class PlanJson {
   private static final JsonMapper MAPPER =
       JsonMapper.builder()
@@ -82,19 +83,24 @@ public final class PlanJson {
   }
 
   /**
-   * Plans that have once shown something wrong, in the code or in a check, and that run before any seed; by the names of
-   * their files. They are resources of this module, {@code regressions/*.json}, named in {@code regressions/index.txt}.
+   * Plans that have once shown something wrong, in the code or in a check, and that run before any
+   * seed; by the names of their files. They are resources of this module, {@code
+   * regressions/*.json}, named in {@code regressions/index.txt}.
    */
   public static Map<String, SimPlan> regressions() {
     Map<String, SimPlan> plans = new LinkedHashMap<>();
-    resource("index.txt").lines().filter(line -> !line.isBlank()).forEach(name -> plans.put(name, read(resource(name))));
+    resource("index.txt")
+        .lines()
+        .filter(line -> !line.isBlank())
+        .forEach(name -> plans.put(name, read(resource(name))));
     return plans;
   }
 
   private static String resource(String name) {
     try (InputStream in = PlanJson.class.getResourceAsStream(DIRECTORY + name)) {
       if (in == null) {
-        throw new IllegalStateException("the regression plan " + name + " is not on the class path");
+        throw new IllegalStateException(
+            "the regression plan " + name + " is not on the class path");
       }
       return new String(in.readAllBytes(), StandardCharsets.UTF_8);
     } catch (IOException e) {

@@ -5,11 +5,12 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /**
- * Makes a failing plan small: fewer faults by delta debugging (Zeller and Hildebrandt, "Simplifying and isolating
- * failure-inducing input", 2002), then fewer operations, fewer nodes, less time, rounder durations.
+ * Makes a failing plan small: fewer faults by delta debugging (Zeller and Hildebrandt, "Simplifying
+ * and isolating failure-inducing input", 2002), then fewer operations, fewer nodes, less time,
+ * rounder durations.
  *
- * <p>A smaller plan counts only if it fails in the same way, which is for the predicate to say: a shrinker that accepts
- * any failure slips from the bug that was found to another one.
+ * <p>A smaller plan counts only if it fails in the same way, which is for the predicate to say: a
+ * shrinker that accepts any failure slips from the bug that was found to another one.
  */
 public final class PlanShrinker {
   /** Runs spent on one plan unless said otherwise. */
@@ -50,7 +51,8 @@ public final class PlanShrinker {
     if (failedAtMs >= plan.faultMs()) {
       return plan;
     }
-    List<Fault> earlier = plan.faults().stream().filter(fault -> fault.atMs() <= failedAtMs).toList();
+    List<Fault> earlier =
+        plan.faults().stream().filter(fault -> fault.atMs() <= failedAtMs).toList();
     return plan.withFaults(earlier).withTimes(failedAtMs + 1, 0);
   }
 
@@ -89,14 +91,18 @@ public final class PlanShrinker {
   private SimPlan fewerOperations(SimPlan plan) {
     SimPlan best = plan;
     for (int clients = best.workload().clients() / 2; clients >= 1 && runsLeft > 0; clients /= 2) {
-      SimPlan candidate = best.withWorkload(best.workload().limited(clients, best.workload().operations()));
+      SimPlan candidate =
+          best.withWorkload(best.workload().limited(clients, best.workload().operations()));
       if (!fails(candidate)) {
         break;
       }
       best = candidate;
     }
-    for (int operations = best.workload().operations() / 2; operations >= 1 && runsLeft > 0; operations /= 2) {
-      SimPlan candidate = best.withWorkload(best.workload().limited(best.workload().clients(), operations));
+    for (int operations = best.workload().operations() / 2;
+        operations >= 1 && runsLeft > 0;
+        operations /= 2) {
+      SimPlan candidate =
+          best.withWorkload(best.workload().limited(best.workload().clients(), operations));
       if (!fails(candidate)) {
         break;
       }
@@ -105,7 +111,9 @@ public final class PlanShrinker {
     best = accept(best, best.withWorkload(best.workload().withSchedules(0)));
     best = accept(best, best.withWorkload(best.workload().withRetentionMs(0)));
     best = accept(best, best.withWorkload(best.workload().withQueued(0)));
-    for (int workflows = best.workload().workflows() / 2; workflows >= 1 && runsLeft > 0; workflows /= 2) {
+    for (int workflows = best.workload().workflows() / 2;
+        workflows >= 1 && runsLeft > 0;
+        workflows /= 2) {
       SimPlan candidate = best.withWorkload(best.workload().withWorkflows(workflows));
       if (!fails(candidate)) {
         break;
@@ -121,7 +129,8 @@ public final class PlanShrinker {
       best = accept(best, best.withNodes(best.nodes(), 0));
     }
     while (best.nodes() > 3 && runsLeft > 0) {
-      SimPlan candidate = best.withNodes(best.nodes() - (best.nodes() % 2 == 1 ? 2 : 1), best.spares());
+      SimPlan candidate =
+          best.withNodes(best.nodes() - (best.nodes() % 2 == 1 ? 2 : 1), best.spares());
       if (!fails(candidate)) {
         break;
       }
@@ -134,7 +143,10 @@ public final class PlanShrinker {
     SimPlan best = plan;
     for (int i = 0; i < best.faults().size() && runsLeft > 0; i++) {
       Fault fault = best.faults().get(i);
-      for (long shorter : new long[] {0, fault.durationMs() / 4, fault.durationMs() / 2, round(fault.durationMs())}) {
+      for (long shorter :
+          new long[] {
+            0, fault.durationMs() / 4, fault.durationMs() / 2, round(fault.durationMs())
+          }) {
         if (shorter < fault.durationMs() && runsLeft > 0) {
           List<Fault> changed = new ArrayList<>(best.faults());
           changed.set(i, PlanJson.lasting(fault, shorter));

@@ -7,8 +7,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Short sequences of faults that lead to where consensus is hard. Each step is likely by itself; that all come in this
- * order within a few election time-outs is not, so they are drawn as a whole.
+ * Short sequences of faults that lead to where consensus is hard. Each step is likely by itself;
+ * that all come in this order within a few election time-outs is not, so they are drawn as a whole.
  */
 final class Scenarios {
   private Scenarios() {}
@@ -26,8 +26,10 @@ final class Scenarios {
       case 9 -> heir(random, atMs, nodes, knobs);
       case 10 -> repeatedCorrection(random, atMs, knobs);
       case 11 -> lostChange(random, atMs, nodes, knobs);
-      case 12 -> knobs.leaseReads() ? overthrow(random, atMs, knobs) : sleepingReader(random, atMs, knobs);
-      case 15 -> knobs.leaseReads() ? overthrow(random, atMs, knobs) : closedLid(random, atMs, knobs);
+      case 12 ->
+          knobs.leaseReads() ? overthrow(random, atMs, knobs) : sleepingReader(random, atMs, knobs);
+      case 15 ->
+          knobs.leaseReads() ? overthrow(random, atMs, knobs) : closedLid(random, atMs, knobs);
       case 13 -> forgottenPromise(random, atMs, nodes, knobs);
       case 14 -> flood(random, atMs, knobs);
       case 17 -> mostDisks(random, atMs, nodes, knobs);
@@ -42,9 +44,13 @@ final class Scenarios {
     return random.between(from * knobs.electionTimeoutMs(), to * knobs.electionTimeoutMs());
   }
 
-  /** A leader that nobody hears goes on taking writes, and finds another one's log when it comes back. */
+  /**
+   * A leader that nobody hears goes on taking writes, and finds another one's log when it comes
+   * back.
+   */
   private static List<Fault> overthrow(SimRandom random, long atMs, Knobs knobs) {
-    Fault.Cut cut = random.pick(Fault.Cut.ISOLATE, Fault.Cut.MUTE, Fault.Cut.ISOLATE, Fault.Cut.HALVES);
+    Fault.Cut cut =
+        random.pick(Fault.Cut.ISOLATE, Fault.Cut.MUTE, Fault.Cut.ISOLATE, Fault.Cut.HALVES);
     return List.of(
         new Fault.Partition(atMs, timeouts(random, knobs, 2, 6), cut, Target.LEADER, 0),
         new Fault.Rush(atMs + random.between(0, 3), Target.LEADER, random.pick(1, 3, 10, 60)));
@@ -60,14 +66,21 @@ final class Scenarios {
       } else {
         faults.add(new Fault.Rush(at, Target.LEADER, random.pick(1, 3, 10)));
         faults.add(
-            new Fault.Crash(at + random.between(0, 4), Target.LEADER, timeouts(random, knobs, 0, 4), random.chance(0.5)));
+            new Fault.Crash(
+                at + random.between(0, 4),
+                Target.LEADER,
+                timeouts(random, knobs, 0, 4),
+                random.chance(0.5)));
       }
       at += timeouts(random, knobs, 1, 4);
     }
     return faults;
   }
 
-  /** A node is away while the log grows past what is kept, and the leader fails about when it comes back. */
+  /**
+   * A node is away while the log grows past what is kept, and the leader fails about when it comes
+   * back.
+   */
   private static List<Fault> straggler(SimRandom random, long atMs, int nodes, Knobs knobs) {
     List<Fault> faults = new ArrayList<>();
     Target away = random.chance(0.5) ? Target.SHORTEST_LOG : Target.node(random.nextInt(nodes) + 1);
@@ -77,17 +90,21 @@ final class Scenarios {
             ? new Fault.Partition(atMs, awayMs, Fault.Cut.ISOLATE, away, 0)
             : new Fault.Crash(atMs, away, awayMs, random.chance(0.5)));
     for (int more = (int) random.between(1, 4); more > 0; more--) {
-      faults.add(new Fault.Rush(atMs + random.between(1, awayMs), Target.LEADER, random.pick(30, 100, 200)));
+      faults.add(
+          new Fault.Rush(
+              atMs + random.between(1, awayMs), Target.LEADER, random.pick(30, 100, 200)));
     }
     if (random.chance(0.3)) {
       // Snapshots that arrive twice, or long after others have followed them.
-      faults.add(new Fault.Links(atMs + awayMs, timeouts(random, knobs, 1, 6), 0.1, 0.5, 0.3, 0.2, 1));
+      faults.add(
+          new Fault.Links(atMs + awayMs, timeouts(random, knobs, 1, 6), 0.1, 0.5, 0.3, 0.2, 1));
     }
     if (random.chance(0.5)) {
       long back = atMs + awayMs + random.between(0, 100);
       faults.add(
           random.chance(0.5)
-              ? new Fault.Crash(back, Target.LEADER, timeouts(random, knobs, 0, 4), random.chance(0.5))
+              ? new Fault.Crash(
+                  back, Target.LEADER, timeouts(random, knobs, 0, 4), random.chance(0.5))
               : new Fault.Crash(back, away, timeouts(random, knobs, 0, 2), random.chance(0.5)));
     }
     return faults;
@@ -113,11 +130,15 @@ final class Scenarios {
     return faults;
   }
 
-  /** The followers of a leader that was cut off get the right entries in place of theirs, again and again. */
+  /**
+   * The followers of a leader that was cut off get the right entries in place of theirs, again and
+   * again.
+   */
   private static List<Fault> repeatedCorrection(SimRandom random, long atMs, Knobs knobs) {
     long awayMs = timeouts(random, knobs, 2, 5);
     return List.of(
-        new Fault.Partition(atMs, awayMs, random.pick(Fault.Cut.ISOLATE, Fault.Cut.HALVES), Target.LEADER, 0),
+        new Fault.Partition(
+            atMs, awayMs, random.pick(Fault.Cut.ISOLATE, Fault.Cut.HALVES), Target.LEADER, 0),
         new Fault.Rush(atMs + 1, Target.LEADER, random.pick(3, 10, 30)),
         new Fault.Links(atMs + awayMs - 1, timeouts(random, knobs, 2, 6), 0, 0.7, 0.3, 0.1, 1));
   }
@@ -127,12 +148,18 @@ final class Scenarios {
     Fault.MemberChange change =
         new Fault.MemberChange(random.pick(Fault.Change.values()), random.nextInt(nodes) + 1);
     return List.of(
-        new Fault.Partition(atMs, timeouts(random, knobs, 2, 6), Fault.Cut.ISOLATE, Target.LEADER, 0),
+        new Fault.Partition(
+            atMs, timeouts(random, knobs, 2, 6), Fault.Cut.ISOLATE, Target.LEADER, 0),
         new Fault.Membership(
-            atMs + random.between(1, 5), List.of(change), random.pick(Fault.Passage.AUTO, Fault.Passage.JOINT)));
+            atMs + random.between(1, 5),
+            List.of(change),
+            random.pick(Fault.Passage.AUTO, Fault.Passage.JOINT)));
   }
 
-  /** A leader stands still until others have elected another one, and is asked for a read when it moves again. */
+  /**
+   * A leader stands still until others have elected another one, and is asked for a read when it
+   * moves again.
+   */
   private static List<Fault> sleepingReader(SimRandom random, long atMs, Knobs knobs) {
     long stillMs = timeouts(random, knobs, 2, 5);
     return List.of(
@@ -141,35 +168,45 @@ final class Scenarios {
         new Fault.Rush(atMs + 2, Target.LEADER, 1));
   }
 
-  /** A leader's machine is suspended while it has a lease and much to do, until others have elected another one. */
+  /**
+   * A leader's machine is suspended while it has a lease and much to do, until others have elected
+   * another one.
+   */
   private static List<Fault> closedLid(SimRandom random, long atMs, Knobs knobs) {
     return List.of(
         new Fault.Rush(atMs, Target.LEADER, random.pick(3, 10, 30)),
-        new Fault.Suspend(atMs + random.between(1, 100), Target.LEADER, timeouts(random, knobs, 2, 5)));
+        new Fault.Suspend(
+            atMs + random.between(1, 100), Target.LEADER, timeouts(random, knobs, 2, 5)));
   }
 
   /**
-   * A node that does not hear the leader asks another one for its vote, again and again. That one has promised the leader not
-   * to vote, and is restarted meanwhile.
+   * A node that does not hear the leader asks another one for its vote, again and again. That one
+   * has promised the leader not to vote, and is restarted meanwhile.
    */
   private static List<Fault> forgottenPromise(SimRandom random, long atMs, int nodes, Knobs knobs) {
     Target promised = Target.node(random.nextInt(nodes) + 1);
     List<Fault> faults = new ArrayList<>();
-    faults.add(new Fault.Partition(atMs, timeouts(random, knobs, 6, 10), Fault.Cut.BRIDGE, promised, 0));
+    faults.add(
+        new Fault.Partition(atMs, timeouts(random, knobs, 6, 10), Fault.Cut.BRIDGE, promised, 0));
     long at = atMs + timeouts(random, knobs, 1, 2);
     for (int more = 4; more > 0; more--) {
       faults.add(
-          new Fault.Crash(at, promised, random.between(1, 1 + knobs.electionTimeoutMs() / 8), random.chance(0.5)));
+          new Fault.Crash(
+              at,
+              promised,
+              random.between(1, 1 + knobs.electionTimeoutMs() / 8),
+              random.chance(0.5)));
       at += timeouts(random, knobs, 1, 2);
     }
     return faults;
   }
 
   /**
-   * A follower loses its disk, and is back before the leader that was replaced has noticed it: it hears of that one alone, while
-   * the new one counts on what the follower has forgotten.
+   * A follower loses its disk, and is back before the leader that was replaced has noticed it: it
+   * hears of that one alone, while the new one counts on what the follower has forgotten.
    */
-  private static List<Fault> lostUnderTwoLeaders(SimRandom random, long atMs, int nodes, Knobs knobs) {
+  private static List<Fault> lostUnderTwoLeaders(
+      SimRandom random, long atMs, int nodes, Knobs knobs) {
     long timeoutMs = knobs.electionTimeoutMs();
     int first = random.nextInt(nodes);
     Target replaced = Target.node(first + 1);
@@ -180,14 +217,16 @@ final class Scenarios {
     return List.of(
         new Fault.Transfer(atMs, replaced),
         new Fault.Partition(cutMs, backMs - cutMs, Fault.Cut.ISOLATE, replaced, 0),
-        new Fault.Rush(backMs - random.between(1, 1 + timeoutMs / 5), Target.LEADER, random.pick(1, 3, 10)),
-        new Fault.Partition(backMs - 1, timeouts(random, knobs, 1, 6), Fault.Cut.ISOLATE, successor, 0),
+        new Fault.Rush(
+            backMs - random.between(1, 1 + timeoutMs / 5), Target.LEADER, random.pick(1, 3, 10)),
+        new Fault.Partition(
+            backMs - 1, timeouts(random, knobs, 1, 6), Fault.Cut.ISOLATE, successor, 0),
         new Fault.NewDisk(backMs - 1, lost, random.between(1, 1 + timeoutMs / 8)));
   }
 
   /**
-   * A leader that nobody hears fills its log. Others go on without it, and it gets a snapshot of theirs, whose end lies within
-   * its own log; then it dies between the two writes that this takes.
+   * A leader that nobody hears fills its log. Others go on without it, and it gets a snapshot of
+   * theirs, whose end lies within its own log; then it dies between the two writes that this takes.
    */
   private static List<Fault> staleTail(SimRandom random, long atMs, int nodes, Knobs knobs) {
     Target node = Target.node(random.nextInt(nodes) + 1);
@@ -198,14 +237,17 @@ final class Scenarios {
         new Fault.Partition(cutMs, backMs - cutMs, Fault.Cut.ISOLATE, node, 0),
         new Fault.Rush(cutMs + 1, node, random.pick(200, 400)),
         new Fault.Rush(backMs - random.between(1, knobs.electionTimeoutMs()), Target.LEADER, 100),
-        new Fault.CrashAtDisk(backMs, node, timeouts(random, knobs, 0, 2), Fault.DiskPoint.AFTER_SNAPSHOT, 1));
+        new Fault.CrashAtDisk(
+            backMs, node, timeouts(random, knobs, 0, 2), Fault.DiskPoint.AFTER_SNAPSHOT, 1));
   }
 
   /**
-   * A node is not heard for about as long as it takes until others get its workflows, and is heard again while that is being written.
-   * It applies entries slowly then, and may believe that it acts for them still. Or another leader knows nothing of it.
+   * A node is not heard for about as long as it takes until others get its workflows, and is heard
+   * again while that is being written. It applies entries slowly then, and may believe that it acts
+   * for them still. Or another leader knows nothing of it.
    */
-  private static List<Fault> backBesideItsHeirs(SimRandom random, long atMs, int nodes, Knobs knobs) {
+  private static List<Fault> backBesideItsHeirs(
+      SimRandom random, long atMs, int nodes, Knobs knobs) {
     int first = random.nextInt(nodes);
     Target leader = Target.node(first + 1);
     Target away = Target.node((first + 1) % nodes + 1);
@@ -221,14 +263,19 @@ final class Scenarios {
       faults.add(new Fault.Transfer(cutMs + 1, heir));
       return faults;
     }
-    faults.add(new Fault.SlowApply(backMs - 1, away, 5 * timeoutMs, random.between(timeoutMs / 4, timeoutMs)));
+    faults.add(
+        new Fault.SlowApply(
+            backMs - 1, away, 5 * timeoutMs, random.between(timeoutMs / 4, timeoutMs)));
     long slowMs = random.between(timeoutMs / 4, timeoutMs);
     faults.add(new Fault.DiskSlow(cutMs + timeoutMs, leader, 2 * timeoutMs, slowMs));
     faults.add(new Fault.DiskSlow(cutMs + timeoutMs, heir, 2 * timeoutMs, slowMs));
     return faults;
   }
 
-  /** Most disks are lost at once, or one of two, and those who still have data may not be heard in time. */
+  /**
+   * Most disks are lost at once, or one of two, and those who still have data may not be heard in
+   * time.
+   */
   private static List<Fault> mostDisks(SimRandom random, long atMs, int nodes, Knobs knobs) {
     Target spared = Target.node(random.nextInt(nodes) + 1);
     long awayMs = timeouts(random, knobs, 1, 8);
@@ -241,20 +288,27 @@ final class Scenarios {
           default -> new Fault.Links(atMs, awayMs, 0.3, 0, 0.3, 0, 10);
         };
     return List.of(
-        unheard, new Fault.NewDisks(atMs + random.between(0, 20), spared, lost, timeouts(random, knobs, 0, 2)));
+        unheard,
+        new Fault.NewDisks(
+            atMs + random.between(0, 20), spared, lost, timeouts(random, knobs, 0, 2)));
   }
 
   /** Hundreds of commands wait for a leader that nobody hears. */
   private static List<Fault> flood(SimRandom random, long atMs, Knobs knobs) {
     List<Fault> faults = new ArrayList<>();
-    faults.add(new Fault.Partition(atMs, timeouts(random, knobs, 2, 5), Fault.Cut.ISOLATE, Target.LEADER, 0));
+    faults.add(
+        new Fault.Partition(
+            atMs, timeouts(random, knobs, 2, 5), Fault.Cut.ISOLATE, Target.LEADER, 0));
     for (int more = 1; more <= 6; more++) {
       faults.add(new Fault.Rush(atMs + 3L * more, Target.LEADER, 100));
     }
     return faults;
   }
 
-  /** A node learns from a snapshot what clients have just asked for, and leads before any node has carried it out. */
+  /**
+   * A node learns from a snapshot what clients have just asked for, and leads before any node has
+   * carried it out.
+   */
   private static List<Fault> heir(SimRandom random, long atMs, int nodes, Knobs knobs) {
     Target away = Target.node(random.nextInt(nodes) + 1);
     long awayMs = timeouts(random, knobs, 1, 3);
@@ -271,12 +325,16 @@ final class Scenarios {
     return faults;
   }
 
-  /** Leadership goes round so fast that state machines, which are slow, have not heard of the last change yet. */
+  /**
+   * Leadership goes round so fast that state machines, which are slow, have not heard of the last
+   * change yet.
+   */
   private static List<Fault> thereAndBack(SimRandom random, long atMs, int nodes, Knobs knobs) {
     List<Fault> faults = new ArrayList<>();
     long lastsMs = timeouts(random, knobs, 1, 4);
     int node = random.nextInt(nodes) + 1;
-    faults.add(new Fault.SlowApply(atMs, Target.node(node), lastsMs, timeouts(random, knobs, 0, 1)));
+    faults.add(
+        new Fault.SlowApply(atMs, Target.node(node), lastsMs, timeouts(random, knobs, 0, 1)));
     long at = atMs;
     for (int more = (int) random.between(2, 6); more > 0; more--) {
       faults.add(new Fault.Transfer(at, more % 2 == 0 ? Target.node(node) : Target.LONGEST_LOG));
@@ -285,38 +343,54 @@ final class Scenarios {
     return faults;
   }
 
-  /** A leader is replaced and elected again while its state machine stands still, and believes in the first term. */
+  /**
+   * A leader is replaced and elected again while its state machine stands still, and believes in
+   * the first term.
+   */
   private static List<Fault> relapse(SimRandom random, long atMs, int nodes, Knobs knobs) {
     Target node = Target.node(random.nextInt(nodes) + 1);
     long awayMs = atMs + timeouts(random, knobs, 1, 3);
     long backMs = awayMs + random.between(10, 20 + knobs.electionTimeoutMs() / 2);
     return List.of(
         new Fault.Transfer(atMs, node),
-        new Fault.SlowApply(awayMs - 1, node, timeouts(random, knobs, 1, 4), timeouts(random, knobs, 1, 3)),
+        new Fault.SlowApply(
+            awayMs - 1, node, timeouts(random, knobs, 1, 4), timeouts(random, knobs, 1, 3)),
         new Fault.Transfer(awayMs, Target.LONGEST_LOG),
         new Fault.Transfer(backMs, node));
   }
 
-  /** The leader dies when a change of members is committed, and who follows it has not applied that yet. */
+  /**
+   * The leader dies when a change of members is committed, and who follows it has not applied that
+   * yet.
+   */
   private static List<Fault> changeUnderWay(SimRandom random, long atMs, int nodes, Knobs knobs) {
     List<Fault> faults = new ArrayList<>();
     for (int node = 1; node <= nodes; node++) {
       if (random.chance(0.6)) {
         faults.add(
-            new Fault.SlowApply(atMs, Target.node(node), timeouts(random, knobs, 3, 8), timeouts(random, knobs, 0, 3)));
+            new Fault.SlowApply(
+                atMs,
+                Target.node(node),
+                timeouts(random, knobs, 3, 8),
+                timeouts(random, knobs, 0, 3)));
       }
     }
     Fault.MemberChange change =
         new Fault.MemberChange(random.pick(Fault.Change.values()), random.nextInt(nodes) + 1);
     faults.add(
-        new Fault.Membership(atMs + 1, List.of(change), random.pick(Fault.Passage.AUTO, Fault.Passage.JOINT)));
+        new Fault.Membership(
+            atMs + 1, List.of(change), random.pick(Fault.Passage.AUTO, Fault.Passage.JOINT)));
     if (random.chance(0.4)) {
-      // Who is to take over learns in one breath that the change is committed and that it should campaign.
+      // Who is to take over learns in one breath that the change is committed and that it should
+      // campaign.
       faults.add(new Fault.Transfer(atMs + 1, Target.node(random.nextInt(nodes) + 1)));
     } else {
       faults.add(
           new Fault.Crash(
-              atMs + 1 + random.between(1, 40), Target.LEADER, timeouts(random, knobs, 1, 5), random.chance(0.5)));
+              atMs + 1 + random.between(1, 40),
+              Target.LEADER,
+              timeouts(random, knobs, 1, 5),
+              random.chance(0.5)));
     }
     return faults;
   }

@@ -20,12 +20,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * One run of one plan, from the first event to the verdict.
  *
- * <p>Two phases: in the first, faults happen and only safety is checked, after every event. Then everything is healed,
- * and the cluster must answer every client, agree, and come to rest within a bound. At last the clients' history is
- * checked.
+ * <p>Two phases: in the first, faults happen and only safety is checked, after every event. Then
+ * everything is healed, and the cluster must answer every client, agree, and come to rest within a
+ * bound. At last the clients' history is checked.
  */
 public final class Simulation {
   private static final long POLL_NANOS = 100_000_000;
+
   /** On top, for workflows to sleep their sleeps to the end. */
   private static final long WORKFLOW_NANOS = 60_000_000_000L;
 
@@ -47,7 +48,8 @@ public final class Simulation {
   /** Whether a group that was founded anew is being watched. */
   private boolean startsAnew;
 
-  private Simulation(SimPlan plan, Trace trace, EngineThreads.Kind threads, @Nullable Consumer<World> observer) {
+  private Simulation(
+      SimPlan plan, Trace trace, EngineThreads.Kind threads, @Nullable Consumer<World> observer) {
     this.plan = plan;
     this.trace = trace;
     this.world = new World(plan.seed());
@@ -106,7 +108,8 @@ public final class Simulation {
     }
     Violation violation = cluster.checks().violation();
     if (violation != null) {
-      trace.add(world.nowNanos(), TraceLine.Kind.VIOLATION, violation.node(), 0, violation.invariant());
+      trace.add(
+          world.nowNanos(), TraceLine.Kind.VIOLATION, violation.node(), 0, violation.invariant());
     }
     return new RunResult(plan, world.hash(), counts(), marks, violation, trace.lines());
   }
@@ -133,7 +136,8 @@ public final class Simulation {
 
   /** Runs events up to a time; false as soon as something is wrong. */
   private boolean runUntil(long untilNanos) {
-    while (cluster.checks().violation() == null && (startsAnew || !cluster.checks().foundedAnew())) {
+    while (cluster.checks().violation() == null
+        && (startsAnew || !cluster.checks().foundedAnew())) {
       if (!world.step(untilNanos)) {
         return true;
       }
@@ -141,12 +145,17 @@ public final class Simulation {
     return false;
   }
 
-  /** Most founders have lost their data: the new group has to settle, and nodes with older data have to stop. */
+  /**
+   * Most founders have lost their data: the new group has to settle, and nodes with older data have
+   * to stop.
+   */
   private void awaitNewGroup() {
     startsAnew = true;
     cluster.stopClients();
     cluster.heal();
-    long deadline = world.nowNanos() + RECOVERY_ELECTION_TIMEOUTS * plan.knobs().electionTimeoutMs() * 1_000_000;
+    long deadline =
+        world.nowNanos()
+            + RECOVERY_ELECTION_TIMEOUTS * plan.knobs().electionTimeoutMs() * 1_000_000;
     await(Invariant.PROGRESS, cluster::foundingLeaves, deadline);
   }
 
@@ -163,22 +172,29 @@ public final class Simulation {
     cluster.stopClients();
     long workflowDeadline = deadline + WORKFLOW_NANOS;
     return await(Invariant.I11_NO_LOST_WORKFLOW, cluster::workflowsWaitFor, workflowDeadline)
-        && await(Invariant.PROGRESS, cluster::nodesDifferIn, Math.max(deadline, world.nowNanos() + REST_NANOS))
+        && await(
+            Invariant.PROGRESS,
+            cluster::nodesDifferIn,
+            Math.max(deadline, world.nowNanos() + REST_NANOS))
         && calm()
         && (!cluster.canRecover() || passesLivenessCheck());
   }
 
   /**
-   * Followers of a leader that stood still until it was healed may yet elect another one, and so may those that a removed
-   * node has asked for votes. Then all come to rest once more.
+   * Followers of a leader that stood still until it was healed may yet elect another one, and so
+   * may those that a removed node has asked for votes. Then all come to rest once more.
    */
   private boolean calm() {
     cluster.switchOffOutsiders();
-    return runUntil(world.nowNanos() + CALM_ELECTION_TIMEOUTS * plan.knobs().electionTimeoutMs() * 1_000_000)
+    return runUntil(
+            world.nowNanos()
+                + CALM_ELECTION_TIMEOUTS * plan.knobs().electionTimeoutMs() * 1_000_000)
         && await(Invariant.PROGRESS, cluster::nodesDifferIn, world.nowNanos() + REST_NANOS);
   }
 
-  /** The cluster is at rest: it has to stay so, and then to show that it can still do everything. */
+  /**
+   * The cluster is at rest: it has to stay so, and then to show that it can still do everything.
+   */
   private boolean passesLivenessCheck() {
     LivenessCheck check = cluster.livenessCheck();
     if (!runUntil(world.nowNanos() + check.restNanos())) {
@@ -186,16 +202,23 @@ public final class Simulation {
     }
     String restless = check.restless();
     if (restless != null) {
-      cluster.checks().violated(Invariant.PROGRESS, 0, "a healthy cluster to keep its leader and be quiet", restless);
+      cluster
+          .checks()
+          .violated(
+              Invariant.PROGRESS, 0, "a healthy cluster to keep its leader and be quiet", restless);
       return false;
     }
     check.ask();
-    boolean passed = await(
-        Invariant.PROGRESS,
-        check::missing,
-        world.nowNanos() + RECOVERY_ELECTION_TIMEOUTS * plan.knobs().electionTimeoutMs() * 1_000_000);
+    boolean passed =
+        await(
+            Invariant.PROGRESS,
+            check::missing,
+            world.nowNanos()
+                + RECOVERY_ELECTION_TIMEOUTS * plan.knobs().electionTimeoutMs() * 1_000_000);
     RandomWorkflows workflows = cluster.workflows();
-    if (passed && workflows != null && await(Invariant.PROGRESS, cluster::nodesDifferIn, world.nowNanos() + REST_NANOS)) {
+    if (passed
+        && workflows != null
+        && await(Invariant.PROGRESS, cluster::nodesDifferIn, world.nowNanos() + REST_NANOS)) {
       workflows.audit();
     }
     return cluster.checks().violation() == null;
@@ -206,11 +229,19 @@ public final class Simulation {
     while (last != null) {
       if (world.nowNanos() >= deadline) {
         if (!startsAnew && !cluster.canRecover()) {
-          // A change of members that was under way went through, and counts on machines that are broken for good.
+          // A change of members that was under way went through, and counts on machines that are
+          // broken for good.
           return true;
         }
-        cluster.checks().violated(
-            promise, 0, "a healed cluster to come to rest within " + (deadline / 1_000_000 - plan.faultMs()) + " ms", last);
+        cluster
+            .checks()
+            .violated(
+                promise,
+                0,
+                "a healed cluster to come to rest within "
+                    + (deadline / 1_000_000 - plan.faultMs())
+                    + " ms",
+                last);
         return false;
       }
       if (!runUntil(world.nowNanos() + POLL_NANOS)) {
@@ -226,7 +257,13 @@ public final class Simulation {
     undecided = outcome.undecided() ? 1 : 0;
     String problem = outcome.problem();
     if (problem != null) {
-      cluster.checks().violated(Invariant.I8_LINEARIZABLE, 0, "an order of the operations that explains all answers", problem);
+      cluster
+          .checks()
+          .violated(
+              Invariant.I8_LINEARIZABLE,
+              0,
+              "an order of the operations that explains all answers",
+              problem);
     }
   }
 }

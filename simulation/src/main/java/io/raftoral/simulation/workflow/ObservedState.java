@@ -17,8 +17,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The table under the state store in one life of a process, with a digest of everything in it that costs nothing to ask for:
- * each key and its value have a hash, the digest is the sum of all of them, and a write changes it by what it writes.
+ * The table under the state store in one life of a process, with a digest of everything in it that
+ * costs nothing to ask for: each key and its value have a hash, the digest is the sum of all of
+ * them, and a write changes it by what it writes.
  */
 final class ObservedState extends ForwardingTable {
   /** Told of records of runs as they are written. */
@@ -52,22 +53,31 @@ final class ObservedState extends ForwardingTable {
    * @param looked told of each key that was read, and of where what was read begins
    * @param flushing told when a flush begins, and returns when it is to end
    */
-  ObservedState(StateMedia media, RecordObserver observer, Consumer<byte[]> looked, Runnable flushing) {
+  ObservedState(
+      StateMedia media, RecordObserver observer, Consumer<byte[]> looked, Runnable flushing) {
     this(media, media.open(), observer, looked, flushing);
   }
 
   private ObservedState(
-      StateMedia media, Table table, RecordObserver observer, Consumer<byte[]> looked, Runnable flushing) {
+      StateMedia media,
+      Table table,
+      RecordObserver observer,
+      Consumer<byte[]> looked,
+      Runnable flushing) {
     super(table);
     this.media = media;
     this.table = table;
     this.observer = observer;
     this.looked = looked;
     this.flushing = flushing;
-    table.scan(Family.STATE, new byte[0], StateKey.END, (key, stored) -> {
-      digest += SimRandom.hash(key, content(stored));
-      return true;
-    });
+    table.scan(
+        Family.STATE,
+        new byte[0],
+        StateKey.END,
+        (key, stored) -> {
+          digest += SimRandom.hash(key, content(stored));
+          return true;
+        });
   }
 
   /** What the engine has written, without the checksum of the store. */
@@ -88,13 +98,17 @@ final class ObservedState extends ForwardingTable {
   /** The keys of all records that belong to runs or schedules. */
   List<StateKey> keysOfWork() {
     List<StateKey> keys = new ArrayList<>();
-    table.scan(Family.STATE, new byte[0], StateKey.END, (bytes, value) -> {
-      StateKey key = new StateKey(bytes);
-      if (key.isOfRun() || key.isOfSchedule()) {
-        keys.add(key);
-      }
-      return true;
-    });
+    table.scan(
+        Family.STATE,
+        new byte[0],
+        StateKey.END,
+        (bytes, value) -> {
+          StateKey key = new StateKey(bytes);
+          if (key.isOfRun() || key.isOfSchedule()) {
+            keys.add(key);
+          }
+          return true;
+        });
     return keys;
   }
 
@@ -159,14 +173,15 @@ final class ObservedState extends ForwardingTable {
     onDisk(() -> table.append(batch));
     media.written(nextIndex);
     writtenIndex = nextIndex;
-    after.forEach((key, value) -> {
-      byte @Nullable [] old = before.get(key);
-      digest -= old == null ? 0 : SimRandom.hash(key.bytes(), old);
-      digest += value == null ? 0 : SimRandom.hash(key.bytes(), value);
-      if (!restoring && (key.isOfRun() || key.isOfSchedule())) {
-        observer.recordWritten(key, old, value);
-      }
-    });
+    after.forEach(
+        (key, value) -> {
+          byte @Nullable [] old = before.get(key);
+          digest -= old == null ? 0 : SimRandom.hash(key.bytes(), old);
+          digest += value == null ? 0 : SimRandom.hash(key.bytes(), value);
+          if (!restoring && (key.isOfRun() || key.isOfSchedule())) {
+            observer.recordWritten(key, old, value);
+          }
+        });
   }
 
   private void set(
