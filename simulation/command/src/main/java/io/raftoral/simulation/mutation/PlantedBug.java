@@ -283,7 +283,7 @@ public enum PlantedBug {
       new ComparesEqual(Names.OPERATION + "BranchWaits$Timer", "poll", 1)),
   RETRY_WITHOUT_PROOF(
       "an at-most-once effect is tried again after any failure",
-      new Returns(Names.OPERATION + "EffectCall", "provesNotExecuted", 1)),
+      new Returns(Names.OPERATION + "RetryRules", "provesNotExecuted", 1)),
   STATE_CALLED_DURABLE_TOO_EARLY(
       "the log is compacted up to what is applied, durable or not",
       new ReadsOtherField(
@@ -630,7 +630,7 @@ public enum PlantedBug {
     static final String LIMITER = ENGINE + "limiter.";
     static final String REPLICA = ENGINE + "replica.";
     static final String OPERATION = ENGINE + "operation.";
-    static final String ATTEMPT = OPERATION + "EffectCall$Attempt";
+    static final String ATTEMPT = OPERATION + "AttemptRunner";
     static final String REMOTE_BODY = OPERATION + "RemoteBody";
     static final String TASK_BOARD = ENGINE + "task.TaskBoard";
     static final String WORKER = "io.raftoral.workflow.worker.";

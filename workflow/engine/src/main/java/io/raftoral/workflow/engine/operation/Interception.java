@@ -135,7 +135,7 @@ final class Interception {
     "unchecked",
     "TypeParameterUnusedInFormals"
   }) // the code's own exception, checked or not
-  private static <E extends Throwable> E sneakyThrow(Throwable thrown) throws E {
+  static <E extends Throwable> E sneakyThrow(Throwable thrown) throws E {
     throw (E) thrown;
   }
 

@@ -1,0 +1,214 @@
+package io.raftoral.workflow.engine.operation;
+
+import io.raftoral.proto.log.QueuedLog;
+import io.raftoral.workflow.Current;
+import io.raftoral.workflow.Delivery;
+import io.raftoral.workflow.Effect;
+import io.raftoral.workflow.EffectBody;
+import io.raftoral.workflow.EffectContext;
+import io.raftoral.workflow.EffectVerifier;
+import io.raftoral.workflow.PayloadException;
+import io.raftoral.workflow.QueueEntry;
+import io.raftoral.workflow.RetryLaterException;
+import io.raftoral.workflow.RetryPolicy;
+import io.raftoral.workflow.RunActivity;
+import io.raftoral.workflow.SideEffectFailedException;
+import io.raftoral.workflow.Verified;
+import io.raftoral.workflow.base.InheritedVariables;
+import io.raftoral.workflow.base.Texts;
+import io.raftoral.workflow.engine.cluster.LatencyRecorder;
+import io.raftoral.workflow.engine.limiter.EffectPermits;
+import io.raftoral.workflow.engine.replica.Branch;
+import io.raftoral.workflow.engine.replica.BranchEffects;
+import io.raftoral.workflow.engine.replica.BranchJournal;
+import io.raftoral.workflow.engine.replica.Incarnation;
+import io.raftoral.workflow.engine.replica.Operation;
+import io.raftoral.workflow.engine.replica.RunHost;
+import io.raftoral.workflow.engine.replica.WorkflowLog;
+import io.raftoral.workflow.engine.runtime.EngineRuntime;
+import io.raftoral.workflow.engine.state.model.BranchPath;
+import io.raftoral.workflow.engine.state.model.Epoch;
+import io.raftoral.workflow.engine.state.model.Outcome;
+import io.raftoral.workflow.engine.state.model.Outcome.FailureHandling;
+import io.raftoral.workflow.engine.state.model.Outcome.InboxEntry;
+import io.raftoral.workflow.engine.state.model.RunHead;
+import io.raftoral.workflow.payload.ArgumentPrints;
+import io.raftoral.workflow.weave.ExceptionRebuilder;
+import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.Result;
+import io.raftoral.workflow.wire.TaskProtocol;
+import java.io.InterruptedIOException;
+import java.lang.reflect.Type;
+import java.nio.channels.ClosedByInterruptException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.IntFunction;
+import java.util.function.Supplier;
+import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+
+/**
+ * Runs the attempts of one side effect call until one succeeds or no retry is left.
+ *
+ * <p>Each attempt takes one journal position, and the backoff before the next attempt takes two,
+ * for its start and its end. Attempts and backoff therefore survive node failures.
+ */
+final class RetryLoop<T extends @Nullable Object> {
+private static final Logger LOG = QueuedLog.of(RetryLoop.class);
+
+private final RunContext context;
+private final EffectOptions<T> options;
+private final RetryRules rules;
+
+RetryLoop(RunContext context, EffectOptions<T> options) {
+this.context = context;
+this.options = options;
+rules = new RetryRules(context, options);
+}
+
+T call() {
+context.branch().markWaited();
+if (options.delivery() == Delivery.AT_MOST_ONCE && context.signals().canRunHandlers()) {
+// An intent refers to the next position, which a signal handled in the meantime would take.
+// So the effect runs in a branch with its own journal.
+return context.all(List.<Callable<T>>of(this::runAttempts)).getFirst();
+}
+return runAttempts();
+}
+
+  private T runAttempts() {
+    EffectAttempt<T> attempt = new EffectAttempt<>(context, options, options.totalTimeoutMs() == EffectCall.NO_LIMIT ? EffectCall.NO_LIMIT : nowMs() + options.totalTimeoutMs());
+    while (true) {
+      Result result = attempt.perform();
+      EffectAttempt<T> next =
+          result instanceof Result.Failure failure ? awaitNextAttempt(attempt, failure) : null;
+      if (next == null) {
+        if (result instanceof Result.Failure failure) {
+          checkRebuildable(attempt, failure);
+        }
+        T value = attempt.codec.decodeOrThrow(result);
+        if (!attempt.ranHere()) {
+          runNoOp(value);
+        }
+        return value;
+      }
+      attempt = next;
+    }
+  }
+
+  /**
+   * Waits for the backoff after a failed attempt and returns the next attempt, or null if there is
+   * no retry.
+   */
+  private @Nullable EffectAttempt<T> awaitNextAttempt(EffectAttempt<T> failed, Result.Failure failure) {
+    FailureHandling handling = recordedOrCurrentHandling(failed, failure);
+    if (!handling.allowsRetry()) {
+      return null;
+    }
+    long backoffMs = handling.backoffMs();
+    if (handling.deadlineMs() != FailureHandling.NO_DEADLINE
+        && nowMs() + backoffMs >= handling.deadlineMs()) {
+      return null;
+    }
+    String error = Texts.cut(failure.causes().replaceAll("\\s+", " "), RunActivity.MAX_ERROR);
+    long sinceMs = failed.failing == null ? failed.sinceMs : failed.failing.sinceMs();
+    Operation.FailedAttempts failing =
+        new Operation.FailedAttempts(
+            failed.number, sinceMs, context.services().sealOrRedact(error));
+    context.waits().awaitRetry(options.name(), failing, context.setTimer(backoffMs));
+    return new EffectAttempt<>(failed, failing, failure.isA(RetryRules.RETURNED) ? failure : null);
+  }
+
+  /**
+   * A recorded decision stands, even if the retry policy has changed. Entries before format 4
+   * record none.
+   */
+  private FailureHandling recordedOrCurrentHandling(EffectAttempt<T> failed, Result.Failure failure) {
+    FailureHandling current = rules.applyRetryPolicy(failed, failure, false);
+    FailureHandling recorded = failed.handling();
+    if (recorded == null) {
+      return current;
+    }
+    // Jitter depends on the run, so it differs for the entries that a restart has copied.
+    boolean sameBackoff = options.retry().jitter() > 0 || recorded.backoffMs() == current.backoffMs();
+    if (recorded.allowsRetry() != current.allowsRetry()
+        || !sameBackoff
+        || recorded.deadlineMs() != current.deadlineMs()) {
+      BranchJournal journal = context.branch().journal();
+      journal.onToleratedDifference(
+          () ->
+              Operation.nonDeterminism(journal.position(), describe(recorded), describe(current)));
+    }
+    return recorded;
+  }
+
+  private String describe(FailureHandling handling) {
+    return !handling.allowsRetry()
+        ? "no retry of effect " + options.name()
+        : "a retry of effect "
+            + options.name()
+            + " after "
+            + handling.backoffMs()
+            + " ms"
+            + (handling.deadlineMs() == FailureHandling.NO_DEADLINE
+                ? ""
+                : ", until " + Instant.ofEpochMilli(handling.deadlineMs()));
+  }
+
+  /**
+   * Blocks the replica if the code is about to receive another exception than the writer's code
+   * did, for example because its class was renamed. Catch blocks would no longer match it.
+   */
+  private void checkRebuildable(EffectAttempt<T> failed, Result.Failure failure) {
+    if (failed.ranHere() || !(options.body() instanceof ExceptionRebuilder rebuilder)) {
+      return;
+    }
+    UnreadableHistory history =
+        new UnreadableHistory(
+            context,
+            "the failure of effect " + options.name(),
+            failure.type() + " is missing or cannot be instantiated");
+    FailureHandling handling = failed.handling();
+    if (handling != null && handling.rebuildable() && !rules.canRebuild(failure)) {
+      throw history.block();
+    }
+    if (handling == null
+        && !failure.type().equals(RetryRules.RULED_OUT)
+        && !rebuilder.hasClass(failure.type())) {
+      history.blockUnlessRecorded();
+    }
+  }
+
+  private long nowMs() {
+    return context.now().toEpochMilli();
+  }
+
+  private void runNoOp(T value) {
+    try {
+      options.noOp().accept(value);
+    } catch (Incarnation.ThreadDiscarded discarded) {
+      throw discarded;
+    } catch (Throwable failed) {
+      // The no-op cannot influence the outcome, so its failure must not affect the run either.
+      LOG.warn(
+          "the no-op of effect {} of {} failed",
+          options.name(),
+          context.workflowId(),
+          context.services().redact(failed));
+    }
+  }
+
+}
