@@ -300,6 +300,45 @@ public record WorkflowType<I, O extends @Nullable Object>(
         exceptions);
   }
 
+  /** Returns a copy whose new runs use the given scheduler. Open runs keep theirs. */
+  public WorkflowType<I, O> withScheduling(Scheduling scheduling) {
+    return new WorkflowType<>(
+        name,
+        version,
+        inputClass,
+        resultClass,
+        scheduling == Scheduling.AUTOMATIC ? code() : new ScheduledCode<>(code(), scheduling),
+        standby,
+        queries,
+        inputType,
+        resultType,
+        runsOn,
+        searchable,
+        suspendOn);
+  }
+
+  /** Returns the {@linkplain #withScheduling declared} scheduler. */
+  public Scheduling scheduling() {
+    return code instanceof ScheduledCode<I, O> declared
+        ? declared.scheduling
+        : Scheduling.AUTOMATIC;
+  }
+
+  /** Returns the workflow's code. */
+  @Override
+  public WorkflowCode<I, O> code() {
+    return code instanceof ScheduledCode<I, O> declared ? declared.code : code;
+  }
+
+  /** Carries the declared scheduler, because another component would break record patterns. */
+  private record ScheduledCode<I, O extends @Nullable Object>(
+      WorkflowCode<I, O> code, Scheduling scheduling) implements WorkflowCode<I, O> {
+    @Override
+    public O run(WorkflowContext context, I input) throws Exception {
+      return code.run(context, input);
+    }
+  }
+
   /**
    * Returns a copy with an additional query handler, which reads the run's committed variables.
    * Reading a single variable needs no handler, because clients can query it by name.

@@ -1,5 +1,6 @@
 package io.raftoral.workflow.annotation;
 
+import io.raftoral.workflow.Scheduling;
 import java.lang.annotation.Documented;
 import java.lang.annotation.ElementType;
 import java.lang.annotation.Retention;
@@ -54,4 +55,7 @@ public @interface DistributedWorkflow {
    * {@link io.raftoral.workflow.WorkflowType#withSuspendOn}.
    */
   Class<? extends Throwable>[] suspendOn() default {};
+
+  /** How the branches and handlers of new runs are scheduled. Open runs keep their scheduler. */
+  Scheduling scheduling() default Scheduling.AUTOMATIC;
 }

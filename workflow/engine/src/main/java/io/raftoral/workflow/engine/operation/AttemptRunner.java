@@ -3,26 +3,18 @@ package io.raftoral.workflow.engine.operation;
 import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.workflow.Current;
 import io.raftoral.workflow.Delivery;
-import io.raftoral.workflow.Effect;
 import io.raftoral.workflow.EffectBody;
 import io.raftoral.workflow.EffectContext;
 import io.raftoral.workflow.EffectVerifier;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.QueueEntry;
-import io.raftoral.workflow.RetryLaterException;
-import io.raftoral.workflow.RetryPolicy;
-import io.raftoral.workflow.RunActivity;
-import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.Verified;
 import io.raftoral.workflow.base.InheritedVariables;
-import io.raftoral.workflow.base.Texts;
 import io.raftoral.workflow.engine.cluster.LatencyRecorder;
 import io.raftoral.workflow.engine.limiter.EffectPermits;
 import io.raftoral.workflow.engine.replica.Branch;
 import io.raftoral.workflow.engine.replica.BranchEffects;
-import io.raftoral.workflow.engine.replica.BranchJournal;
 import io.raftoral.workflow.engine.replica.Incarnation;
-import io.raftoral.workflow.engine.replica.Operation;
 import io.raftoral.workflow.engine.replica.RunHost;
 import io.raftoral.workflow.engine.replica.WorkflowLog;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
@@ -30,38 +22,23 @@ import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.Epoch;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.Outcome.FailureHandling;
-import io.raftoral.workflow.engine.state.model.Outcome.InboxEntry;
-import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.payload.ArgumentPrints;
-import io.raftoral.workflow.weave.ExceptionRebuilder;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Result;
-import io.raftoral.workflow.wire.TaskProtocol;
-import java.io.InterruptedIOException;
-import java.lang.reflect.Type;
-import java.nio.channels.ClosedByInterruptException;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
-import java.util.concurrent.Callable;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
-import java.util.function.IntFunction;
 import java.util.function.Supplier;
-import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Executes an {@link EffectAttempt} on the run's owner: waits for a permit, thread or worker, runs the body or the verifier under the lease, and builds the outcome.
+ * Executes an {@link EffectAttempt} on the run's owner: waits for a permit, thread or worker, runs
+ * the body or the verifier under the lease, and builds the outcome.
  */
 final class AttemptRunner<T extends @Nullable Object> {
   /** The maximum number of calls to a verifier that keeps failing. */
@@ -69,475 +46,497 @@ final class AttemptRunner<T extends @Nullable Object> {
 
   static final long VERIFY_RETRY_DELAY_MS = 1_000;
 
-private static final Logger LOG = QueuedLog.of(AttemptRunner.class);
+  private static final Logger LOG = QueuedLog.of(AttemptRunner.class);
 
-private final RunContext context;
-private final EffectOptions<T> options;
-private final RetryRules rules;
-private final EffectAttempt<T> attempt;
-private final Branch branch;
+  private final RunContext context;
+  private final EffectOptions<T> options;
+  private final RetryRules rules;
+  private final EffectAttempt<T> attempt;
+  private final Branch branch;
 
-    /** The body of a task, once the attempt has been offered to workers. */
-    private volatile @Nullable RemoteBody<T> remote;
+  /** The body of a task, once the attempt has been offered to workers. */
+  private volatile @Nullable RemoteBody<T> remote;
 
-    /**
-     * Whether the body has started on this node. From then on the permit is released when the body
-     * returns.
-     */
-    private boolean bodyStarted;
+  /**
+   * Whether the body has started on this node. From then on the permit is released when the body
+   * returns.
+   */
+  private boolean bodyStarted;
 
-    /**
-     * Whether the body's latency is being measured. The first thread that sees the attempt end
-     * records it.
-     */
-    private final AtomicBoolean timerRunning = new AtomicBoolean();
+  /**
+   * Whether the body's latency is being measured. The first thread that sees the attempt end
+   * records it.
+   */
+  private final AtomicBoolean timerRunning = new AtomicBoolean();
 
-    private volatile long startNanos;
+  private volatile long startNanos;
 
-    /** The counters that the body updates; null unless it runs on this node. */
-    private volatile RunCounts.@Nullable AttemptCounts counts;
+  /** The counters that the body updates; null unless it runs on this node. */
+  private volatile RunCounts.@Nullable AttemptCounts counts;
 
-    /** The input shown to operators. Set before the body starts. */
-    private volatile byte[] recordedInputJson = Outcome.EffectDone.NO_INPUT;
+  /** The input shown to operators. Set before the body starts. */
+  private volatile byte[] recordedInputJson = Outcome.EffectDone.NO_INPUT;
 
-AttemptRunner(RunContext context, EffectOptions<T> options, EffectAttempt<T> attempt) {
-this.context = context;
-this.options = options;
-rules = new RetryRules(context, options);
-this.attempt = attempt;
-branch = context.branch();
-}
+  AttemptRunner(RunContext context, EffectOptions<T> options, EffectAttempt<T> attempt) {
+    this.context = context;
+    this.options = options;
+    rules = new RetryRules(context, options);
+    this.attempt = attempt;
+    branch = context.branch();
+  }
 
-    /** Runs the attempt and returns the outcome to record. */
-Outcome run() {
-      if (attempt.number == 1 && options.input() != null) {
-        recordedInputJson = options.input().json(context, options.name());
-      }
-      return options.queueEntry() == null ? runWhenThreadIsFree(null, 0) : runInQueue(options.queueEntry());
+  /** Runs the attempt and returns the outcome to record. */
+  Outcome run() {
+    if (attempt.number == 1 && options.input() != null) {
+      recordedInputJson = options.input().json(context, options.name());
     }
+    return options.queueEntry() == null
+        ? runWhenThreadIsFree(null, 0)
+        : runInQueue(options.queueEntry());
+  }
 
-    /** Waits for a queue permit, then runs the attempt. */
-    private Outcome runInQueue(QueueEntry entry) {
-      EffectPermits permits = context.services().permits();
-      RunHost host = branch.incarnation().host();
-      boolean claimsPosition =
-          host.hasRetainedQueuePositions() && !branch.journal().followsOwnOutcome(attempt.position);
-      // A run that is slow to replay must not be suspended again: it would miss every permit that
-      // wakes it.
-      boolean late = claimsPosition && host.ageMs() > EffectPermits.LATE_CLAIM_MS;
-      if (!claimsPosition && permits.isLikelyCached(entry)) {
-        // A permit request can overlap with this commit, but a cached permit would be held unused
-        // during it.
-        branch.journal().awaitOutputCommit();
-        if (branch.scope().pendingCancel() != null) {
-          return cancelBeforeStart();
-        }
-      }
-      EffectPermits.PermitRequest request =
-          permits.request(
-              entry, context.info(), options.name(), branch.path(), attempt.position, claimsPosition, branch::wakeUp);
-      try {
-        branch.effects().setAwaitedPermit(request);
-        attempt.handleSignalsUntil(
-            () -> request.isGranted() || branch.scope().pendingCancel() != null, !late);
-        branch.effects().setAwaitedPermit(null);
-        return request.isGranted() || branch.scope().pendingCancel() == null
-            // Includes the time for which a previous owner may have waited.
-            ? runWhenThreadIsFree(request, context.services().clock().nowMs() - attempt.sinceMs)
-            : cancelBeforeStart();
-      } catch (Incarnation.ThreadDiscarded discarded) {
-        if (!bodyStarted) {
-          request.detach();
-        }
-        throw discarded;
-      } finally {
-        if (!bodyStarted) {
-          branch.effects().setAwaitedPermit(null);
-          request.release();
-        }
-      }
-    }
-
-    /**
-     * Runs the attempt, first waiting for a platform thread if it needs one. Timeouts exclude that
-     * wait.
-     */
-    private Outcome runWhenThreadIsFree(
-        EffectPermits.@Nullable PermitRequest request, long waitedMs) {
-      if (options.task() != null) {
-        return runWhenWorkerIsFree(options.task(), request);
-      }
-      if (!options.platformThread()) {
-        return run(request, waitedMs);
-      }
-      long requestedMs = context.services().clock().nowMs();
-      try (EngineRuntime.PlatformPermit permit =
-          context.services().runtime().requestPlatformPermit(branch::wakeUp)) {
-        attempt.handleSignalsUntil(
-            () -> permit.isGranted() || branch.scope().pendingCancel() != null, false);
-        return branch.scope().pendingCancel() == null
-            ? run(request, waitedMs + context.services().clock().nowMs() - requestedMs)
-            : cancelBeforeStart();
-      }
-    }
-
-    /** Runs the attempt of a task, first waiting for a worker. Timeouts exclude that wait. */
-    private Outcome runWhenWorkerIsFree(
-        RemoteBody.Call call, EffectPermits.@Nullable PermitRequest request) {
-      if (options.delivery() == Delivery.AT_MOST_ONCE && branch.journal().hasIntent()) {
-        // An earlier owner has started it, so it can only be verified.
+  /** Waits for a queue permit, then runs the attempt. */
+  private Outcome runInQueue(QueueEntry entry) {
+    EffectPermits permits = context.services().permits();
+    RunHost host = branch.incarnation().host();
+    boolean claimsPosition =
+        host.hasRetainedQueuePositions() && !branch.journal().followsOwnOutcome(attempt.position);
+    // A run that is slow to replay must not be suspended again: it would miss every permit that
+    // wakes it.
+    boolean late = claimsPosition && host.ageMs() > EffectPermits.LATE_CLAIM_MS;
+    if (!claimsPosition && permits.isLikelyCached(entry)) {
+      // A permit request can overlap with this commit, but a cached permit would be held unused
+      // during it.
+      branch.journal().awaitOutputCommit();
+      if (branch.scope().pendingCancel() != null) {
         return cancelBeforeStart();
       }
-      Result encoded =
-          context.encodeResult("the input of task " + options.name(), call.type().inputType(), call.input());
-      if (!(encoded instanceof Result.Value json)) {
-        return toOutcome(RetryRules.markNonRetryable((Result.Failure) encoded, "; the task was not run"));
-      }
-      // The queue has already ordered the attempts that hold its permits.
-      long waitingSinceMs = request == null ? attempt.sinceMs : context.services().clock().nowMs();
-      try (RemoteBody<T> offered =
-          new RemoteBody<>(context, call.type(), json.json(), waitingSinceMs)) {
-        remote = offered;
-        // An evicted run would lose its permit.
-        awaitWorker(offered, request == null);
-        return branch.scope().pendingCancel() == null
-            ? run(request, context.services().clock().nowMs() - attempt.sinceMs)
-            : cancelBeforeStart();
-      }
     }
-
-    private void awaitWorker(RemoteBody<T> offered, boolean mayEvict) {
+    EffectPermits.PermitRequest request =
+        permits.request(
+            entry,
+            context.info(),
+            options.name(),
+            branch.path(),
+            attempt.position,
+            claimsPosition,
+            branch::wakeUp);
+    try {
+      branch.effects().setAwaitedPermit(request);
       attempt.handleSignalsUntil(
-          () -> offered.hasWorker() || branch.scope().pendingCancel() != null, mayEvict);
-    }
-
-    /**
-     * Returns the outcome of an attempt that was cancelled while waiting. If its intent is
-     * recorded, it may have run on another node, so it is verified first; that needs no permit.
-     */
-    private Outcome cancelBeforeStart() {
-      if (!branch.journal().hasIntent()) {
-        return new Outcome.Cancelled(String.valueOf(branch.scope().pendingCancel()));
+          () -> request.isGranted() || branch.scope().pendingCancel() != null, !late);
+      branch.effects().setAwaitedPermit(null);
+      return request.isGranted() || branch.scope().pendingCancel() == null
+          // Includes the time for which a previous owner may have waited.
+          ? runWhenThreadIsFree(request, context.services().clock().nowMs() - attempt.sinceMs)
+          : cancelBeforeStart();
+    } catch (Incarnation.ThreadDiscarded discarded) {
+      if (!bodyStarted) {
+        request.detach();
       }
-      branch.journal().awaitOutputCommit();
+      throw discarded;
+    } finally {
+      if (!bodyStarted) {
+        branch.effects().setAwaitedPermit(null);
+        request.release();
+      }
+    }
+  }
+
+  /**
+   * Runs the attempt, first waiting for a platform thread if it needs one. Timeouts exclude that
+   * wait.
+   */
+  private Outcome runWhenThreadIsFree(
+      EffectPermits.@Nullable PermitRequest request, long waitedMs) {
+    if (options.task() != null) {
+      return runWhenWorkerIsFree(options.task(), request);
+    }
+    if (!options.platformThread()) {
+      return run(request, waitedMs);
+    }
+    long requestedMs = context.services().clock().nowMs();
+    try (EngineRuntime.PlatformPermit permit =
+        context.services().runtime().requestPlatformPermit(branch::wakeUp)) {
+      attempt.handleSignalsUntil(
+          () -> permit.isGranted() || branch.scope().pendingCancel() != null, false);
+      return branch.scope().pendingCancel() == null
+          ? run(request, waitedMs + context.services().clock().nowMs() - requestedMs)
+          : cancelBeforeStart();
+    }
+  }
+
+  /** Runs the attempt of a task, first waiting for a worker. Timeouts exclude that wait. */
+  private Outcome runWhenWorkerIsFree(
+      RemoteBody.Call call, EffectPermits.@Nullable PermitRequest request) {
+    if (options.delivery() == Delivery.AT_MOST_ONCE && branch.journal().hasIntent()) {
+      // An earlier owner has started it, so it can only be verified.
+      return cancelBeforeStart();
+    }
+    Result encoded =
+        context.encodeResult(
+            "the input of task " + options.name(), call.type().inputType(), call.input());
+    if (!(encoded instanceof Result.Value json)) {
+      return toOutcome(
+          RetryRules.markNonRetryable((Result.Failure) encoded, "; the task was not run"));
+    }
+    // The queue has already ordered the attempts that hold its permits.
+    long waitingSinceMs = request == null ? attempt.sinceMs : context.services().clock().nowMs();
+    try (RemoteBody<T> offered =
+        new RemoteBody<>(context, call.type(), json.json(), waitingSinceMs)) {
+      remote = offered;
+      // An evicted run would lose its permit.
+      awaitWorker(offered, request == null);
+      return branch.scope().pendingCancel() == null
+          ? run(request, context.services().clock().nowMs() - attempt.sinceMs)
+          : cancelBeforeStart();
+    }
+  }
+
+  private void awaitWorker(RemoteBody<T> offered, boolean mayEvict) {
+    attempt.handleSignalsUntil(
+        () -> offered.hasWorker() || branch.scope().pendingCancel() != null, mayEvict);
+  }
+
+  /**
+   * Returns the outcome of an attempt that was cancelled while waiting. If its intent is recorded,
+   * it may have run on another node, so it is verified first; that needs no permit.
+   */
+  private Outcome cancelBeforeStart() {
+    if (!branch.journal().hasIntent()) {
+      return new Outcome.Cancelled(String.valueOf(branch.scope().pendingCancel()));
+    }
+    branch.journal().awaitOutputCommit();
+    return toOutcome(verify());
+  }
+
+  /**
+   * Runs the attempt on this node.
+   *
+   * @param asked the permit to release when the body returns; null if none is needed
+   * @param waitedMs the time spent waiting to start, which does not count towards timeouts
+   */
+  private Outcome run(EffectPermits.@Nullable PermitRequest asked, long waitedMs) {
+    branch.journal().awaitOutputCommit();
+    if (options.delivery() == Delivery.AT_MOST_ONCE && !branch.effects().acquireExecutionRight()) {
       return toOutcome(verify());
     }
-
-    /**
-     * Runs the attempt on this node.
-     *
-     * @param asked the permit to release when the body returns; null if none is needed
-     * @param waitedMs the time spent waiting to start, which does not count towards timeouts
-     */
-    private Outcome run(EffectPermits.@Nullable PermitRequest asked, long waitedMs) {
-      branch.journal().awaitOutputCommit();
-      if (options.delivery() == Delivery.AT_MOST_ONCE && !branch.effects().acquireExecutionRight()) {
-        return toOutcome(verify());
-      }
-      String unreadable = context.payloads().unreadable(options.type());
-      if (unreadable != null) {
-        String message =
-            "effect "
-                + options.name()
-                + " was not run because its return type cannot be deserialized: "
-                + unreadable;
-        return toOutcome(RetryRules.markNonRetryable(logFailure(new PayloadException(message)), ""));
-      }
-      Execution<T> ran;
-      try {
-        ran =
-            execute(
-                Objects.requireNonNull(options.body() == null ? remote : options.body()),
-                effectiveTimeoutMs(waitedMs),
-                true,
-                asked);
-      } catch (Incarnation.ThreadDiscarded discarded) {
-        recordLatency(LatencyRecorder.EffectEnd.INTERRUPTED);
-        throw discarded;
-      }
-      if (ran.cancelled() && ran.thrown() != null && options.delivery() == Delivery.AT_LEAST_ONCE) {
-        recordLatency(LatencyRecorder.EffectEnd.CANCELLED);
-        return new Outcome.Cancelled(String.valueOf(branch.scope().pendingCancel()));
-      }
-      Result result = toResult(ran);
-      recordLatency(classifyEnd(result, ran.timedOut()));
-      return toOutcome(result instanceof Result.Unknown ? verify() : result);
+    String unreadable = context.payloads().unreadable(options.type());
+    if (unreadable != null) {
+      String message =
+          "effect "
+              + options.name()
+              + " was not run because its return type cannot be deserialized: "
+              + unreadable;
+      return toOutcome(RetryRules.markNonRetryable(logFailure(new PayloadException(message)), ""));
     }
+    Execution<T> ran;
+    try {
+      ran =
+          execute(
+              Objects.requireNonNull(options.body() == null ? remote : options.body()),
+              effectiveTimeoutMs(waitedMs),
+              true,
+              asked);
+    } catch (Incarnation.ThreadDiscarded discarded) {
+      recordLatency(LatencyRecorder.EffectEnd.INTERRUPTED);
+      throw discarded;
+    }
+    if (ran.cancelled() && ran.thrown() != null && options.delivery() == Delivery.AT_LEAST_ONCE) {
+      recordLatency(LatencyRecorder.EffectEnd.CANCELLED);
+      return new Outcome.Cancelled(String.valueOf(branch.scope().pendingCancel()));
+    }
+    Result result = toResult(ran);
+    recordLatency(classifyEnd(result, ran.timedOut()));
+    return toOutcome(result instanceof Result.Unknown ? verify() : result);
+  }
 
-    private Result toResult(Execution<T> ran) {
+  private Result toResult(Execution<T> ran) {
+    Throwable thrown = ran.thrown();
+    if (thrown != null) {
+      return rules.classifyFailure(
+          logFailure(thrown),
+          ran.timedOut() || ran.cancelled(),
+          RetryRules.isInterruptOrTimeout(thrown));
+    }
+    Result result = encodeResult("what effect " + options.name() + " returned", ran.value());
+    RemoteBody<T> offered = remote;
+    return offered == null ? result : offered.withUnknownProperties(result);
+  }
+
+  private static LatencyRecorder.EffectEnd classifyEnd(Result result, boolean timedOut) {
+    return switch (result) {
+      case Result.Value _ -> LatencyRecorder.EffectEnd.COMPLETED;
+      case Result.Failure _ ->
+          timedOut ? LatencyRecorder.EffectEnd.TIMED_OUT : LatencyRecorder.EffectEnd.FAILED;
+      case Result.Unknown _ -> LatencyRecorder.EffectEnd.UNKNOWN;
+    };
+  }
+
+  /** Logs an exception and converts it to the form that the journal stores. */
+  private Result.Failure logFailure(Throwable thrown) {
+    try (WorkflowLog.MdcScope _ =
+        WorkflowLog.MdcScope.open(context.info(), options.name(), attempt.number)) {
+      return context.logFailure(description(), thrown);
+    }
+  }
+
+  private void startTimer() {
+    startNanos = context.services().runtime().nanoTime();
+    timerRunning.set(true);
+  }
+
+  private void recordLatency(LatencyRecorder.EffectEnd how) {
+    if (timerRunning.compareAndSet(true, false)) {
+      long tookNanos = context.services().runtime().nanoTime() - startNanos;
+      context
+          .services()
+          .latencies()
+          .effectEnded(context.workflowType(), options.name(), how, tookNanos);
+    }
+  }
+
+  /**
+   * Returns the outcome to record after a timeout while the body still occupies the branch's
+   * thread.
+   */
+  private Outcome recordTimeout(Throwable overdue) {
+    recordLatency(LatencyRecorder.EffectEnd.TIMED_OUT);
+    return toOutcome(logFailure(overdue));
+  }
+
+  private String description() {
+    return "attempt " + attempt.number + " of effect " + options.name();
+  }
+
+  Outcome toOutcome(Result result) {
+    ArgumentPrints prints = attempt.number == 1 ? options.argumentPrints() : null;
+    RunCounts.AttemptCounts here = counts;
+    Map<String, Long> counted =
+        here == null || context.services().capabilities().format() < Format.THIRD
+            ? Map.of()
+            : here.own();
+    FailureHandling decided =
+        result instanceof Result.Failure failure
+                && context.services().capabilities().format() >= Format.FOURTH
+            ? rules.applyRetryPolicy(attempt, failure, rules.canRebuild(failure))
+            : null;
+    return new Outcome.EffectDone(
+        options.name(),
+        attempt.number,
+        result,
+        prints == null ? ArgumentPrints.UNKNOWN : prints.prints(),
+        recordedInputJson,
+        counted,
+        decided);
+  }
+
+  /**
+   * Encodes a value for the journal. If that fails, returns a failure stating that the effect has
+   * happened.
+   */
+  private Result encodeResult(String what, @Nullable T value) {
+    Result result = attempt.codec.encode(what, value);
+    return result instanceof Result.Failure lost
+        ? RetryRules.markNonRetryable(lost, "; the effect was carried out, and is not run again")
+        : result;
+  }
+
+  /** How the execution of a body or verifier ended. */
+  private record Execution<R>(
+      @Nullable R value, @Nullable Throwable thrown, boolean timedOut, boolean cancelled) {}
+
+  /**
+   * Runs the body or the verifier under the lease.
+   *
+   * @param cancellable true for the body, false for the verifier
+   * @param request the queue permit; null if none is needed
+   */
+  private <R> Execution<R> execute(
+      EffectBody<? extends @Nullable R> what,
+      long limitMs,
+      boolean cancellable,
+      EffectPermits.@Nullable PermitRequest request) {
+    Epoch epoch = branch.effects().epoch();
+    ProgressReporter progress = new ProgressReporter(context, branch, epoch, attempt.firstPosition);
+    Supplier<TimeoutException> overdue =
+        () -> new TimeoutException(timeoutReason(progress, limitMs));
+    boolean repeatable = options.delivery() == Delivery.AT_LEAST_ONCE;
+    BranchEffects.RunningEffect running =
+        branch
+            .effects()
+            .begin(
+                description(),
+                cancellable,
+                limitMs,
+                progress,
+                repeatable ? () -> recordTimeout(overdue.get()) : null,
+                request);
+    bodyStarted |= cancellable;
+    RunCounts.AttemptCounts counting = context.counts().new AttemptCounts();
+    if (cancellable) {
+      counts = counting;
+    }
+    String key = attempt.key();
+    EffectContext effect =
+        new EffectContext(
+            context.workflowId(),
+            options.name(),
+            attempt.number,
+            key,
+            attempt.firstPosition == attempt.position ? key : attempt.operationKey(),
+            running.token(),
+            context.services().config().node(),
+            progress,
+            context.workflowType(),
+            context.headers(),
+            attempt.number > 1 || !branch.journal().followsOwnOutcome(attempt.position),
+            counting);
+    if (cancellable) {
+      startTimer();
+    }
+    EngineRuntime runtime = context.services().runtime();
+    EngineRuntime.EffectRun here =
+        new EngineRuntime.EffectRun(
+            options.name(), context.info().run(), branch.path().label(), attempt.position);
+    AtomicReference<@Nullable R> value = new AtomicReference<>();
+    AtomicReference<@Nullable Throwable> thrown = new AtomicReference<>();
+    Runnable work =
+        () -> {
+          EngineRuntime.@Nullable Cancellable alarm =
+              limitMs == EffectCall.NO_LIMIT
+                  ? null
+                  : runtime.schedule(limitMs, () -> branch.effects().onTimeout(running));
+          progress.watchHeartbeat(
+              options.heartbeatTimeoutMs(), () -> branch.effects().onTimeout(running));
+          if (cancellable) {
+            runtime.onEffectBoundary(here, false);
+          }
+          runtime.runApplicationCode(
+              () -> {
+                try (WorkflowLog.MdcScope _ =
+                    WorkflowLog.MdcScope.open(context.info(), options.name(), attempt.number)) {
+                  value.set(
+                      ScopedValue.where(Current.EFFECT, effect)
+                          .call(() -> invoke(effect, what, cancellable)));
+                } catch (Throwable any) {
+                  thrown.set(any);
+                }
+              });
+          if (cancellable) {
+            runtime.onEffectBoundary(here, true);
+          }
+          if (alarm != null) {
+            alarm.cancel();
+          }
+          progress.end();
+          branch.effects().onBodyReturned(running, thrown.get() != null);
+        };
+    boolean platform = options.platformThread() && cancellable;
+    if (platform
+        || !attempt.signals.isEmpty()
+        || !branch.path().equals(BranchPath.MAIN)
+        || !cancellable) {
+      // A stuck body on the branch's thread forces a rebuild of the run. That must not affect
+      // other branches or
+      // restart a verifier.
+      runOnSeparateThread(running, platform, work);
+    } else {
+      work.run();
+    }
+    branch.effects().end();
+    // Reporting a timeout for a transaction that has committed would hide its rows from the
+    // workflow.
+    if (running.timedOut() && !(running.committedInTime() && thrown.get() == null)) {
+      return new Execution<>(
+          running.isAbandoned() ? null : value.get(), overdue.get(), true, running.cancelled());
+    }
+    return running.isAbandoned()
+        ? new Execution<>(
+            null, new InterruptedException("it was cancelled, and did not end"), false, true)
+        : new Execution<>(value.get(), thrown.get(), false, running.cancelled());
+  }
+
+  private String timeoutReason(ProgressReporter progress, long limitMs) {
+    RemoteBody<T> offered = remote;
+    String lost = offered == null ? null : offered.timeoutReason();
+    return lost != null
+        ? lost
+        : progress.heartbeatTimedOut()
+            ? "no progress"
+            : "no outcome within " + Duration.ofMillis(limitMs);
+  }
+
+  private <R extends @Nullable Object> R invoke(
+      EffectContext effect, EffectBody<R> what, boolean isBody) throws Exception {
+    return isBody
+        ? Interception.runEffect(context.services(), effect, () -> what.run(effect))
+        : what.run(effect);
+  }
+
+  /** Runs {@code work} on a separate thread while this thread handles signals and updates. */
+  private void runOnSeparateThread(
+      BranchEffects.RunningEffect running, boolean platform, Runnable work) {
+    InheritedVariables inherited = branch.scope().captureInheritedVariables();
+    branch
+        .effects()
+        .runOnSeparateThread(
+            running,
+            context.workflowId() + "/" + options.name(),
+            platform,
+            () -> inherited.run(work));
+    attempt.handleSignalsUntil(running::isFinished, false);
+  }
+
+  /** Returns the timeout of an attempt that starts now. */
+  private long effectiveTimeoutMs(long waitedMs) {
+    long leftMs =
+        attempt.deadlineMs == EffectCall.NO_LIMIT
+            ? EffectCall.NO_LIMIT
+            : Math.max(1, attempt.deadlineMs + waitedMs - context.services().clock().nowMs());
+    return Math.min(options.timeoutMs(), leftMs);
+  }
+
+  /**
+   * Asks the verifier for the result of an attempt whose outcome was lost. The effect can run again
+   * only if the verifier rules the attempt out. That the target has no record of it is no proof,
+   * because a request may still be in flight.
+   */
+  private Result verify() {
+    EffectVerifier<T> effectVerifier = options.verifier();
+    if (effectVerifier == null) {
+      return Result.UNKNOWN;
+    }
+    for (int verifyAttempt = 1; ; verifyAttempt++) {
+      // Not cancellable: a cancelled run needs to know what to compensate.
+      Execution<Verified<T>> ran =
+          execute(effectVerifier::verify, options.timeoutMs(), false, null);
       Throwable thrown = ran.thrown();
-      if (thrown != null) {
-        return rules.classifyFailure(
-            logFailure(thrown), ran.timedOut() || ran.cancelled(), RetryRules.isInterruptOrTimeout(thrown));
+      Verified<T> answer = ran.value();
+      if (answer != null) {
+        return switch (answer) {
+          case Verified.Happened<T> happened ->
+              encodeResult(
+                  "what the verification of effect " + options.name() + " returned",
+                  happened.value());
+          case Verified.RuledOut<T> _ ->
+              new Result.Failure(
+                  RetryRules.RULED_OUT,
+                  "it was begun, did not happen, and cannot happen any more",
+                  List.of());
+          case Verified.Unknown<T> _ -> Result.UNKNOWN;
+        };
       }
-      Result result = encodeResult("what effect " + options.name() + " returned", ran.value());
-      RemoteBody<T> offered = remote;
-      return offered == null ? result : offered.withUnknownProperties(result);
-    }
-
-    private static LatencyRecorder.EffectEnd classifyEnd(Result result, boolean timedOut) {
-      return switch (result) {
-        case Result.Value _ -> LatencyRecorder.EffectEnd.COMPLETED;
-        case Result.Failure _ ->
-            timedOut ? LatencyRecorder.EffectEnd.TIMED_OUT : LatencyRecorder.EffectEnd.FAILED;
-        case Result.Unknown _ -> LatencyRecorder.EffectEnd.UNKNOWN;
-      };
-    }
-
-    /** Logs an exception and converts it to the form that the journal stores. */
-    private Result.Failure logFailure(Throwable thrown) {
-      try (WorkflowLog.MdcScope _ = WorkflowLog.MdcScope.open(context.info(), options.name(), attempt.number)) {
-        return context.logFailure(description(), thrown);
-      }
-    }
-
-    private void startTimer() {
-      startNanos = context.services().runtime().nanoTime();
-      timerRunning.set(true);
-    }
-
-    private void recordLatency(LatencyRecorder.EffectEnd how) {
-      if (timerRunning.compareAndSet(true, false)) {
-        long tookNanos = context.services().runtime().nanoTime() - startNanos;
-        context.services().latencies().effectEnded(context.workflowType(), options.name(), how, tookNanos);
-      }
-    }
-
-    /**
-     * Returns the outcome to record after a timeout while the body still occupies the branch's
-     * thread.
-     */
-    private Outcome recordTimeout(Throwable overdue) {
-      recordLatency(LatencyRecorder.EffectEnd.TIMED_OUT);
-      return toOutcome(logFailure(overdue));
-    }
-
-    private String description() {
-      return "attempt " + attempt.number + " of effect " + options.name();
-    }
-
-    Outcome toOutcome(Result result) {
-      ArgumentPrints prints = attempt.number == 1 ? options.argumentPrints() : null;
-      RunCounts.AttemptCounts here = counts;
-      Map<String, Long> counted =
-          here == null || context.services().capabilities().format() < Format.THIRD
-              ? Map.of()
-              : here.own();
-      FailureHandling decided =
-          result instanceof Result.Failure failure
-                  && context.services().capabilities().format() >= Format.FOURTH
-              ? rules.applyRetryPolicy(attempt, failure, rules.canRebuild(failure))
-              : null;
-      return new Outcome.EffectDone(
+      LOG.warn(
+          "effect {} of {} cannot be verified (attempt {})",
           options.name(),
-          attempt.number,
-          result,
-          prints == null ? ArgumentPrints.UNKNOWN : prints.prints(),
-          recordedInputJson,
-          counted,
-          decided);
-    }
-
-    /**
-     * Encodes a value for the journal. If that fails, returns a failure stating that the effect has
-     * happened.
-     */
-    private Result encodeResult(String what, @Nullable T value) {
-      Result result = attempt.codec.encode(what, value);
-      return result instanceof Result.Failure lost
-          ? RetryRules.markNonRetryable(lost, "; the effect was carried out, and is not run again")
-          : result;
-    }
-
-    /** How the execution of a body or verifier ended. */
-    private record Execution<R>(
-        @Nullable R value, @Nullable Throwable thrown, boolean timedOut, boolean cancelled) {}
-
-    /**
-     * Runs the body or the verifier under the lease.
-     *
-     * @param cancellable true for the body, false for the verifier
-     * @param request the queue permit; null if none is needed
-     */
-    private <R> Execution<R> execute(
-        EffectBody<? extends @Nullable R> what,
-        long limitMs,
-        boolean cancellable,
-        EffectPermits.@Nullable PermitRequest request) {
-      Epoch epoch = branch.effects().epoch();
-      ProgressReporter progress = new ProgressReporter(context, branch, epoch, attempt.firstPosition);
-      Supplier<TimeoutException> overdue =
-          () -> new TimeoutException(timeoutReason(progress, limitMs));
-      boolean repeatable = options.delivery() == Delivery.AT_LEAST_ONCE;
-      BranchEffects.RunningEffect running =
-          branch
-              .effects()
-              .begin(
-                  description(),
-                  cancellable,
-                  limitMs,
-                  progress,
-                  repeatable ? () -> recordTimeout(overdue.get()) : null,
-                  request);
-      bodyStarted |= cancellable;
-      RunCounts.AttemptCounts counting = context.counts().new AttemptCounts();
-      if (cancellable) {
-        counts = counting;
-      }
-      String key = attempt.key();
-      EffectContext effect =
-          new EffectContext(
-              context.workflowId(),
-              options.name(),
-              attempt.number,
-              key,
-              attempt.firstPosition == attempt.position ? key : attempt.operationKey(),
-              running.token(),
-              context.services().config().node(),
-              progress,
-              context.workflowType(),
-              context.headers(),
-              attempt.number > 1 || !branch.journal().followsOwnOutcome(attempt.position),
-              counting);
-      if (cancellable) {
-        startTimer();
-      }
-      EngineRuntime runtime = context.services().runtime();
-      EngineRuntime.EffectRun here =
-          new EngineRuntime.EffectRun(options.name(), context.info().run(), branch.path().label(), attempt.position);
-      AtomicReference<@Nullable R> value = new AtomicReference<>();
-      AtomicReference<@Nullable Throwable> thrown = new AtomicReference<>();
-      Runnable work =
-          () -> {
-            EngineRuntime.@Nullable Cancellable alarm =
-                limitMs == EffectCall.NO_LIMIT
-                    ? null
-                    : runtime.schedule(limitMs, () -> branch.effects().onTimeout(running));
-            progress.watchHeartbeat(options.heartbeatTimeoutMs(), () -> branch.effects().onTimeout(running));
-            if (cancellable) {
-              runtime.onEffectBoundary(here, false);
-            }
-            runtime.runApplicationCode(
-                () -> {
-                  try (WorkflowLog.MdcScope _ =
-                      WorkflowLog.MdcScope.open(context.info(), options.name(), attempt.number)) {
-                    value.set(
-                        ScopedValue.where(Current.EFFECT, effect)
-                            .call(() -> invoke(effect, what, cancellable)));
-                  } catch (Throwable any) {
-                    thrown.set(any);
-                  }
-                });
-            if (cancellable) {
-              runtime.onEffectBoundary(here, true);
-            }
-            if (alarm != null) {
-              alarm.cancel();
-            }
-            progress.end();
-            branch.effects().onBodyReturned(running, thrown.get() != null);
-          };
-      boolean platform = options.platformThread() && cancellable;
-      if (platform
-          || !attempt.signals.isEmpty()
-          || !branch.path().equals(BranchPath.MAIN)
-          || !cancellable) {
-        // A stuck body on the branch's thread forces a rebuild of the run. That must not affect
-        // other branches or
-        // restart a verifier.
-        runOnSeparateThread(running, platform, work);
-      } else {
-        work.run();
-      }
-      branch.effects().end();
-      // Reporting a timeout for a transaction that has committed would hide its rows from the
-      // workflow.
-      if (running.timedOut() && !(running.committedInTime() && thrown.get() == null)) {
-        return new Execution<>(
-            running.isAbandoned() ? null : value.get(), overdue.get(), true, running.cancelled());
-      }
-      return running.isAbandoned()
-          ? new Execution<>(
-              null, new InterruptedException("it was cancelled, and did not end"), false, true)
-          : new Execution<>(value.get(), thrown.get(), false, running.cancelled());
-    }
-
-    private String timeoutReason(ProgressReporter progress, long limitMs) {
-      RemoteBody<T> offered = remote;
-      String lost = offered == null ? null : offered.timeoutReason();
-      return lost != null
-          ? lost
-          : progress.heartbeatTimedOut()
-              ? "no progress"
-              : "no outcome within " + Duration.ofMillis(limitMs);
-    }
-
-    private <R extends @Nullable Object> R invoke(
-        EffectContext effect, EffectBody<R> what, boolean isBody) throws Exception {
-      return isBody
-          ? Interception.runEffect(context.services(), effect, () -> what.run(effect))
-          : what.run(effect);
-    }
-
-    /** Runs {@code work} on a separate thread while this thread handles signals and updates. */
-    private void runOnSeparateThread(
-        BranchEffects.RunningEffect running, boolean platform, Runnable work) {
-      InheritedVariables inherited = branch.scope().captureInheritedVariables();
-      branch
-          .effects()
-          .runOnSeparateThread(
-              running, context.workflowId() + "/" + options.name(), platform, () -> inherited.run(work));
-      attempt.handleSignalsUntil(running::isFinished, false);
-    }
-
-    /** Returns the timeout of an attempt that starts now. */
-    private long effectiveTimeoutMs(long waitedMs) {
-      long leftMs =
-          attempt.deadlineMs == EffectCall.NO_LIMIT
-              ? EffectCall.NO_LIMIT
-              : Math.max(1, attempt.deadlineMs + waitedMs - context.services().clock().nowMs());
-      return Math.min(options.timeoutMs(), leftMs);
-    }
-
-    /**
-     * Asks the verifier for the result of an attempt whose outcome was lost. The effect can run
-     * again only if the verifier rules the attempt out. That the target has no record of it is no
-     * proof, because a request may still be in flight.
-     */
-    private Result verify() {
-      EffectVerifier<T> effectVerifier = options.verifier();
-      if (effectVerifier == null) {
+          context.workflowId(),
+          verifyAttempt,
+          thrown == null ? null : context.services().redact(thrown));
+      if (verifyAttempt == MAX_VERIFY_ATTEMPTS) {
         return Result.UNKNOWN;
       }
-      for (int verifyAttempt = 1; ; verifyAttempt++) {
-        // Not cancellable: a cancelled run needs to know what to compensate.
-        Execution<Verified<T>> ran = execute(effectVerifier::verify, options.timeoutMs(), false, null);
-        Throwable thrown = ran.thrown();
-        Verified<T> answer = ran.value();
-        if (answer != null) {
-          return switch (answer) {
-            case Verified.Happened<T> happened ->
-                encodeResult(
-                    "what the verification of effect " + options.name() + " returned", happened.value());
-            case Verified.RuledOut<T> _ ->
-                new Result.Failure(
-                    RetryRules.RULED_OUT,
-                    "it was begun, did not happen, and cannot happen any more",
-                    List.of());
-            case Verified.Unknown<T> _ -> Result.UNKNOWN;
-          };
-        }
-        LOG.warn(
-            "effect {} of {} cannot be verified (attempt {})",
-            options.name(),
-            context.workflowId(),
-            verifyAttempt,
-            thrown == null ? null : context.services().redact(thrown));
-        if (verifyAttempt == MAX_VERIFY_ATTEMPTS) {
-          return Result.UNKNOWN;
-        }
-        branch.pause(VERIFY_RETRY_DELAY_MS);
-      }
+      branch.pause(VERIFY_RETRY_DELAY_MS);
     }
-
   }
+}

@@ -1,212 +1,188 @@
 package io.raftoral.workflow.engine.operation;
 
-import io.raftoral.workflow.wire.Result.Failure;
-import io.raftoral.proto.log.QueuedLog;
-import io.raftoral.workflow.Current;
-import io.raftoral.workflow.Delivery;
-import io.raftoral.workflow.Effect;
-import io.raftoral.workflow.EffectBody;
-import io.raftoral.workflow.EffectContext;
-import io.raftoral.workflow.EffectVerifier;
-import io.raftoral.workflow.PayloadException;
-import io.raftoral.workflow.QueueEntry;
-import io.raftoral.workflow.RetryLaterException;
-import io.raftoral.workflow.RetryPolicy;
-import io.raftoral.workflow.RunActivity;
-import io.raftoral.workflow.SideEffectFailedException;
-import io.raftoral.workflow.Verified;
-import io.raftoral.workflow.base.InheritedVariables;
-import io.raftoral.workflow.base.Texts;
-import io.raftoral.workflow.engine.cluster.LatencyRecorder;
-import io.raftoral.workflow.engine.limiter.EffectPermits;
 import io.raftoral.workflow.engine.replica.Branch;
-import io.raftoral.workflow.engine.replica.BranchEffects;
-import io.raftoral.workflow.engine.replica.BranchJournal;
 import io.raftoral.workflow.engine.replica.Incarnation;
 import io.raftoral.workflow.engine.replica.Operation;
 import io.raftoral.workflow.engine.replica.RunHost;
-import io.raftoral.workflow.engine.replica.WorkflowLog;
-import io.raftoral.workflow.engine.runtime.EngineRuntime;
-import io.raftoral.workflow.engine.state.model.BranchPath;
-import io.raftoral.workflow.engine.state.model.Epoch;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.Outcome.FailureHandling;
 import io.raftoral.workflow.engine.state.model.Outcome.InboxEntry;
 import io.raftoral.workflow.engine.state.model.RunHead;
-import io.raftoral.workflow.payload.ArgumentPrints;
-import io.raftoral.workflow.weave.ExceptionRebuilder;
-import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Result;
-import io.raftoral.workflow.wire.TaskProtocol;
-import java.io.InterruptedIOException;
-import java.lang.reflect.Type;
-import java.nio.channels.ClosedByInterruptException;
-import java.nio.charset.StandardCharsets;
-import java.time.Duration;
-import java.time.Instant;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.Callable;
-import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
-import java.util.function.IntFunction;
-import java.util.function.Supplier;
-import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
+
+/**
+ * A single attempt. Its outcome is read from the journal or, on the active replica, produced by
+ * running the body.
+ *
+ * <p>If the branch handles signals or updates, the body runs on a separate thread, and the messages
+ * handled in the meantime take the positions before the outcome. An exception from a signal handler
+ * is rethrown to the workflow code only once the outcome is in the journal, because the effect
+ * happens regardless. No further messages are handled until then.
+ */
+final class EffectAttempt<T extends @Nullable Object> {
+  final int number;
+
+  /** The deadline for all attempts, on the group clock. */
+  final long deadlineMs;
+
+  /** Describes the preceding failed attempts; null for the first attempt. */
+  final Operation.@Nullable FailedAttempts failing;
+
+  /** The journal's next position when the attempt started. Its outcome may have a later one. */
+  final long position;
+
+  /** The position of the first attempt, which identifies the effect. */
+  final long firstPosition;
+
+  /** When the attempt started, on the group clock. */
+  final long sinceMs;
+
+  /** Names of the signals and updates that may be handled while it runs. */
+  final Set<String> signals;
+
+  final ResultCodec<T> codec;
+
+  private final RunContext context;
+  private final EffectOptions<T> options;
+  private final Branch branch;
 
   /**
-   * A single attempt. Its outcome is read from the journal or, on the active replica, produced by
-   * running the body.
-   *
-   * <p>If the branch handles signals or updates, the body runs on a separate thread, and the
-   * messages handled in the meantime take the positions before the outcome. An exception from a
-   * signal handler is rethrown to the workflow code only once the outcome is in the journal,
-   * because the effect happens regardless. No further messages are handled until then.
+   * The failure to repeat because the body already returned in an earlier attempt; null if the body
+   * is to run.
    */
-final class EffectAttempt<T extends @Nullable Object> {
-final int number;
+  private final Result.@Nullable Failure failureToRepeat;
 
-/** The deadline for all attempts, on the group clock. */
-final long deadlineMs;
+  /** The exception that a signal handler threw during the attempt, if any. */
+  private @Nullable Throwable handlerFailure;
 
-/** Describes the preceding failed attempts; null for the first attempt. */
-final Operation.@Nullable FailedAttempts failing;
+  private @Nullable FailureHandling handling;
+  private boolean ranHere;
 
-/** The journal's next position when the attempt started. Its outcome may have a later one. */
-final long position;
+  /** Creates the first attempt, at the branch's next position. */
+  EffectAttempt(RunContext context, EffectOptions<T> options, long deadlineMs) {
+    this(context, options, deadlineMs, null, null, null);
+  }
 
-/** The position of the first attempt, which identifies the effect. */
-final long firstPosition;
+  /** Creates the attempt that follows {@code before}, at the branch's next position. */
+  EffectAttempt(
+      EffectAttempt<T> before,
+      Operation.FailedAttempts failing,
+      Result.@Nullable Failure failureToRepeat) {
+    this(before.context, before.options, before.deadlineMs, before, failing, failureToRepeat);
+  }
 
-/** When the attempt started, on the group clock. */
-final long sinceMs;
+  private EffectAttempt(
+      RunContext context,
+      EffectOptions<T> options,
+      long deadlineMs,
+      @Nullable EffectAttempt<T> before,
+      Operation.@Nullable FailedAttempts failing,
+      Result.@Nullable Failure failureToRepeat) {
+    this.context = context;
+    this.options = options;
+    this.deadlineMs = deadlineMs;
+    this.failing = failing;
+    this.failureToRepeat = failureToRepeat;
+    branch = context.branch();
+    number = before == null ? 1 : before.number + 1;
+    position = branch.journal().position() + 1;
+    firstPosition = before == null ? position : before.firstPosition;
+    sinceMs = branch.journal().operationStartMs();
+    signals = context.signals().canRunHandlers() ? branch.scope().handledNames() : Set.of();
+    codec = new ResultCodec<>(context, "effect", options.name(), options.type());
+  }
 
-/** Names of the signals and updates that may be handled while it runs. */
-final Set<String> signals;
+  /** The attempt's idempotency key. Computed on demand: shadows rarely need it. */
+  String key() {
+    return context.services().operationKey(context.info(), branch.path(), position);
+  }
 
-final ResultCodec<T> codec;
+  /** The key that all attempts of the effect share. */
+  String operationKey() {
+    return context.services().operationKey(context.info(), branch.path(), firstPosition);
+  }
 
-private final RunContext context;
-private final EffectOptions<T> options;
-private final Branch branch;
+  /** Whether this incarnation produced the outcome. */
+  boolean ranHere() {
+    return ranHere;
+  }
 
-/** The failure to repeat because the body already returned in an earlier attempt; null if the body is to run. */
-private final Result.@Nullable Failure failureToRepeat;
+  /** The recorded handling of the attempt's failure; null if there is none. */
+  @Nullable FailureHandling handling() {
+    return handling;
+  }
 
-/** The exception that a signal handler threw during the attempt, if any. */
-private @Nullable Throwable handlerFailure;
-
-private @Nullable FailureHandling handling;
-private boolean ranHere;
-
-/** Creates the first attempt, at the branch's next position. */
-EffectAttempt(RunContext context, EffectOptions<T> options, long deadlineMs) {
-this(context, options, deadlineMs, null, null, null);
-}
-
-/** Creates the attempt that follows {@code before}, at the branch's next position. */
-EffectAttempt(EffectAttempt<T> before, Operation.FailedAttempts failing, Result.@Nullable Failure failureToRepeat) {
-this(before.context, before.options, before.deadlineMs, before, failing, failureToRepeat);
-}
-
-private EffectAttempt(RunContext context, EffectOptions<T> options, long deadlineMs, @Nullable EffectAttempt<T> before, Operation.@Nullable FailedAttempts failing, Result.@Nullable Failure failureToRepeat) {
-this.context = context;
-this.options = options;
-this.deadlineMs = deadlineMs;
-this.failing = failing;
-this.failureToRepeat = failureToRepeat;
-branch = context.branch();
-number = before == null ? 1 : before.number + 1;
-position = branch.journal().position() + 1;
-firstPosition = before == null ? position : before.firstPosition;
-sinceMs = branch.journal().operationStartMs();
-signals = context.signals().canRunHandlers() ? branch.scope().handledNames() : Set.of();
-codec = new ResultCodec<>(context, "effect", options.name(), options.type());
-}
-
-/** The attempt's idempotency key. Computed on demand: shadows rarely need it. */
-String key() {
-return context.services().operationKey(context.info(), branch.path(), position);
-}
-
-/** The key that all attempts of the effect share. */
-String operationKey() {
-return context.services().operationKey(context.info(), branch.path(), firstPosition);
-}
-
-/** Whether this incarnation produced the outcome. */
-boolean ranHere() { return ranHere; }
-
-/** The recorded handling of the attempt's failure; null if there is none. */
-@Nullable FailureHandling handling() { return handling; }
-
-/** Runs or replays the attempt and returns its result. */
-Result perform() {
-Operation.Span span = new Operation.Span(sinceMs, Math.min(Operation.Span.of(sinceMs, options.timeoutMs()).untilMs(), deadlineMs));
-Operation.Effect operation = new Operation.Effect(options.name(), number, signals, span, failing, number == 1 ? options.argumentPrints() : null);
-Outcome.EffectDone done = (Outcome.EffectDone) branch.perform(operation, this::execute, this::handleSignal);
-context.counts().add(done.counts());
-handling = done.handling();
-if (handlerFailure != null) {
-throw Interception.<RuntimeException>sneakyThrow(handlerFailure);
-}
-return done.result();
-}
-
-private Outcome execute() {
-ranHere = true;
-AttemptRunner<T> runner = new AttemptRunner<>(context, options, this);
-return failureToRepeat == null ? runner.run() : runner.toOutcome(failureToRepeat);
-}
-
-    /** Calls the handler of a signal or update that was received before the outcome. */
-    private void handleSignal(Outcome.Received received) {
-      try {
-        branch.scope().runHandlerDuringEffect(() -> context.signals().handle(received));
-      } catch (Incarnation.ThreadDiscarded discarded) {
-        throw discarded;
-      } catch (Throwable failed) {
-        handlerFailure = failed;
-      }
+  /** Runs or replays the attempt and returns its result. */
+  Result perform() {
+    Operation.Span span =
+        new Operation.Span(
+            sinceMs,
+            Math.min(Operation.Span.of(sinceMs, options.timeoutMs()).untilMs(), deadlineMs));
+    Operation.Effect operation =
+        new Operation.Effect(
+            options.name(),
+            number,
+            signals,
+            span,
+            failing,
+            number == 1 ? options.argumentPrints() : null);
+    Outcome.EffectDone done =
+        (Outcome.EffectDone) branch.perform(operation, this::execute, this::handleSignal);
+    context.counts().add(done.counts());
+    handling = done.handling();
+    if (handlerFailure != null) {
+      throw Interception.<RuntimeException>sneakyThrow(handlerFailure);
     }
+    return done.result();
+  }
 
-    /**
-     * Handles incoming signals and updates until another thread makes a condition true.
-     *
-     * @param maySuspend whether the run may be suspended while it waits
-     */
-    void handleSignalsUntil(BooleanSupplier condition, boolean maySuspend) {
-      RunHost host = branch.incarnation().host();
-      while (true) {
-        long seen = host.changeCount();
-        boolean handles =
-            !signals.isEmpty() && handlerFailure == null && !branch.scope().isJournalFull();
-        InboxEntry entry = handles ? context.signals().claimNext(signals) : null;
-        if (entry != null) {
-          Outcome.Received received =
-              context
-                  .signals()
-                  .receivedOutcome(entry, context.signals().handlerArgumentType(entry));
-          branch.journal().produce(received);
-          handleSignal(received);
-        } else {
-          branch.parkUntil(
-              () -> condition.getAsBoolean() || host.changeCount() != seen,
-              RunHead.NEVER,
-              maySuspend);
-          branch.markProgress();
-          if (condition.getAsBoolean()) {
-            return;
-          }
+  private Outcome execute() {
+    ranHere = true;
+    AttemptRunner<T> runner = new AttemptRunner<>(context, options, this);
+    return failureToRepeat == null ? runner.run() : runner.toOutcome(failureToRepeat);
+  }
+
+  /** Calls the handler of a signal or update that was received before the outcome. */
+  private void handleSignal(Outcome.Received received) {
+    try {
+      branch.scope().runHandlerDuringEffect(() -> context.signals().handle(received));
+    } catch (Incarnation.ThreadDiscarded discarded) {
+      throw discarded;
+    } catch (Throwable failed) {
+      handlerFailure = failed;
+    }
+  }
+
+  /**
+   * Handles incoming signals and updates until another thread makes a condition true.
+   *
+   * @param maySuspend whether the run may be suspended while it waits
+   */
+  void handleSignalsUntil(BooleanSupplier condition, boolean maySuspend) {
+    RunHost host = branch.incarnation().host();
+    while (true) {
+      long seen = host.changeCount();
+      boolean handles =
+          !signals.isEmpty() && handlerFailure == null && !branch.scope().isJournalFull();
+      InboxEntry entry = handles ? context.signals().claimNext(signals) : null;
+      if (entry != null) {
+        Outcome.Received received =
+            context.signals().receivedOutcome(entry, context.signals().handlerArgumentType(entry));
+        branch.journal().produce(received);
+        handleSignal(received);
+      } else {
+        branch.parkUntil(
+            () -> condition.getAsBoolean() || host.changeCount() != seen,
+            RunHead.NEVER,
+            maySuspend);
+        branch.markProgress();
+        if (condition.getAsBoolean()) {
+          return;
         }
       }
     }
-
+  }
 }

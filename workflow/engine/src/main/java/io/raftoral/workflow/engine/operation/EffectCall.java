@@ -1,64 +1,19 @@
 package io.raftoral.workflow.engine.operation;
 
-import io.raftoral.proto.log.QueuedLog;
-import io.raftoral.workflow.Current;
 import io.raftoral.workflow.Delivery;
 import io.raftoral.workflow.Effect;
 import io.raftoral.workflow.EffectBody;
-import io.raftoral.workflow.EffectContext;
 import io.raftoral.workflow.EffectVerifier;
-import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.QueueEntry;
-import io.raftoral.workflow.RetryLaterException;
 import io.raftoral.workflow.RetryPolicy;
-import io.raftoral.workflow.RunActivity;
-import io.raftoral.workflow.SideEffectFailedException;
-import io.raftoral.workflow.Verified;
-import io.raftoral.workflow.base.InheritedVariables;
-import io.raftoral.workflow.base.Texts;
-import io.raftoral.workflow.engine.cluster.LatencyRecorder;
-import io.raftoral.workflow.engine.limiter.EffectPermits;
-import io.raftoral.workflow.engine.replica.Branch;
-import io.raftoral.workflow.engine.replica.BranchEffects;
-import io.raftoral.workflow.engine.replica.BranchJournal;
-import io.raftoral.workflow.engine.replica.Incarnation;
-import io.raftoral.workflow.engine.replica.Operation;
-import io.raftoral.workflow.engine.replica.RunHost;
-import io.raftoral.workflow.engine.replica.WorkflowLog;
-import io.raftoral.workflow.engine.runtime.EngineRuntime;
-import io.raftoral.workflow.engine.state.model.BranchPath;
-import io.raftoral.workflow.engine.state.model.Epoch;
-import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.Outcome.FailureHandling;
-import io.raftoral.workflow.engine.state.model.Outcome.InboxEntry;
-import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.payload.ArgumentPrints;
-import io.raftoral.workflow.weave.ExceptionRebuilder;
 import io.raftoral.workflow.wire.Format;
-import io.raftoral.workflow.wire.Result;
-import io.raftoral.workflow.wire.TaskProtocol;
-import java.io.InterruptedIOException;
 import java.lang.reflect.Type;
-import java.nio.channels.ClosedByInterruptException;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.time.Instant;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Map;
-import java.util.Objects;
-import java.util.Set;
-import java.util.concurrent.Callable;
-import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
-import java.util.function.Supplier;
-import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /** The options of a side effect call. {@link RetryLoop} executes it. */
 final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Recorder<T> {
@@ -229,8 +184,28 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
               + " has no retry policy, and would fail whenever its worker is lost: call withRetry on its"
               + " TaskType or on this call; RetryPolicy.NONE accepts such failures");
     }
-ArgumentPrints prints = arguments != null && context.services().capabilities().format() >= Format.THIRD
- ? arguments.apply(context.branch().incarnation().host().code().fingerprint()) : null;
-return new RetryLoop<>(context, new EffectOptions<T>(name, type, body, task, delivery, retry, timeoutMs, totalTimeoutMs, heartbeatTimeoutMs, queueEntry, verifier, noOp, platformThread, input, prints)).call();
-}
+    ArgumentPrints prints =
+        arguments != null && context.services().capabilities().format() >= Format.THIRD
+            ? arguments.apply(context.branch().incarnation().host().code().fingerprint())
+            : null;
+    return new RetryLoop<>(
+            context,
+            new EffectOptions<T>(
+                name,
+                type,
+                body,
+                task,
+                delivery,
+                retry,
+                timeoutMs,
+                totalTimeoutMs,
+                heartbeatTimeoutMs,
+                queueEntry,
+                verifier,
+                noOp,
+                platformThread,
+                input,
+                prints))
+        .call();
+  }
 }

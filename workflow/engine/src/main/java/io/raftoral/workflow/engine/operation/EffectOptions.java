@@ -1,20 +1,34 @@
 package io.raftoral.workflow.engine.operation;
 
-import io.raftoral.workflow.payload.ArgumentPrints;
-import io.raftoral.console.web.Call;
-import java.util.function.Consumer;
 import io.raftoral.workflow.Delivery;
 import io.raftoral.workflow.EffectBody;
 import io.raftoral.workflow.EffectVerifier;
-import org.jspecify.annotations.Nullable;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.RetryPolicy;
+import io.raftoral.workflow.payload.ArgumentPrints;
 import java.lang.reflect.Type;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
 /**
  * The final options of one side effect call; {@link EffectCall} describes them.
  *
- * @param argumentPrints the argument fingerprints that are compared with the journal; null if arguments are not compared
+ * @param argumentPrints the argument fingerprints that are compared with the journal; null if
+ *     arguments are not compared
  */
-record EffectOptions<T extends @Nullable Object>(String name, Type type, @Nullable EffectBody<T> body, RemoteBody.@Nullable Call task,
- Delivery delivery, RetryPolicy retry, long timeoutMs, long totalTimeoutMs, long heartbeatTimeoutMs, @Nullable QueueEntry queueEntry,
- @Nullable EffectVerifier<T> verifier, Consumer<T> noOp, boolean platformThread, @Nullable RecordedInput input, @Nullable ArgumentPrints argumentPrints) {}
+record EffectOptions<T extends @Nullable Object>(
+    String name,
+    Type type,
+    @Nullable EffectBody<T> body,
+    RemoteBody.@Nullable Call task,
+    Delivery delivery,
+    RetryPolicy retry,
+    long timeoutMs,
+    long totalTimeoutMs,
+    long heartbeatTimeoutMs,
+    @Nullable QueueEntry queueEntry,
+    @Nullable EffectVerifier<T> verifier,
+    Consumer<T> noOp,
+    boolean platformThread,
+    @Nullable RecordedInput input,
+    @Nullable ArgumentPrints argumentPrints) {}

@@ -1,62 +1,18 @@
 package io.raftoral.workflow.engine.operation;
 
 import io.raftoral.proto.log.QueuedLog;
-import io.raftoral.workflow.Current;
 import io.raftoral.workflow.Delivery;
-import io.raftoral.workflow.Effect;
-import io.raftoral.workflow.EffectBody;
-import io.raftoral.workflow.EffectContext;
-import io.raftoral.workflow.EffectVerifier;
-import io.raftoral.workflow.PayloadException;
-import io.raftoral.workflow.QueueEntry;
-import io.raftoral.workflow.RetryLaterException;
-import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.RunActivity;
-import io.raftoral.workflow.SideEffectFailedException;
-import io.raftoral.workflow.Verified;
-import io.raftoral.workflow.base.InheritedVariables;
 import io.raftoral.workflow.base.Texts;
-import io.raftoral.workflow.engine.cluster.LatencyRecorder;
-import io.raftoral.workflow.engine.limiter.EffectPermits;
-import io.raftoral.workflow.engine.replica.Branch;
-import io.raftoral.workflow.engine.replica.BranchEffects;
 import io.raftoral.workflow.engine.replica.BranchJournal;
 import io.raftoral.workflow.engine.replica.Incarnation;
 import io.raftoral.workflow.engine.replica.Operation;
-import io.raftoral.workflow.engine.replica.RunHost;
-import io.raftoral.workflow.engine.replica.WorkflowLog;
-import io.raftoral.workflow.engine.runtime.EngineRuntime;
-import io.raftoral.workflow.engine.state.model.BranchPath;
-import io.raftoral.workflow.engine.state.model.Epoch;
-import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.Outcome.FailureHandling;
-import io.raftoral.workflow.engine.state.model.Outcome.InboxEntry;
-import io.raftoral.workflow.engine.state.model.RunHead;
-import io.raftoral.workflow.payload.ArgumentPrints;
 import io.raftoral.workflow.weave.ExceptionRebuilder;
-import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Result;
-import io.raftoral.workflow.wire.TaskProtocol;
-import java.io.InterruptedIOException;
-import java.lang.reflect.Type;
-import java.nio.channels.ClosedByInterruptException;
-import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
-import java.util.Set;
 import java.util.concurrent.Callable;
-import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
-import java.util.function.IntFunction;
-import java.util.function.Supplier;
-import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -67,30 +23,36 @@ import org.slf4j.Logger;
  * for its start and its end. Attempts and backoff therefore survive node failures.
  */
 final class RetryLoop<T extends @Nullable Object> {
-private static final Logger LOG = QueuedLog.of(RetryLoop.class);
+  private static final Logger LOG = QueuedLog.of(RetryLoop.class);
 
-private final RunContext context;
-private final EffectOptions<T> options;
-private final RetryRules rules;
+  private final RunContext context;
+  private final EffectOptions<T> options;
+  private final RetryRules rules;
 
-RetryLoop(RunContext context, EffectOptions<T> options) {
-this.context = context;
-this.options = options;
-rules = new RetryRules(context, options);
-}
+  RetryLoop(RunContext context, EffectOptions<T> options) {
+    this.context = context;
+    this.options = options;
+    rules = new RetryRules(context, options);
+  }
 
-T call() {
-context.branch().markWaited();
-if (options.delivery() == Delivery.AT_MOST_ONCE && context.signals().canRunHandlers()) {
-// An intent refers to the next position, which a signal handled in the meantime would take.
-// So the effect runs in a branch with its own journal.
-return context.all(List.<Callable<T>>of(this::runAttempts)).getFirst();
-}
-return runAttempts();
-}
+  T call() {
+    context.branch().markWaited();
+    if (options.delivery() == Delivery.AT_MOST_ONCE && context.signals().canRunHandlers()) {
+      // An intent refers to the next position, which a signal handled in the meantime would take.
+      // So the effect runs in a branch with its own journal.
+      return context.all(List.<Callable<T>>of(this::runAttempts)).getFirst();
+    }
+    return runAttempts();
+  }
 
   private T runAttempts() {
-    EffectAttempt<T> attempt = new EffectAttempt<>(context, options, options.totalTimeoutMs() == EffectCall.NO_LIMIT ? EffectCall.NO_LIMIT : nowMs() + options.totalTimeoutMs());
+    EffectAttempt<T> attempt =
+        new EffectAttempt<>(
+            context,
+            options,
+            options.totalTimeoutMs() == EffectCall.NO_LIMIT
+                ? EffectCall.NO_LIMIT
+                : nowMs() + options.totalTimeoutMs());
     while (true) {
       Result result = attempt.perform();
       EffectAttempt<T> next =
@@ -113,7 +75,8 @@ return runAttempts();
    * Waits for the backoff after a failed attempt and returns the next attempt, or null if there is
    * no retry.
    */
-  private @Nullable EffectAttempt<T> awaitNextAttempt(EffectAttempt<T> failed, Result.Failure failure) {
+  private @Nullable EffectAttempt<T> awaitNextAttempt(
+      EffectAttempt<T> failed, Result.Failure failure) {
     FailureHandling handling = recordedOrCurrentHandling(failed, failure);
     if (!handling.allowsRetry()) {
       return null;
@@ -136,14 +99,16 @@ return runAttempts();
    * A recorded decision stands, even if the retry policy has changed. Entries before format 4
    * record none.
    */
-  private FailureHandling recordedOrCurrentHandling(EffectAttempt<T> failed, Result.Failure failure) {
+  private FailureHandling recordedOrCurrentHandling(
+      EffectAttempt<T> failed, Result.Failure failure) {
     FailureHandling current = rules.applyRetryPolicy(failed, failure, false);
     FailureHandling recorded = failed.handling();
     if (recorded == null) {
       return current;
     }
     // Jitter depends on the run, so it differs for the entries that a restart has copied.
-    boolean sameBackoff = options.retry().jitter() > 0 || recorded.backoffMs() == current.backoffMs();
+    boolean sameBackoff =
+        options.retry().jitter() > 0 || recorded.backoffMs() == current.backoffMs();
     if (recorded.allowsRetry() != current.allowsRetry()
         || !sameBackoff
         || recorded.deadlineMs() != current.deadlineMs()) {
@@ -210,5 +175,4 @@ return runAttempts();
           context.services().redact(failed));
     }
   }
-
 }

@@ -1,64 +1,20 @@
 package io.raftoral.workflow.engine.operation;
 
-import io.raftoral.proto.log.QueuedLog;
-import io.raftoral.workflow.Current;
 import io.raftoral.workflow.Delivery;
-import io.raftoral.workflow.Effect;
-import io.raftoral.workflow.EffectBody;
-import io.raftoral.workflow.EffectContext;
-import io.raftoral.workflow.EffectVerifier;
-import io.raftoral.workflow.PayloadException;
-import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.RetryLaterException;
-import io.raftoral.workflow.RetryPolicy;
-import io.raftoral.workflow.RunActivity;
 import io.raftoral.workflow.SideEffectFailedException;
-import io.raftoral.workflow.Verified;
-import io.raftoral.workflow.base.InheritedVariables;
-import io.raftoral.workflow.base.Texts;
-import io.raftoral.workflow.engine.cluster.LatencyRecorder;
-import io.raftoral.workflow.engine.limiter.EffectPermits;
-import io.raftoral.workflow.engine.replica.Branch;
-import io.raftoral.workflow.engine.replica.BranchEffects;
-import io.raftoral.workflow.engine.replica.BranchJournal;
-import io.raftoral.workflow.engine.replica.Incarnation;
-import io.raftoral.workflow.engine.replica.Operation;
-import io.raftoral.workflow.engine.replica.RunHost;
-import io.raftoral.workflow.engine.replica.WorkflowLog;
-import io.raftoral.workflow.engine.runtime.EngineRuntime;
-import io.raftoral.workflow.engine.state.model.BranchPath;
-import io.raftoral.workflow.engine.state.model.Epoch;
-import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.Outcome.FailureHandling;
-import io.raftoral.workflow.engine.state.model.Outcome.InboxEntry;
-import io.raftoral.workflow.engine.state.model.RunHead;
-import io.raftoral.workflow.payload.ArgumentPrints;
 import io.raftoral.workflow.weave.ExceptionRebuilder;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Result;
 import io.raftoral.workflow.wire.TaskProtocol;
 import java.io.InterruptedIOException;
-import java.lang.reflect.Type;
 import java.nio.channels.ClosedByInterruptException;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
-import java.util.Set;
-import java.util.concurrent.Callable;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
-import java.util.function.IntFunction;
-import java.util.function.Supplier;
 import java.util.zip.CRC32C;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /** Classifies the failures of a side effect, and applies its retry policy to them. */
 record RetryRules(RunContext context, EffectOptions<?> options) {
@@ -72,10 +28,10 @@ record RetryRules(RunContext context, EffectOptions<?> options) {
    */
   static final String RETURNED = TaskProtocol.NOT_RETRYABLE;
 
-private static final double MAX_HASH = 0xFFFF_FFFFL;
+  private static final double MAX_HASH = 0xFFFF_FFFFL;
 
   /** Decides whether and when a failed attempt is retried. */
-FailureHandling applyRetryPolicy(
+  FailureHandling applyRetryPolicy(
       EffectAttempt<?> failed, Result.Failure failure, boolean rebuildable) {
     if (failed.number >= options.retry().maxAttempts() || !isRetryable(failure)) {
       return new FailureHandling(
@@ -88,7 +44,7 @@ FailureHandling applyRetryPolicy(
   }
 
   /** Whether this build can recreate the exception for the workflow code. */
-boolean canRebuild(Result.Failure failure) {
+  boolean canRebuild(Result.Failure failure) {
     return options.body() instanceof ExceptionRebuilder rebuilder
         && RunContext.toException("effect " + options.name(), failure)
             instanceof SideEffectFailedException failed
@@ -135,36 +91,36 @@ boolean canRebuild(Result.Failure failure) {
   }
 
   private boolean provesNotExecuted(Result.Failure failure) {
-    return failure.type().equals(RULED_OUT) || options.retry().notExecuted().stream().anyMatch(failure::isA);
+    return failure.type().equals(RULED_OUT)
+        || options.retry().notExecuted().stream().anyMatch(failure::isA);
   }
 
-    /** Marks a failure so that no retry policy runs the effect again. */
-    static Result.Failure markNonRetryable(Result.Failure failure, String consequence) {
-      List<String> supertypes = new ArrayList<>(failure.supertypes());
-      supertypes.add(RETURNED);
-      return new Result.Failure(
-          failure.type(), failure.message() + consequence, supertypes, failure.origin());
-    }
+  /** Marks a failure so that no retry policy runs the effect again. */
+  static Result.Failure markNonRetryable(Result.Failure failure, String consequence) {
+    List<String> supertypes = new ArrayList<>(failure.supertypes());
+    supertypes.add(RETURNED);
+    return new Result.Failure(
+        failure.type(), failure.message() + consequence, supertypes, failure.origin());
+  }
 
-    /**
-     * Returns the result to record for a failure. After a timeout or an interrupt, the result of an
-     * at-most-once effect is unknown. The retry policy may declare an exception thrown by the body
-     * as proof that the effect did not happen, but a timeout or cancellation by the engine never
-     * counts as proof.
-     */
-    Result classifyFailure(Result.Failure failure, boolean timedOut, boolean cutShort) {
-      return options.delivery() == Delivery.AT_MOST_ONCE
-              && (timedOut || cutShort && !provesNotExecuted(failure))
-          ? Result.UNKNOWN
-          : failure;
-    }
+  /**
+   * Returns the result to record for a failure. After a timeout or an interrupt, the result of an
+   * at-most-once effect is unknown. The retry policy may declare an exception thrown by the body as
+   * proof that the effect did not happen, but a timeout or cancellation by the engine never counts
+   * as proof.
+   */
+  Result classifyFailure(Result.Failure failure, boolean timedOut, boolean cutShort) {
+    return options.delivery() == Delivery.AT_MOST_ONCE
+            && (timedOut || cutShort && !provesNotExecuted(failure))
+        ? Result.UNKNOWN
+        : failure;
+  }
 
-    static boolean isInterruptOrTimeout(Throwable thrown) {
-      return thrown instanceof InterruptedException
-          || thrown instanceof TimeoutException
-          || thrown instanceof InterruptedIOException
-          || thrown instanceof ClosedByInterruptException
-          || thrown instanceof RemoteBody.WorkerFailure remote && remote.isInterruptOrTimeout();
-    }
-
+  static boolean isInterruptOrTimeout(Throwable thrown) {
+    return thrown instanceof InterruptedException
+        || thrown instanceof TimeoutException
+        || thrown instanceof InterruptedIOException
+        || thrown instanceof ClosedByInterruptException
+        || thrown instanceof RemoteBody.WorkerFailure remote && remote.isInterruptOrTimeout();
+  }
 }
