@@ -238,11 +238,7 @@ final class ProgramRun {
     if (QueuedWork.isQueued(id)) {
       return context.startChild(type, id, program, ON_CLOSE.get(step % 3), QueuedWork.ofChild(id));
     }
-    return switch (step % 3) {
-      case 0 -> context.startChild(type, id, program);
-      case 1 -> context.startChild(type, id, program, ParentClosePolicy.REQUEST_CANCEL);
-      default -> context.startChild(type, id, program, ParentClosePolicy.ABANDON);
-    };
+    return context.startChild(type, id, program, ON_CLOSE.get(step % 3));
   }
 
   private static String result(ChildWorkflow<Long> child) {

@@ -69,4 +69,22 @@ public interface AnnotatedClasses {
       RaftoralClient client, Serializable entry, String id, @Nullable Object... input) {
     throw new UnsupportedOperationException("this provider does not support asynchronous calls");
   }
+
+  /** Starts a run unless it exists, calls one of its update methods, and returns the result. */
+  @SuppressWarnings("TypeParameterUnusedInFormals") // the reference's type says what it returns
+  default <R extends @Nullable Object> R startAndUpdate(
+      RaftoralClient client,
+      PlainStart start,
+      String id,
+      Serializable update,
+      @Nullable Object... arguments) {
+    throw new UnsupportedOperationException("this provider does not support update-with-start");
+  }
+
+  /** Calls a signal method of another run from workflow code. */
+  default void signal(
+      WorkflowContext sender, String id, Serializable signal, @Nullable Object... arguments) {
+    throw new UnsupportedOperationException(
+        "this provider does not support signals between workflows");
+  }
 }

@@ -10,9 +10,24 @@ public interface ChildWorkflow<O extends @Nullable Object> {
   /**
    * Waits durably for the child to end and returns its result.
    *
-   * @throws WorkflowFailedException if the child did not complete, or was not started because its ID belongs to another
-   *     run. The {@link WorkflowFailedException#status() status} distinguishes failure from cancellation and
-   *     termination
+   * @throws WorkflowFailedException if the child did not complete, or was not started because its
+   *     ID belongs to another run. The {@link WorkflowFailedException#status() status}
+   *     distinguishes failure from cancellation and termination
+   * @throws WorkflowCancelledException if the caller is cancelled. If the child was cancelled
+   *     together with this run, this is thrown once the child has ended, or after 30 minutes
    */
   O result();
+
+  /** Sends a signal to the child; see {@link WorkflowContext#signal(String, String, Object)}. */
+  default void signal(String signal, @Nullable Object value) {
+    throw new UnsupportedOperationException("this handle cannot signal child " + id());
+  }
+
+  /**
+   * Requests cancellation of the child, unless it has ended. Call {@link #result} to wait until it
+   * has compensated.
+   */
+  default void cancel(String reason) {
+    throw new UnsupportedOperationException("this handle cannot cancel child " + id());
+  }
 }

@@ -210,6 +210,76 @@ public interface RaftoralClient extends AutoCloseable {
   }
 
   /**
+   * Update-with-start: atomically starts a run, unless it exists, and sends it an update. Returns
+   * the handler's result. Use {@link #with} for start options; their request ID also deduplicates
+   * the update. The run stays started if the update fails.
+   *
+   * @throws RefusedException as {@link #start(WorkflowType, String, Object)} and {@link #update}
+   *     do, and while a member runs release 0.4.0 or older
+   * @throws UpdateFailedException if the workflow rejected the update or its handler failed
+   */
+  default <I, R extends @Nullable Object> R startAndUpdate(
+      WorkflowType<I, ?> type,
+      String id,
+      I input,
+      String update,
+      Class<R> resultClass,
+      @Nullable Object value) {
+    throw new UnsupportedOperationException("this client does not support update-with-start");
+  }
+
+  /**
+   * Update-with-start for the newest version of the named type, with values as JSON. Methods with
+   * several parameters take a JSON array.
+   */
+  default String startAndUpdate(
+      String type, String id, String inputJson, String update, String json) {
+    throw new UnsupportedOperationException("this client does not support update-with-start");
+  }
+
+  /**
+   * Update-with-start from method references: {@code startAndUpdate(Cart::run, id, customer,
+   * Cart::add, item)}. The entry method may have any result type. See {@link
+   * #startAndUpdate(WorkflowType, String, Object, String, Class, Object)}.
+   */
+  default <W, I extends @Nullable Object, A extends @Nullable Object, R extends @Nullable Object>
+      R startAndUpdate(
+          Entry.OneVoid<W, I> entry, String id, I input, Entry.One<W, A, R> update, A argument) {
+    return Providers.annotated()
+        .<R>startAndUpdate(this, Providers.annotated().plain(entry, input), id, update, argument);
+  }
+
+  /** Update-with-start for an entry method without parameters. */
+  default <W, A extends @Nullable Object, R extends @Nullable Object> R startAndUpdate(
+      Entry.NoneVoid<W> entry, String id, Entry.One<W, A, R> update, A argument) {
+    return Providers.annotated()
+        .<R>startAndUpdate(this, Providers.annotated().plain(entry), id, update, argument);
+  }
+
+  /** Update-with-start for an update without parameters. */
+  default <W, I extends @Nullable Object, R extends @Nullable Object> R startAndUpdate(
+      Entry.OneVoid<W, I> entry, String id, I input, Entry.None<W, R> update) {
+    return Providers.annotated()
+        .<R>startAndUpdate(this, Providers.annotated().plain(entry, input), id, update);
+  }
+
+  /**
+   * Starts a background job, or returns the existing one with this ID. The nodes must have
+   * registered it with {@link TaskType#asJob}. A job is a run, so {@link #with} can give it a
+   * delay, a queue or a timeout.
+   */
+  default <I, O extends @Nullable Object> WorkflowHandle<O> startJob(
+      TaskType<I, O> job, String id, I input) {
+    return start(
+        job.jobType(
+            (context, ignored) -> {
+              throw new IllegalStateException("a client does not execute jobs");
+            }),
+        id,
+        input);
+  }
+
+  /**
    * Returns a client that applies the given options to every start that has no explicit options.
    * Example: {@code client.with(StartOptions.DEFAULT.withSignal("add", item)).start(Cart::run,
    * id)}. The two clients share connections, so closing either closes both.

@@ -2,6 +2,7 @@ package io.raftoral.workflow;
 
 import java.lang.reflect.Type;
 import java.util.Optional;
+import org.jspecify.annotations.NonNull;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -50,6 +51,46 @@ public final class TaskType<I extends @Nullable Object, O extends @Nullable Obje
    */
   public TaskType<I, O> withRetry(RetryPolicy policy) {
     return new TaskType<>(name, inputType, resultType, policy);
+  }
+
+  /**
+   * Returns a workflow type with this name that executes {@code body} on a node, as its only side
+   * effect. Register it like any other type, and start it with {@link RaftoralClient#startJob}.
+   *
+   * @throws ConfigurationException if this type has no {@linkplain #withRetry retry policy}
+   */
+  public WorkflowType<@NonNull I, O> asJob(TaskBody<I, O> body) {
+    RetryPolicy policy = requireJobRetry();
+    TypeRef<O> result = TypeRef.of(resultType);
+    return jobType(
+        (context, input) ->
+            context
+                .sideEffect(name, result, effect -> body.run(input, effect))
+                .withRetry(policy)
+                .call());
+  }
+
+  /**
+   * Like {@link #asJob(TaskBody)}, but a {@link Worker} that handles this task executes the job.
+   */
+  public WorkflowType<@NonNull I, O> asJob() {
+    RetryPolicy policy = requireJobRetry();
+    return jobType((context, input) -> context.task(this, input).withRetry(policy).call());
+  }
+
+  WorkflowType<@NonNull I, O> jobType(WorkflowCode<@NonNull I, O> code) {
+    return WorkflowType.of(
+        name, 1, TypeRef.<@NonNull I>of(inputType), TypeRef.<O>of(resultType), code);
+  }
+
+  private RetryPolicy requireJobRetry() {
+    if (retry == null) {
+      throw new ConfigurationException(
+          "job "
+              + name
+              + " has no retry policy: call withRetry on its TaskType, with RetryPolicy.NONE for a single attempt");
+    }
+    return retry;
   }
 
   /** Returns the task's name, which is also the name of the side effect in the journal. */

@@ -230,21 +230,21 @@ public final class Workflow {
   @SuppressWarnings("overloads") // a method reference says which one is meant
   public static <W, A extends @Nullable Object, R extends @Nullable Object>
       ChildWorkflow<R> startChild(Entry.One<W, A, R> entry, String id, A input) {
-    return startChildOf(ParentClosePolicy.TERMINATE, entry, id, input);
+    return startDefaultChild(entry, id, input);
   }
 
   /** Starts a child workflow from a void entry method with one parameter. */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   public static <W, A extends @Nullable Object> ChildWorkflow<@Nullable Void> startChild(
       Entry.OneVoid<W, A> entry, String id, A input) {
-    return startChildOf(ParentClosePolicy.TERMINATE, entry, id, input);
+    return startDefaultChild(entry, id, input);
   }
 
   /** Starts a child workflow from an entry method with no parameters. */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   public static <W, R extends @Nullable Object> ChildWorkflow<R> startChild(
       Entry.None<W, R> entry, String id) {
-    return startChildOf(ParentClosePolicy.TERMINATE, entry, id);
+    return startDefaultChild(entry, id);
   }
 
   /** Starts a child workflow from an entry method with two parameters. */
@@ -252,7 +252,7 @@ public final class Workflow {
   public static <
           W, A extends @Nullable Object, B extends @Nullable Object, R extends @Nullable Object>
       ChildWorkflow<R> startChild(Entry.Two<W, A, B, R> entry, String id, A first, B second) {
-    return startChildOf(ParentClosePolicy.TERMINATE, entry, id, first, second);
+    return startDefaultChild(entry, id, first, second);
   }
 
   /** Starts a child workflow from an entry method with three parameters. */
@@ -265,13 +265,13 @@ public final class Workflow {
           R extends @Nullable Object>
       ChildWorkflow<R> startChild(
           Entry.Three<W, A, B, C, R> entry, String id, A first, B second, C third) {
-    return startChildOf(ParentClosePolicy.TERMINATE, entry, id, first, second, third);
+    return startDefaultChild(entry, id, first, second, third);
   }
 
   /** Starts a child workflow from a void entry method with no parameters. */
   @SuppressWarnings("overloads") // a method reference says which one is meant
   public static <W> ChildWorkflow<@Nullable Void> startChild(Entry.NoneVoid<W> entry, String id) {
-    return startChildOf(ParentClosePolicy.TERMINATE, entry, id);
+    return startDefaultChild(entry, id);
   }
 
   /** Starts a child workflow from a void entry method with two parameters. */
@@ -279,7 +279,7 @@ public final class Workflow {
   public static <W, A extends @Nullable Object, B extends @Nullable Object>
       ChildWorkflow<@Nullable Void> startChild(
           Entry.TwoVoid<W, A, B> entry, String id, A first, B second) {
-    return startChildOf(ParentClosePolicy.TERMINATE, entry, id, first, second);
+    return startDefaultChild(entry, id, first, second);
   }
 
   /** Starts a child workflow from a void entry method with three parameters. */
@@ -288,7 +288,7 @@ public final class Workflow {
           W, A extends @Nullable Object, B extends @Nullable Object, C extends @Nullable Object>
       ChildWorkflow<@Nullable Void> startChild(
           Entry.ThreeVoid<W, A, B, C> entry, String id, A first, B second, C third) {
-    return startChildOf(ParentClosePolicy.TERMINATE, entry, id, first, second, third);
+    return startDefaultChild(entry, id, first, second, third);
   }
 
   /**
@@ -482,8 +482,22 @@ public final class Workflow {
   private static <R extends @Nullable Object> ChildWorkflow<R> startChildOf(
       QueueEntry queue, Serializable entry, String id, @Nullable Object... input) {
     AnnotatedClasses.PlainStart start = Providers.annotated().plain(entry, input);
-    return (ChildWorkflow<R>)
-        context().startChild(start.type(), id, start.input(), ParentClosePolicy.TERMINATE, queue);
+    return (ChildWorkflow<R>) context().startChild(start.type(), id, start.input(), queue);
+  }
+
+  @SuppressWarnings("unchecked") // as above
+  private static <R extends @Nullable Object> ChildWorkflow<R> startDefaultChild(
+      Serializable entry, String id, @Nullable Object... input) {
+    AnnotatedClasses.PlainStart start = Providers.annotated().plain(entry, input);
+    return (ChildWorkflow<R>) context().startChild(start.type(), id, start.input());
+  }
+
+  /**
+   * Returns a handle with which workflow code signals or cancels a run of a workflow class, such as
+   * a child. Does not check that the run exists.
+   */
+  public static <W> ExternalWorkflow<W> find(Class<W> workflow, String id) {
+    return new ExternalWorkflow<>(context(), id);
   }
 
   /**

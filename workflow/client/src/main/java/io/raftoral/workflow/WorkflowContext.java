@@ -305,8 +305,9 @@ public interface WorkflowContext {
   <T extends @Nullable Object> T race(List<? extends Callable<? extends T>> tasks);
 
   /**
-   * Starts a child workflow without waiting for it to finish. If this run ends first, the child is
-   * terminated.
+   * Starts a child workflow without waiting for it to finish. Cancelling this run also cancels the
+   * child, which can then compensate; see {@link ChildWorkflow#result}. If this run ends first, a
+   * child that has not been cancelled is terminated.
    *
    * @param type the child's type; if a member lacks this version, the newest version that all
    *     members have is used
@@ -335,6 +336,45 @@ public interface WorkflowContext {
   default <I, O extends @Nullable Object> ChildWorkflow<O> startChild(
       WorkflowType<I, O> type, String id, I input, ParentClosePolicy onClose, QueueEntry queue) {
     throw new UnsupportedOperationException("this context does not support queue " + queue.queue());
+  }
+
+  /**
+   * Starts a child workflow that waits in a queue, and otherwise behaves as in {@link
+   * #startChild(WorkflowType, String, Object)}.
+   */
+  default <I, O extends @Nullable Object> ChildWorkflow<O> startChild(
+      WorkflowType<I, O> type, String id, I input, QueueEntry queue) {
+    return startChild(type, id, input, ParentClosePolicy.TERMINATE, queue);
+  }
+
+  /**
+   * Sends a signal to the current run of a workflow ID, exactly once. The signals of one branch
+   * arrive in order. This does not wait for the target to handle the signal. It does wait while a
+   * member runs release 0.4.0 or older.
+   *
+   * @param value the signal's value, or null for none
+   * @throws RefusedException with code {@code UNKNOWN_WORKFLOW}, {@code RUN_ENDED}, {@code
+   *     BAD_REQUEST} if the target declares another type for the value, or {@code OVERLOADED} if
+   *     its inbox stays full for a minute
+   */
+  default void signal(String id, String signal, @Nullable Object value) {
+    throw new UnsupportedOperationException("this context cannot signal workflow " + id);
+  }
+
+  /** Sends a signal whose value has a generic type; see {@link #signal(String, String, Object)}. */
+  default <T extends @Nullable Object> void signal(
+      String id, String signal, TypeRef<T> type, T value) {
+    throw new UnsupportedOperationException("this context cannot signal workflow " + id);
+  }
+
+  /**
+   * Requests cancellation of the current run of a workflow ID, without waiting for it to end. Does
+   * nothing if it has ended.
+   *
+   * @throws RefusedException with code {@code UNKNOWN_WORKFLOW}
+   */
+  default void cancel(String id, String reason) {
+    throw new UnsupportedOperationException("this context cannot cancel workflow " + id);
   }
 
   /**

@@ -1,6 +1,7 @@
 package io.raftoral.workflow.annotated;
 
 import io.raftoral.workflow.ConfigurationException;
+import io.raftoral.workflow.base.ApplicationFrames;
 import io.raftoral.workflow.weave.HandlerMethod;
 import java.io.Serializable;
 import java.lang.invoke.MethodHandleInfo;
@@ -52,9 +53,10 @@ record Reference(WorkflowClass type, String method, String descriptor) {
         Class.forName(
             signature.substring(2, signature.indexOf(';')).replace('/', '.'), false, loader);
     String method = lambda.getImplMethodName();
-    String descriptor = lambda.getImplMethodSignature();
+    String descriptor = withoutTwins(lambda.getImplMethodSignature());
     if (lambda.getImplMethodKind() == MethodHandleInfo.REF_invokeStatic) {
-      Wrappers.Call call = Wrappers.wrapped(loader, lambda.getImplClass(), method, descriptor);
+      Wrappers.Call call =
+          Wrappers.wrapped(loader, withoutTwins(lambda.getImplClass()), method, descriptor);
       if (call != null) {
         return new Reference(WorkflowClass.of(type), call);
       }
@@ -62,14 +64,22 @@ record Reference(WorkflowClass type, String method, String descriptor) {
     return new Reference(WorkflowClass.of(type), method, descriptor);
   }
 
+  /** Restores the class names that weaving at registration has changed. */
+  private static String withoutTwins(String names) {
+    return names.replace(ApplicationFrames.TWIN, "");
+  }
+
   /** Kotlin can be told to make a class of each reference. */
   private static Reference ofClass(Class<?> made) throws NoSuchMethodException {
-    String name = made.getName().replace('.', '/');
+    String name = withoutTwins(made.getName()).replace('.', '/');
     for (Method method : made.getDeclaredMethods()) {
       if (!method.isSynthetic() && method.getParameterCount() > 0) {
         Wrappers.Call call =
             Wrappers.wrapped(
-                made.getClassLoader(), name, method.getName(), WorkflowClass.descriptor(method));
+                made.getClassLoader(),
+                name,
+                method.getName(),
+                withoutTwins(WorkflowClass.descriptor(method)));
         if (call != null) {
           return new Reference(WorkflowClass.of(method.getParameterTypes()[0]), call);
         }

@@ -6,10 +6,8 @@ import io.raftoral.workflow.WorkflowCalls;
 import io.raftoral.workflow.WorkflowHandle;
 import io.raftoral.workflow.base.Futures;
 import io.raftoral.workflow.client.AsyncMessages;
-import io.raftoral.workflow.payload.Payloads;
 import io.raftoral.workflow.weave.HandlerMethod.Kind;
 import java.io.Serializable;
-import java.nio.charset.StandardCharsets;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -270,24 +268,12 @@ public interface RunCalls<W> extends WorkflowCalls<W> {
   }
 
   private String json(TypedHandler method, @Nullable Object... arguments) {
-    Arguments expected = method.arguments();
-    String what = "the argument of " + method.name() + " for \"" + id() + "\"";
-    return Payloads.text(
-        Payloads.ofRequests().encodeStable(what, expected.inputType(), expected.encode(arguments)));
+    return method.encodeArguments(id(), arguments);
   }
 
-  @SuppressWarnings({
-    "unchecked",
-    "NullAway",
-    "TypeParameterUnusedInFormals"
-  }) // the reference's type says what it returns
+  @SuppressWarnings("TypeParameterUnusedInFormals") // the reference's type says what it returns
   private <R extends @Nullable Object> R answer(TypedHandler method, String json) {
-    return (R)
-        Payloads.ofRequests()
-            .decode(
-                "the result of " + method.name() + " of \"" + id() + "\"",
-                method.returned().plainType(),
-                json.getBytes(StandardCharsets.UTF_8));
+    return method.<R>decodeResult(id(), json);
   }
 
   private static String requestId() {

@@ -1,11 +1,16 @@
 package io.raftoral.workflow.annotated;
 
+import io.raftoral.workflow.payload.Payloads;
 import io.raftoral.workflow.weave.HandlerMethod;
 import io.raftoral.workflow.weave.WorkflowShape;
 import java.lang.reflect.Method;
+import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
-/** A method that clients call while a workflow runs, with what is known of its parameters and its result. */
+/**
+ * A method that clients call while a workflow runs, with what is known of its parameters and its
+ * result.
+ */
 record TypedHandler(
     HandlerMethod.Kind kind,
     String name,
@@ -24,5 +29,28 @@ record TypedHandler(
         validator == null ? null : WorkflowClass.method(type, validator),
         new Arguments(type, method),
         ReturnValue.of(type, method));
+  }
+
+  /** Returns the JSON for a call of this method on the workflow {@code id}. */
+  String encodeArguments(String id, @Nullable Object... given) {
+    String what = "the argument of " + name() + " for \"" + id + "\"";
+    return Payloads.text(
+        Payloads.ofRequests()
+            .encodeStable(what, arguments().inputType(), arguments().encode(given)));
+  }
+
+  /** Decodes what this method returned in the workflow {@code id}. */
+  @SuppressWarnings({
+    "unchecked",
+    "NullAway",
+    "TypeParameterUnusedInFormals"
+  }) // the reference's type says what it returns
+  <R extends @Nullable Object> R decodeResult(String id, String json) {
+    return (R)
+        Payloads.ofRequests()
+            .decode(
+                "the result of " + name() + " of \"" + id + "\"",
+                returned().plainType(),
+                json.getBytes(StandardCharsets.UTF_8));
   }
 }

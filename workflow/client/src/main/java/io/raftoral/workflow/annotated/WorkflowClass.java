@@ -8,6 +8,7 @@ import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.base.JavaRelease;
 import io.raftoral.workflow.weave.ShapeReader;
+import io.raftoral.workflow.weave.Twin;
 import io.raftoral.workflow.weave.WorkflowShape;
 import java.lang.invoke.MethodType;
 import java.lang.reflect.Method;
@@ -63,7 +64,8 @@ final class WorkflowClass {
    * @throws ConfigurationException listing everything that is wrong with it, each with the fix
    */
   public static WorkflowClass of(Class<?> type) {
-    return KNOWN.get(type);
+    // Inside woven code, references to the workflow class name its twin, which has no class file.
+    return KNOWN.get(JavaRelease.RUNS_NODES ? Twin.original(type) : type);
   }
 
   Class<?> type() {

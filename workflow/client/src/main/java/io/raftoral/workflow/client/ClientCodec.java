@@ -68,10 +68,18 @@ public final class ClientCodec {
                 .setSignal(again.signal())
                 .setSignalJson(wrap(again.signalJson()));
         QueueEntry queue = again.queue();
-        var ignored =
-            queue != null
-                ? out.setStartQueued(sent.setQueue(QueueCodec.encode(queue)))
-                : again.start().delayMs() == 0 ? out.setStartAgain(sent) : out.setStartLater(sent);
+        if (queue != null) {
+          sent.setQueue(QueueCodec.encode(queue));
+        }
+        if (again.update()) {
+          out.setStartAndUpdate(sent);
+        } else if (queue != null) {
+          out.setStartQueued(sent);
+        } else if (again.start().delayMs() != 0) {
+          out.setStartLater(sent);
+        } else {
+          out.setStartAgain(sent);
+        }
       }
       case Request.Signal signal -> {
         ClientProto.Signal.Builder sent =
@@ -243,7 +251,7 @@ public final class ClientCodec {
         in.getDelayMs());
   }
 
-  private static Request.StartAgain again(ClientProto.StartAgain in)
+  private static Request.StartAgain again(ClientProto.StartAgain in, boolean update)
       throws InvalidProtocolBufferException {
     return new Request.StartAgain(
         start(in.getStart()),
@@ -252,7 +260,8 @@ public final class ClientCodec {
         in.getSignal(),
         in.getSignalJson().toByteArray(),
         false,
-        in.hasQueue() ? QueueMessages.checked(() -> QueueCodec.decode(in.getQueue())) : null);
+        in.hasQueue() ? QueueMessages.checked(() -> QueueCodec.decode(in.getQueue())) : null,
+        update);
   }
 
   private static Request.Signal signal(ClientProto.Signal in) {
@@ -303,9 +312,10 @@ public final class ClientCodec {
     Request request =
         switch (in.getBodyCase()) {
           case START -> start(in.getStart());
-          case START_AGAIN -> again(in.getStartAgain());
-          case START_LATER -> again(in.getStartLater());
-          case START_QUEUED -> again(in.getStartQueued());
+          case START_AGAIN -> again(in.getStartAgain(), false);
+          case START_LATER -> again(in.getStartLater(), false);
+          case START_QUEUED -> again(in.getStartQueued(), false);
+          case START_AND_UPDATE -> again(in.getStartAndUpdate(), true);
           case SIGNAL -> signal(in.getSignal());
           case SIGNAL_RUN -> signal(in.getSignalRun());
           case CANCEL -> cancel(in.getCancel());

@@ -251,9 +251,72 @@ public final class ProtocolClient implements RaftoralClient {
   }
 
   private String update(Request.Signal update) {
-    String id = update.workflowId();
     Deadline deadline = Deadline.after(timeout);
     var unusedAnswer = expected(Answer.Accepted.class, send(update));
+    return awaitUpdate(update, deadline);
+  }
+
+  @Override
+  public String startAndUpdate(
+      String type, String id, String inputJson, String update, String json) {
+    return sendStartAndUpdate(type, 0, id, bytes(inputJson), update, json);
+  }
+
+  @Override
+  @SuppressWarnings({"unchecked", "NullAway"}) // decoded as R; null only if R may be
+  public <I, R extends @Nullable Object> R startAndUpdate(
+      WorkflowType<I, ?> type,
+      String id,
+      I input,
+      String update,
+      Class<R> resultClass,
+      @Nullable Object value) {
+    String result =
+        startAndUpdateJson(type, id, input, update, json("the value of update " + update, value));
+    return (R)
+        PAYLOADS.decode(
+            "the result of update " + update + " of workflow \"" + id + "\"",
+            resultClass,
+            bytes(result));
+  }
+
+  /**
+   * Update-with-start for a specific version of a type, with the update's value and result as JSON.
+   */
+  public <I> String startAndUpdateJson(
+      WorkflowType<I, ?> type, String id, I input, String update, String json) {
+    byte[] inputJson =
+        PAYLOADS.encode("the input of workflow \"" + id + "\"", type.inputType(), input);
+    return sendStartAndUpdate(type.name(), type.version(), id, inputJson, update, json);
+  }
+
+  private String sendStartAndUpdate(
+      String type, int version, String id, byte[] inputJson, String update, String json) {
+    if (options.signal() != null) {
+      throw new ConfigurationException(
+          "workflow \"" + id + "\" cannot be started with both a signal and an update");
+    }
+    String requestId =
+        Objects.requireNonNullElseGet(options.requestId(), ProtocolClient::requestId);
+    StartCall start = prepareStart(type, version, id, inputJson, options.withRequestId(requestId));
+    Request.Signal message =
+        new Request.Signal(id, requestId, update, bytes(json), true, run, false, by);
+    Supplier<Long> send =
+        () ->
+            sendStart(
+                ((Request.StartAgain) start.request().get()).withUpdate(update, message.json()));
+    // Interceptors see an update around a start, so either call can be rejected before it is sent.
+    return intercepted(
+        message,
+        () -> {
+          Deadline deadline = Deadline.after(timeout);
+          var ignored = intercepted(0, start.call(), send);
+          return awaitUpdate(message, deadline);
+        });
+  }
+
+  private String awaitUpdate(Request.Signal update, Deadline deadline) {
+    String id = update.workflowId();
     return switch (requester.ask(new Request.AwaitUpdate(id, update.requestId()), deadline)) {
       case Answer.Answered answered -> new String(answered.json(), StandardCharsets.UTF_8);
       case Answer.Failed failed ->

@@ -22,8 +22,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Puts the values of requests into {@link Envelopes}, and takes those of answers out. What it cannot open stays sealed where a program
- * asked for the value, which then says why; where people asked, they are told that it is encrypted.
+ * Puts the values of requests into {@link Envelopes}, and takes those of answers out. What it
+ * cannot open stays sealed where a program asked for the value, which then says why; where people
+ * asked, they are told that it is encrypted.
  */
 public record SealingRequester(Requester next, Envelopes envelopes) implements Requester {
 
@@ -49,7 +50,8 @@ public record SealingRequester(Requester next, Envelopes envelopes) implements R
               again.signal(),
               again.signal().isEmpty() ? again.signalJson() : envelopes.seal(again.signalJson()),
               again.strict(),
-              again.queue());
+              again.queue(),
+              again.update());
       case Request.Signal signal ->
           new Request.Signal(
               signal.workflowId(),
@@ -60,20 +62,21 @@ public record SealingRequester(Requester next, Envelopes envelopes) implements R
               signal.run(),
               signal.strict(),
               signal.by());
-      case Request.Query query -> new Request.Query(query.workflowId(), query.name(), envelopes.seal(query.argumentJson()));
+      case Request.Query query ->
+          new Request.Query(query.workflowId(), query.name(), envelopes.seal(query.argumentJson()));
       case Request.CreateSchedule create -> {
         Schedule schedule = create.schedule();
         yield new Request.CreateSchedule(
             new Schedule(
-                schedule.id(),
-                schedule.type(),
-                envelopes.seal(schedule.input()),
-                schedule.timing(),
-                schedule.overlap(),
-                schedule.catchUpMs(),
-                schedule.headers(),
-                schedule.createdMs(),
-                schedule.progress())
+                    schedule.id(),
+                    schedule.type(),
+                    envelopes.seal(schedule.input()),
+                    schedule.timing(),
+                    schedule.overlap(),
+                    schedule.catchUpMs(),
+                    schedule.headers(),
+                    schedule.createdMs(),
+                    schedule.progress())
                 .withQueue(schedule.queue()),
             create.requestId(),
             create.replace(),
@@ -94,26 +97,32 @@ public record SealingRequester(Requester next, Envelopes envelopes) implements R
         start.delayMs());
   }
 
-  // ---------------------------------------------------------------------------------------------- answers
+  // ----------------------------------------------------------------------------------------------
+  // answers
 
   private Answer opened(Answer answer) {
     return switch (answer) {
       case Answer.Completed completed when opens(completed.resultJson()) ->
           new Answer.Completed(envelopes.open("the result", completed.resultJson()));
-      case Answer.Answered answered when opens(answered.json()) -> new Answer.Answered(envelopes.open("the answer", answered.json()));
+      case Answer.Answered answered when opens(answered.json()) ->
+          new Answer.Answered(envelopes.open("the answer", answered.json()));
       case Answer.Failed failed -> {
-        Result.Failure failure = failed.failure() == null ? null : SealedResults.show(envelopes, failed.failure());
+        Result.Failure failure =
+            failed.failure() == null ? null : SealedResults.show(envelopes, failed.failure());
         yield new Answer.Failed(
             failed.status(),
             failed.failureType(),
             failure == null ? envelopes.showText(failed.failureMessage()) : failure.message(),
             failure);
       }
-      case Answer.Described described -> new Answer.Described(shown(envelopes, described.description()));
+      case Answer.Described described ->
+          new Answer.Described(shown(envelopes, described.description()));
       case Answer.Told told -> new Answer.Told(shown(told.page()));
       case Answer.Listed listed ->
           new Answer.Listed(
-              new RunPage(listed.page().runs().stream().map(run -> shown(envelopes, run)).toList(), listed.page().nextPageToken()),
+              new RunPage(
+                  listed.page().runs().stream().map(run -> shown(envelopes, run)).toList(),
+                  listed.page().nextPageToken()),
               listed.knows());
       case Answer.Matches matches -> new Answer.Matches(shown(matches.page()), matches.knows());
       case Answer.Replicas replicas ->
@@ -121,9 +130,15 @@ public record SealingRequester(Requester next, Envelopes envelopes) implements R
               replicas.replicas().stream()
                   .map(
                       one ->
-                          new RunReplica(one.node(), one.state(), shown(envelopes, one.problem()), one.threads(), one.position()))
+                          new RunReplica(
+                              one.node(),
+                              one.state(),
+                              shown(envelopes, one.problem()),
+                              one.threads(),
+                              one.position()))
                   .toList());
-      case Answer.Schedules schedules -> new Answer.Schedules(schedules.schedules().stream().map(this::shown).toList());
+      case Answer.Schedules schedules ->
+          new Answer.Schedules(schedules.schedules().stream().map(this::shown).toList());
       default -> answer;
     };
   }
@@ -174,7 +189,10 @@ public record SealingRequester(Requester next, Envelopes envelopes) implements R
             .map(
                 match ->
                     new RunMatches.Match(
-                        shown(envelopes, match.run()), match.parent(), envelopes.showText(match.failure()), match.values()))
+                        shown(envelopes, match.run()),
+                        match.parent(),
+                        envelopes.showText(match.failure()),
+                        match.values()))
             .toList(),
         page.nextPageToken(),
         page.total(),
@@ -199,7 +217,11 @@ public record SealingRequester(Requester next, Envelopes envelopes) implements R
             .map(
                 each ->
                     new RunDescription.Checkpoint(
-                        each.position(), each.kind(), each.name(), envelopes.show(each.value()), each.term()))
+                        each.position(),
+                        each.kind(),
+                        each.name(),
+                        envelopes.show(each.value()),
+                        each.term()))
             .toList(),
         text(envelopes, run.problem()),
         text(envelopes, run.failureTrace()),
@@ -207,7 +229,10 @@ public record SealingRequester(Requester next, Envelopes envelopes) implements R
         run.headers(),
         run.previous(),
         run.divergences().stream()
-            .map(each -> new RunDivergence(each.node(), each.at(), shownProblem(envelopes, each.problem())))
+            .map(
+                each ->
+                    new RunDivergence(
+                        each.node(), each.at(), shownProblem(envelopes, each.problem())))
             .toList(),
         run.signals(),
         run.parent(),

@@ -88,6 +88,7 @@ public sealed interface Request {
    * @param signalJson not to be changed
    * @param strict as of a {@link Signal}
    * @param queue where the run waits for its turn; null if it begins at once
+   * @param update whether the signal is an update
    */
   record StartAgain(
       Start start,
@@ -96,17 +97,35 @@ public sealed interface Request {
       String signal,
       byte[] signalJson,
       boolean strict,
-      @Nullable QueueEntry queue)
+      @Nullable QueueEntry queue,
+      boolean update)
       implements Command {
+    /** Creates a start without an update. */
+    public StartAgain(
+        Start start,
+        String requestId,
+        IdReuse reuse,
+        String signal,
+        byte[] signalJson,
+        boolean strict,
+        @Nullable QueueEntry queue) {
+      this(start, requestId, reuse, signal, signalJson, strict, queue, false);
+    }
+
     /** With a signal whose fields nobody checks, for a run that begins at once. */
     public StartAgain(
         Start start, String requestId, IdReuse reuse, String signal, byte[] signalJson) {
       this(start, requestId, reuse, signal, signalJson, false, null);
     }
 
+    /** Returns a copy that delivers an update. */
+    public StartAgain withUpdate(String name, byte[] json) {
+      return new StartAgain(start, requestId, reuse, name, json, strict, queue, true);
+    }
+
     @Override
     public StartAgain strictly() {
-      return new StartAgain(start, requestId, reuse, signal, signalJson, true, queue);
+      return new StartAgain(start, requestId, reuse, signal, signalJson, true, queue, update);
     }
 
     @Override
@@ -117,7 +136,9 @@ public sealed interface Request {
     @Override
     public String shown() {
       return start.shown()
-          + (signal.isEmpty() ? "" : " with signal \"" + signal + "\"")
+          + (signal.isEmpty()
+              ? ""
+              : (update ? " with update \"" : " with signal \"") + signal + "\"")
           + " (request id "
           + requestId
           + ")";

@@ -111,7 +111,7 @@ final class Commands {
       case Request.StartAgain again -> {
         byte[] json = decrypt("the value of signal " + again.signal(), again.signalJson());
         Command.StartWithOptions command = startAgain(again, json, existing);
-        if (!again.signal().isEmpty()) {
+        if (!again.signal().isEmpty() && !again.update()) {
           checkSignalDecodable(runs, again.workflowId(), again.signal(), json);
         }
         yield command;
@@ -285,7 +285,11 @@ final class Commands {
    */
   private void checkUpdateDeclared(String id, String update) {
     RunInfo info = reader.info(id);
-    WorkflowType<?, ?> type = info == null ? null : types.find(info.type(), info.version());
+    checkUpdateDeclared(id, info == null ? null : types.find(info.type(), info.version()), update);
+  }
+
+  private static void checkUpdateDeclared(
+      String id, @Nullable WorkflowType<?, ?> type, String update) {
     // Other implementations of SignalTypes may declare their signals without declaring their
     // updates.
     if (type != null
@@ -397,13 +401,18 @@ final class Commands {
       throw RequestErrors.badRequest(
           "the delay of a run must be 0 to " + StartOptions.MAX_DELAY.toDays() + " days");
     }
-    if (!again.signal().isEmpty()) {
+    if (again.update() || !again.signal().isEmpty()) {
       checkName("the name of a signal or update", again.signal());
     }
     checkSize(again.signal(), json);
     boolean replacesExisting = existing != null && replacesFinishedRun(again, existing);
     Command.Start start = start(again.start(), existing, replacesExisting);
     int version = existing == null || replacesExisting ? start.version() : existing.version();
+    if (again.update()) {
+      requireFormatOrFailFast(
+          Format.FIFTH, "starting \"" + again.workflowId() + "\" with an update");
+      checkUpdateDeclared(again.workflowId(), types.find(start.type(), version), again.signal());
+    }
     return new Command.StartWithOptions(
         start,
         again.requestId(),
@@ -413,7 +422,9 @@ final class Commands {
         isStrictEnabled(again.strict() && !again.signal().isEmpty()),
         again.queue(),
         !again.signal().isEmpty()
-            && canDecodeSignal(start.type(), version, again.signal(), json, again.strict()));
+            && !again.update()
+            && canDecodeSignal(start.type(), version, again.signal(), json, again.strict()),
+        again.update());
   }
 
   /**

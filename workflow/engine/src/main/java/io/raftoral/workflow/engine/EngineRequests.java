@@ -79,7 +79,7 @@ public final class EngineRequests {
    * several workflows.
    */
   private record Key(boolean isStart, String workflowId, String requestId) {
-    /** All starts of one workflow ID are completed together, regardless of their request IDs. */
+    /** Starts of one workflow ID share a key, regardless of their request IDs. */
     static Key start(String workflowId) {
       return new Key(true, workflowId, "");
     }
@@ -455,8 +455,30 @@ public final class EngineRequests {
     completeStarts(started.info());
   }
 
+  /**
+   * Whether a start's signal or update has yet to reach the run. Another client's start of the same
+   * ID must not acknowledge it.
+   */
+  private boolean hasUndeliveredMessage(Proposal proposal, RunInfo info) {
+    return proposal.command instanceof Command.StartWithOptions command
+        && !command.signal().isEmpty()
+        && info.compareStart(command.start().type(), command.start().input())
+            == Envelopes.Comparison.SAME
+        && !reader.request(info, command.requestId()).known();
+  }
+
   private void completeStarts(RunInfo info) {
-    for (Proposal proposal : removePending(Key.start(info.workflowId()), any -> true)) {
+    Key key = Key.start(info.workflowId());
+    List<Proposal> done;
+    synchronized (this) {
+      List<Proposal> same = pending.get(key);
+      if (same == null) {
+        return;
+      }
+      done = new ArrayList<>(same);
+    }
+    done.removeIf(proposal -> hasUndeliveredMessage(proposal, info));
+    for (Proposal proposal : removePending(key, done::contains)) {
       if (confirmOwnerOrFail(proposal)) {
         completeStart(proposal.answer, info, proposal.command, proposal.existing);
       }

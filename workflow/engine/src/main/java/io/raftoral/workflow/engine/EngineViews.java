@@ -374,6 +374,10 @@ public final class EngineViews {
       case Outcome.BranchEnded b -> displayValue(b.result());
       case Outcome.ChildStarted c -> Payloads.text(c.start().input());
       case Outcome.ChildEnded c -> displayValue(c.result());
+      case Outcome.MessageSent m ->
+          m.refusal() != null
+              ? displayValue(m.refusal())
+              : (m.isCancel() ? "" : m.signal() + " ") + Payloads.text(m.value());
       case Outcome.VersionMarked v -> String.valueOf(v.version());
     };
   }

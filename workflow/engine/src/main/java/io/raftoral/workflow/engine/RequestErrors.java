@@ -6,6 +6,7 @@ import io.raftoral.workflow.RaftoralException;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.engine.state.model.Applied;
 import io.raftoral.workflow.engine.state.model.Command;
+import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.wire.Request;
 import org.jspecify.annotations.Nullable;
 
@@ -137,8 +138,15 @@ final class RequestErrors {
                   + id
                   + "\" was not started in queue "
                   + quotedQueueName(command)
-                  + ": another run waits in the queue under the same deduplication key");
+                  + ": another run waits in the queue under the same deduplication key"
+                  + describeHolder(request.deduplicationKeyHolder()));
     };
+  }
+
+  private static String describeHolder(@Nullable RunInfo holder) {
+    return holder == null
+        ? ""
+        : ": workflow \"" + holder.workflowId() + "\" (run " + holder.run() + ")";
   }
 
   static RefusedException unknownWorkflow(String id) {

@@ -52,8 +52,17 @@ public final class StrictJson {
       case Request.StartAgain again -> {
         Request.Start start = again.start();
         checkInput(start.type(), start.version(), start.inputJson());
-        checkStartSignal(
-            start.workflowId(), start.type(), start.version(), again.signal(), again.signalJson());
+        if (again.update()) {
+          // A new run checks the value itself, and fails the update.
+          checkSignal(start.workflowId(), again.signal(), again.signalJson(), true);
+        } else {
+          checkStartSignal(
+              start.workflowId(),
+              start.type(),
+              start.version(),
+              again.signal(),
+              again.signalJson());
+        }
       }
       case Request.Signal signal ->
           checkSignal(signal.workflowId(), signal.name(), signal.json(), signal.update());

@@ -14,11 +14,11 @@ final class CallKinds {
   /** What Raftoral's own calls do at every replica alike, without an effect outside. */
   private static final Pattern INNER =
       Pattern.compile(
-          "now|logger|id|isRunning|version|changed|context|token|workflow.*|get|size|isEmpty|contains.*");
+          "now|find|logger|id|isRunning|version|changed|context|token|workflow.*|get|size|isEmpty|contains.*");
 
   private static final Pattern DURABLE =
       Pattern.compile(
-          "io/raftoral/workflow/(Workflow|WorkflowContext|Completion|Effect|Replicated[A-Z]\\w*|ChildWorkflow|WorkflowHandle|Saga)");
+          "io/raftoral/workflow/(Workflow|WorkflowContext|Completion|Effect|Replicated[A-Z]\\w*|ChildWorkflow|ExternalWorkflow|WorkflowHandle|Saga)");
 
   private static final Set<String> CONTEXTS =
       Set.of("io/raftoral/workflow/Workflow", "io/raftoral/workflow/WorkflowContext");
@@ -37,6 +37,7 @@ final class CallKinds {
           call.name().equals("sideEffect")
               || call.name().equals("compute")
               || call.name().equals("startChild");
+      case "io/raftoral/workflow/ExternalWorkflow" -> true;
       case "io/raftoral/workflow/Effect" -> call.name().startsWith("with");
       default -> false;
     };

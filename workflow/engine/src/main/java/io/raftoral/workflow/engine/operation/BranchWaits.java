@@ -207,6 +207,11 @@ final class BranchWaits {
     }
 
     @Override
+    public boolean defersCancel() {
+      return other.defersCancel();
+    }
+
+    @Override
     public String awaitedChildId() {
       return other.awaitedChildId();
     }

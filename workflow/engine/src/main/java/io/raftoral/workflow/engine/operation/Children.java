@@ -1,15 +1,13 @@
 package io.raftoral.workflow.engine.operation;
 
 import io.raftoral.workflow.ChildWorkflow;
-import io.raftoral.workflow.ParentClosePolicy;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.RefusedException;
-import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.WorkflowFailedException;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.engine.cluster.ClusterCapabilities;
-import io.raftoral.workflow.engine.replica.Branch;
 import io.raftoral.workflow.engine.replica.Operation;
+import io.raftoral.workflow.engine.state.model.ChildPolicy;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.Outcome.ChildStart;
 import io.raftoral.workflow.engine.state.model.RunHead;
@@ -50,7 +48,7 @@ final class Children {
       WorkflowType<I, O> type,
       String id,
       I input,
-      ParentClosePolicy onClose,
+      ChildPolicy onClose,
       @Nullable QueueEntry queue) {
     RunInfo.checkId(id);
     if (queue != null && !queue.deduplicationKey().isEmpty()) {
@@ -162,8 +160,19 @@ final class Children {
             version,
             start.input(),
             start.timeoutMs(),
-            start.onParentClose(),
+            effectivePolicy(start.onParentClose()),
             start.queue()));
+  }
+
+  /**
+   * Older runs keep terminating their children. A child that is part of a cleanup must not be
+   * cancelled with its parent.
+   */
+  private ChildPolicy effectivePolicy(ChildPolicy requested) {
+    return requested == ChildPolicy.CANCEL_WITH_PARENT
+            && (context.info().format() < Format.FIFTH || context.branch().scope().isCleaningUp())
+        ? ChildPolicy.TERMINATE
+        : requested;
   }
 
   /** Returns why a child cannot be added to the queue, or null if it can. */
@@ -221,8 +230,7 @@ final class Children {
         : "input";
   }
 
-  private final class Child<O extends @Nullable Object>
-      implements ChildWorkflow<O>, Branch.AwaitedEvent {
+  private final class Child<O extends @Nullable Object> implements ChildWorkflow<O> {
     private final String id;
     private final Type resultType;
 
@@ -254,7 +262,7 @@ final class Children {
                             signals,
                             new Operation.Span(sinceMs, RunHead.NEVER),
                             null),
-                    this);
+                    new ChildWait(context, id));
         known = (Outcome.ChildEnded) outcome;
         cachedOutcome = known;
       }
@@ -269,56 +277,18 @@ final class Children {
       return new ResultCodec<O>(context, "child", id, resultType).decodeOrThrow(known.result());
     }
 
-    /**
-     * Lets the parent collect the results of several finished children without a commit between
-     * them.
-     */
     @Override
-    public @Nullable Outcome pollBeforeCommit() {
-      RunInfo child = context.services().reader().info(id);
-      // The ID may still belong to a child of the previous run, which a start in flight is about to
-      // replace.
-      return child == null
-              || child.origin().parent() != context.info().family()
-              || context.info().isRestartOfParentOf(child)
-          ? null
-          : outcomeIfEnded(child);
+    public void signal(String signal, @Nullable Object value) {
+      sender().signal(signal, value);
     }
 
     @Override
-    public String awaitedChildId() {
-      return id;
+    public void cancel(String reason) {
+      sender().cancel(reason);
     }
 
-    @Override
-    public @Nullable Outcome poll() {
-      RunInfo child = context.services().reader().info(id);
-      // A run that was restarted from a position of another run takes over that run's children.
-      boolean restarted = context.info().origin().restartOf() != RunInfo.Origin.NO_RUN;
-      if (child == null || !restarted && child.origin().parent() != context.info().family()) {
-        return new Outcome.ChildEnded(
-            id,
-            new Result.Failure(
-                IllegalStateException.class.getName(),
-                "it was not started: its id belongs to a run that this one has not started",
-                List.of()));
-      }
-      return outcomeIfEnded(child);
-    }
-
-    private @Nullable Outcome outcomeIfEnded(RunInfo child) {
-      RunHead head = context.services().reader().head(child);
-      if (!head.status().ended() || head.status() == RunStatus.CONTINUED_AS_NEW) {
-        return null;
-      }
-      Result came = context.services().reader().result(child, head);
-      Result kept =
-          came instanceof Result.Failure failure ? failure.keptIn(context.info().format()) : came;
-      // A replica of an older release would ignore the status, and its copy of the parent could
-      // take another path.
-      return context.services().capabilities().format() < Format.FOURTH
-          ? new Outcome.ChildEnded(id, kept)
-          : new Outcome.ChildEnded(id, kept, head.status());
+    private MessageSender sender() {
+      return new MessageSender(context, id, run -> ChildWait.isChildOf(context.info(), run));
     }
   }
 }

@@ -28,6 +28,7 @@ import io.raftoral.workflow.engine.replica.Suspension;
 import io.raftoral.workflow.engine.replica.WorkflowLog;
 import io.raftoral.workflow.engine.runtime.ShortLock;
 import io.raftoral.workflow.engine.state.model.BranchPath;
+import io.raftoral.workflow.engine.state.model.ChildPolicy;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.payload.Envelopes;
@@ -315,13 +316,41 @@ public final class RunContext implements RunOfFormat {
   @Override
   public <I, O extends @Nullable Object> ChildWorkflow<O> startChild(
       WorkflowType<I, O> type, String id, I input, ParentClosePolicy onClose) {
-    return children().start(type, id, input, onClose, null);
+    return children().start(type, id, input, ChildPolicy.of(onClose), null);
   }
 
   @Override
   public <I, O extends @Nullable Object> ChildWorkflow<O> startChild(
       WorkflowType<I, O> type, String id, I input, ParentClosePolicy onClose, QueueEntry queue) {
-    return children().start(type, id, input, onClose, queue);
+    return children().start(type, id, input, ChildPolicy.of(onClose), queue);
+  }
+
+  @Override
+  public <I, O extends @Nullable Object> ChildWorkflow<O> startChild(
+      WorkflowType<I, O> type, String id, I input) {
+    return children().start(type, id, input, ChildPolicy.CANCEL_WITH_PARENT, null);
+  }
+
+  @Override
+  public <I, O extends @Nullable Object> ChildWorkflow<O> startChild(
+      WorkflowType<I, O> type, String id, I input, QueueEntry queue) {
+    return children().start(type, id, input, ChildPolicy.CANCEL_WITH_PARENT, queue);
+  }
+
+  @Override
+  public void signal(String id, String signal, @Nullable Object value) {
+    new MessageSender(this, id, _ -> true).signal(signal, value);
+  }
+
+  @Override
+  public <T extends @Nullable Object> void signal(
+      String id, String signal, TypeRef<T> type, T value) {
+    new MessageSender(this, id, _ -> true).signal(signal, type.type(), value);
+  }
+
+  @Override
+  public void cancel(String id, String reason) {
+    new MessageSender(this, id, _ -> true).cancel(reason);
   }
 
   @Override

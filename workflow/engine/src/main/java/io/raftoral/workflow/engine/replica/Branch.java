@@ -103,6 +103,14 @@ public final class Branch implements LingerBuffer.Sender {
       return null;
     }
 
+    /**
+     * Whether the branch keeps waiting although a cancellation is pending. Checked whenever the
+     * event is polled.
+     */
+    default boolean defersCancel() {
+      return false;
+    }
+
     /** When to poll again even if nothing is applied, on the group's clock. */
     default long deadlineMs() {
       return RunHead.NEVER;

@@ -301,7 +301,10 @@ public final class BranchJournal {
       if (arrived == null) {
         awaitOutputCommit();
         String cancel = operation.isCancellable() ? branch.scope().pendingCancel() : null;
-        arrived = cancel == null ? waiting.poll() : new Outcome.Cancelled(cancel);
+        arrived =
+            cancel == null || waiting.defersCancel()
+                ? waiting.poll()
+                : new Outcome.Cancelled(cancel);
       }
       if (arrived == null) {
         parkForEvent(waiting, seen);

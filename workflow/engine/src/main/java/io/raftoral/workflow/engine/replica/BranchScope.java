@@ -348,6 +348,14 @@ public final class BranchScope {
     return compensationDepth > 0 || forkedByCompensation;
   }
 
+  /**
+   * Whether the run's cancellation cannot interrupt this branch: it is compensating, or has already
+   * received it. Not deterministic.
+   */
+  public boolean isCleaningUp() {
+    return isCompensating() || host.cancelReason() != null && pendingCancel() == null;
+  }
+
   public boolean wasCancelled() {
     return outerCancelDelivered || ownCancelDelivered;
   }

@@ -72,6 +72,10 @@ public sealed interface Operation {
                   && Arrays.equals(r.start().input(), c.start.input())
               || recorded instanceof Outcome.ChildEnded refused
                   && refused.workflowId().equals(c.start.workflowId());
+      case Send s ->
+          recorded instanceof Outcome.MessageSent r
+              && s.hasTargetOf(r)
+              && (r.isCancel() || Arrays.equals(r.value(), s.message.value()));
       case MarkVersion v ->
           recorded instanceof Outcome.VersionMarked r
               && r.changeId().equals(v.changeId)
@@ -99,6 +103,11 @@ public sealed interface Operation {
   default boolean tolerates(Outcome recorded) {
     return switch (this) {
       case SetTimer _ -> recorded instanceof Outcome.TimerSet;
+      case Send s ->
+          recorded instanceof Outcome.MessageSent r
+              && s.hasTargetOf(r)
+              && isEvolved(
+                  s.value, new Result.Value(s.message.value()), new Result.Value(r.value()));
       case Assign a ->
           recorded instanceof Outcome.Assigned r
               && r.variable().equals(a.variable)
@@ -324,6 +333,7 @@ public sealed interface Operation {
       case AwaitJoin j -> "join";
       case BranchEnd b -> describe("end of the branch", b.result, values);
       case StartChild c -> "start of child " + c.start.workflowId();
+      case Send s -> describe(s.message, values);
       case MarkVersion v -> "version of " + v.changeId;
       case ReadTime t -> "now";
       case GenerateUuid d -> "uuid";
@@ -352,6 +362,15 @@ public sealed interface Operation {
       case Outcome.BranchEnded b -> describe("end of the branch", b.result(), values);
       case Outcome.ChildStarted c -> "start of child " + c.start().workflowId();
       case Outcome.ChildEnded c -> "end of child " + c.workflowId();
+      case Outcome.MessageSent m ->
+          m.isCancel()
+              ? "cancellation of " + m.workflowId()
+              : "signal "
+                  + m.signal()
+                  + " to "
+                  + m.workflowId()
+                  + " "
+                  + describe(m.value(), values);
       case Outcome.VersionMarked v -> "version of " + v.changeId();
     };
   }
@@ -496,6 +515,14 @@ public sealed interface Operation {
 
   /** Starts a child workflow. */
   record StartChild(ChildStart start, TypedValue input) implements Operation {}
+
+  /** Signals or cancels another run, without waiting. {@code value} is null for a cancellation. */
+  record Send(Outcome.MessageSent message, @Nullable TypedValue value) implements Operation {
+    private boolean hasTargetOf(Outcome.MessageSent recorded) {
+      return recorded.workflowId().equals(message.workflowId())
+          && recorded.signal().equals(message.signal());
+    }
+  }
 
   /** Looks up or records which version of a code change the run uses. */
   record MarkVersion(String changeId, int newest) implements Operation {}

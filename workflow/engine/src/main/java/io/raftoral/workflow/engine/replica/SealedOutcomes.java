@@ -127,6 +127,14 @@ final class SealedOutcomes {
         Result result = results.apply(c.result());
         yield result == c.result() ? c : new Outcome.ChildEnded(c.workflowId(), result, c.status());
       }
+      // Like a client's, the reason for a cancellation is not encrypted.
+      case Outcome.MessageSent m -> {
+        byte[] value = m.isCancel() ? m.value() : plain.apply(m.value());
+        yield value == m.value()
+            ? m
+            : new Outcome.MessageSent(
+                m.workflowId(), m.signal(), value, m.validated(), m.refusal());
+      }
       case Outcome.ChildStarted c -> {
         ChildStart s = c.start();
         byte[] input = inputs.apply(s.input());

@@ -448,6 +448,7 @@ public final class Applier {
       case Outcome.Answered answered -> signals.recordAnswer(run, answered);
       case Outcome.Forked forked -> run.recordFork(forked, c.branch(), position, c.author());
       case Outcome.ChildStarted child -> starts.startChild(run, child.start());
+      case Outcome.MessageSent message -> signals.send(run, c.branch().label() + position, message);
       case Outcome.Ended ended -> {
         writer.endRun(run, ended.status(), ended.result(), ended.release());
         if (ended.status() == RunStatus.CONTINUED_AS_NEW

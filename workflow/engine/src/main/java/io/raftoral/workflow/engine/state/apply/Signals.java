@@ -9,6 +9,7 @@ import io.raftoral.workflow.engine.state.codec.RecordCodec;
 import io.raftoral.workflow.engine.state.codec.StepCodec;
 import io.raftoral.workflow.engine.state.model.Applied;
 import io.raftoral.workflow.engine.state.model.BranchPath;
+import io.raftoral.workflow.engine.state.model.ChildPolicy;
 import io.raftoral.workflow.engine.state.model.Command;
 import io.raftoral.workflow.engine.state.model.Epoch;
 import io.raftoral.workflow.engine.state.model.Outcome;
@@ -22,12 +23,16 @@ import io.raftoral.workflow.engine.state.store.StateWriter;
 import io.raftoral.workflow.wire.CompletionToken;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Result;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,7 +52,7 @@ public final class Signals {
   /**
    * The capacity of a run's inbox. Part of the state machine: it must be the same on every node.
    */
-  static final int MAX_PENDING = 10_000;
+  public static final int MAX_PENDING = 10_000;
 
   /**
    * How long request IDs are copied from run to run, on the group's clock. Longer than any client
@@ -59,6 +64,14 @@ public final class Signals {
   static final int MAX_CARRIED_REQUESTS = 1_000;
 
   private final StateWriter writer;
+
+  /**
+   * Steps that pass an end or a cancellation on to descendants, depth first. Recursion would
+   * overflow the stack on a long chain of children. Empty between commands.
+   */
+  private final Deque<Runnable> cascade = new ArrayDeque<>();
+
+  private boolean cascading;
 
   Signals(StateWriter writer) {
     this.writer = writer;
@@ -153,6 +166,31 @@ public final class Signals {
       status = Applied.RequestStatus.ACCEPTED;
     }
     writer.events.add(new Applied.RequestHandled(s.workflowId(), s.requestId(), status));
+  }
+
+  /**
+   * Delivers a message atomically with the sender's checkpoint. The sender has checked the target.
+   * If it has ended since, the message shares the fate of one that arrived just before that end.
+   *
+   * @param position identifies the message in the sender's journal
+   */
+  void send(OpenRun sender, String position, Outcome.MessageSent message) {
+    RunInfo info = message.refusal() == null ? writer.info(message.workflowId()) : null;
+    OpenRun run = info == null ? null : writer.openRun(info);
+    if (run == null) {
+      return;
+    }
+    if (message.isCancel()) {
+      requestCancel(run, new String(message.value(), StandardCharsets.UTF_8));
+      return;
+    }
+    String requestId = "#run-" + sender.info.run() + "/" + position;
+    writer.recordChangeAndWake(run);
+    deliver(
+        run,
+        new InboxEntry(
+            0, requestId, message.signal(), message.value(), false, false, message.validated()));
+    writer.events.add(new Applied.RequestsChanged(run.info, run.asks()));
   }
 
   /** Appends a signal to the run's inbox under the next sequence number. */
@@ -268,8 +306,23 @@ public final class Signals {
       return;
     }
     writer.recordChangeAndWake(run);
+    boolean first = run.asks().cancelReason() == null;
     run.asks(run.asks().withCancelRequested(reason));
     writer.events.add(new Applied.RequestsChanged(run.info, run.asks()));
+    if (first && writer.meta.format() >= Format.FIFTH) {
+      forEachOpenChild(run, child -> passOnCancellation(run, child));
+    }
+  }
+
+  /** Cancels a child with the default policy if its parent has been cancelled. */
+  void passOnCancellation(OpenRun parent, OpenRun child) {
+    String reason = parent.asks().cancelReason();
+    if (reason != null && child.info.origin().onParentClose() == ChildPolicy.CANCEL_WITH_PARENT) {
+      if (parent.asks().childrenCancelledMs() == 0) {
+        parent.asks(parent.asks().withChildrenCancelled(writer.clockMs()));
+      }
+      requestCancel(child, reason);
+    }
   }
 
   void expire(Command.Expire e) {
@@ -319,36 +372,64 @@ public final class Signals {
 
   /** Applies the parent-close policy of each open child of a run that has ended. */
   void closeChildren(OpenRun parent) {
-    RunInfo.Origin origin = parent.info.origin();
-    if (parent.mayHaveChildren()
-        || origin.restartOf() != RunInfo.Origin.NO_RUN
-        || origin.family() != RunInfo.Origin.NO_RUN) {
-      closeChildren(parent.info);
+    forEachOpenChild(parent, child -> closeChild(parent, child));
+  }
+
+  private void closeChild(OpenRun parent, OpenRun child) {
+    String reason = "its parent " + parent.info.workflowId() + " ended";
+    switch (child.info.origin().onParentClose()) {
+      case TERMINATE -> endAndCloseChildren(child, RunStatus.TERMINATED, reason);
+      case REQUEST_CANCEL -> requestCancel(child, reason);
+      case ABANDON -> {}
+      case CANCEL_WITH_PARENT -> {
+        boolean mayBeCompensating =
+            parent.asks().cancelReason() != null || child.asks().cancelReason() != null;
+        if (parent.isTerminated() || !mayBeCompensating) {
+          endAndCloseChildren(child, RunStatus.TERMINATED, reason);
+        }
+      }
     }
   }
 
-  private void closeChildren(RunInfo parent) {
-    TreeMap<Long, Integer> children = new TreeMap<>();
-    writer.forEach(
-        writer.keys.children(parent.slot(), parent.family()),
-        (key, value) -> children.put(KeyLayout.childRun(key), KeyLayout.childSlot(key)));
-    long before = parent.origin().restartOf();
-    RunInfo repeated = before == RunInfo.Origin.NO_RUN ? null : writer.info(parent.slot(), before);
-    if (repeated != null) {
-      // A restarted run is also responsible for the children of its source run.
-      closeChildren(repeated);
+  /**
+   * Visits the open children, oldest first. Called from such a visit, it defers the children until
+   * that visit returns.
+   */
+  private void forEachOpenChild(OpenRun parent, Consumer<OpenRun> action) {
+    RunInfo.Origin origin = parent.info.origin();
+    if (!parent.mayHaveChildren()
+        && origin.restartOf() == RunInfo.Origin.NO_RUN
+        && origin.family() == RunInfo.Origin.NO_RUN) {
+      return;
     }
-    String reason = "its parent " + parent.workflowId() + " ended";
-    children.forEach(
-        (child, slot) -> {
-          OpenRun open = writer.openRun(slot, child);
-          if (open != null) {
-            switch (open.info.origin().onParentClose()) {
-              case TERMINATE -> endAndCloseChildren(open, RunStatus.TERMINATED, reason);
-              case REQUEST_CANCEL -> requestCancel(open, reason);
-              case ABANDON -> {}
-            }
-          }
-        });
+    // A restarted run is also responsible for the children of its source run.
+    for (RunInfo run = parent.info; run != null; run = restartSource(run)) {
+      TreeMap<Long, Integer> children = new TreeMap<>();
+      writer.forEach(
+          writer.keys.children(run.slot(), run.family()),
+          (key, value) -> children.put(KeyLayout.childRun(key), KeyLayout.childSlot(key)));
+      children
+          .descendingMap()
+          .forEach((child, slot) -> cascade.push(() -> visitIfOpen(slot, child, action)));
+    }
+    if (!cascading) {
+      cascading = true;
+      while (!cascade.isEmpty()) {
+        cascade.pop().run();
+      }
+      cascading = false;
+    }
+  }
+
+  private void visitIfOpen(int slot, long run, Consumer<OpenRun> action) {
+    OpenRun open = writer.openRun(slot, run);
+    if (open != null) {
+      action.accept(open);
+    }
+  }
+
+  private @Nullable RunInfo restartSource(RunInfo run) {
+    long source = run.origin().restartOf();
+    return source == RunInfo.Origin.NO_RUN ? null : writer.info(run.slot(), source);
   }
 }

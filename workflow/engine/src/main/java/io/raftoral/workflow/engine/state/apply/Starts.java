@@ -68,7 +68,11 @@ final class Starts {
           command.queue() == null ? null : queues.rejectionReason(command.queue());
       if (refusal != null) {
         writer.events.add(
-            new Applied.RequestHandled(start.workflowId(), command.requestId(), refusal));
+            new Applied.RequestHandled(
+                start.workflowId(),
+                command.requestId(),
+                refusal,
+                queues.deduplicationKeyHolder(command.queue())));
         return;
       }
       RunInfo begun = createRun(start, command.queue());
@@ -78,7 +82,10 @@ final class Starts {
       }
       signalOrRecordRequest(command, begun);
     } else {
-      if (!known && found.compareStart(start.type(), start.input()) == Envelopes.Comparison.SAME) {
+      // A known update is checked again: a reused request ID must not return another update's
+      // result.
+      if ((!known || command.update())
+          && found.compareStart(start.type(), start.input()) == Envelopes.Comparison.SAME) {
         signalOrRecordRequest(command, found);
       }
       writer.events.add(new Applied.Started(found, false, writer.entryTerm));
@@ -134,7 +141,7 @@ final class Starts {
               command.requestId(),
               command.signal(),
               command.value(),
-              false,
+              command.update(),
               Command.ANY_RUN,
               command.strict(),
               "",
@@ -175,21 +182,26 @@ final class Starts {
               Map.of(),
               timeouts.timeoutToStore(child.timeoutMs()));
       QueueEntry queue = child.queue();
+      OpenRun started;
       if (queue == null || queues.find(queue.queue()) == null) {
         // If the queue was just deleted, the child starts immediately.
-        writer.startRun(child.workflowId(), child.type(), child.version(), child.input(), origin);
+        started =
+            writer.startRun(
+                child.workflowId(), child.type(), child.version(), child.input(), origin);
       } else {
         RunInfo.Queued queued = queues.allocateTicket(queue, child.timeoutMs());
-        queues.enqueue(
+        started =
             writer.createRun(
                 child.workflowId(),
                 child.type(),
                 child.version(),
                 child.input(),
-                origin.withQueued(queued)),
-            queued);
+                origin.withQueued(queued));
+        queues.enqueue(started, queued);
       }
       parent.recordChildStart();
+      // The parent's cancellation may have overtaken this start.
+      signals.passOnCancellation(parent, started);
     }
   }
 

@@ -157,7 +157,8 @@ public final class CommandCodec {
                 .setSignal(again.signal())
                 .setSignalValue(UnsafeByteOperations.unsafeWrap(again.value()))
                 .setStrict(again.strict())
-                .setValidated(again.validated());
+                .setValidated(again.validated())
+                .setUpdate(again.update());
         QueueEntry queue = again.queue();
         builder.setStartAgain(queue == null ? start : start.setQueue(QueueCodec.encode(queue)));
       }
@@ -237,6 +238,7 @@ public final class CommandCodec {
    */
   private static int requiredApplierVersion(Command command) {
     return switch (command) {
+      case Command.StartWithOptions again when again.update() -> 6;
       case Command.Signal s when s.validated() -> 5;
       case Command.StartWithOptions again when again.validated() -> 5;
       case Command.Restart r when r.input().length + r.startInput().length > 0 -> 5;
@@ -450,7 +452,8 @@ public final class CommandCodec {
             s.getSignalValue().toByteArray(),
             s.getStrict(),
             s.hasQueue() ? QueueCodec.decode(s.getQueue()) : null,
-            s.getValidated());
+            s.getValidated(),
+            s.getUpdate());
       }
       case RAISE ->
           new Command.RaiseFormat(

@@ -23,6 +23,7 @@ import io.raftoral.workflow.engine.state.model.Outcome.InboxEntry;
 import io.raftoral.workflow.engine.state.model.Outcome.Join;
 import io.raftoral.workflow.engine.state.model.Outcome.Joined;
 import io.raftoral.workflow.engine.state.model.Outcome.LimitReached;
+import io.raftoral.workflow.engine.state.model.Outcome.MessageSent;
 import io.raftoral.workflow.engine.state.model.Outcome.NothingReceived;
 import io.raftoral.workflow.engine.state.model.Outcome.Received;
 import io.raftoral.workflow.engine.state.model.Outcome.Reencrypted;
@@ -133,6 +134,7 @@ public final class OutcomeCodec {
               WorkflowProto.BranchEnded.newBuilder().setResult(Result.encode(b.result())));
       case ChildStarted c -> builder.setChildStarted(child(c.start()));
       case ChildEnded c -> builder.setChildEnded(toProto(c));
+      case MessageSent m -> builder.setMessageSent(toProto(m));
       case VersionMarked v ->
           builder.setVersionMarked(
               WorkflowProto.VersionMarked.newBuilder()
@@ -225,6 +227,15 @@ public final class OutcomeCodec {
       case BRANCH_ENDED -> new BranchEnded(Result.decode(outcome.getBranchEnded().getResult()));
       case CHILD_STARTED -> new ChildStarted(child(outcome.getChildStarted()));
       case CHILD_ENDED -> childEnded(outcome.getChildEnded());
+      case MESSAGE_SENT -> {
+        WorkflowProto.MessageSent m = outcome.getMessageSent();
+        yield new MessageSent(
+            m.getWorkflowId(),
+            m.getSignal(),
+            m.getValue().toByteArray(),
+            m.getValidated(),
+            m.hasRefusal() ? Result.Failure.decode(m.getRefusal()) : null);
+      }
       case VERSION_MARKED ->
           new VersionMarked(
               outcome.getVersionMarked().getChangeId(), outcome.getVersionMarked().getVersion());
@@ -305,6 +316,16 @@ public final class OutcomeCodec {
     return status == RunStatus.COMPLETED || status == RunStatus.FAILED
         ? out
         : out.setStatus(RecordCodec.status(status));
+  }
+
+  private static WorkflowProto.MessageSent.Builder toProto(MessageSent message) {
+    WorkflowProto.MessageSent.Builder out =
+        WorkflowProto.MessageSent.newBuilder()
+            .setWorkflowId(message.workflowId())
+            .setSignal(message.signal())
+            .setValue(UnsafeByteOperations.unsafeWrap(message.value()))
+            .setValidated(message.validated());
+    return message.refusal() == null ? out : out.setRefusal(message.refusal().encodeFailure());
   }
 
   private static ChildEnded childEnded(WorkflowProto.ChildEnded in) {

@@ -9,9 +9,9 @@ import io.raftoral.proto.v1.WorkflowProto;
 import io.raftoral.raft.membership.ConfState;
 import io.raftoral.raft.message.SnapshotMetadata;
 import io.raftoral.storage.StateStore;
-import io.raftoral.workflow.ParentClosePolicy;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.engine.state.model.BranchPath;
+import io.raftoral.workflow.engine.state.model.ChildPolicy;
 import io.raftoral.workflow.engine.state.model.Command;
 import io.raftoral.workflow.engine.state.model.Epoch;
 import io.raftoral.workflow.engine.state.model.GroupMetadata;
@@ -219,7 +219,7 @@ public final class RecordCodec {
             info.hasDeadlineMs() ? info.getDeadlineMs() : RunInfo.Origin.NO_DEADLINE,
             info.getParent().getRun(),
             info.getParent().getSlot(),
-            info.hasParent() ? onParentClose(info.getOnParentClose()) : ParentClosePolicy.ABANDON,
+            info.hasParent() ? onParentClose(info.getOnParentClose()) : ChildPolicy.ABANDON,
             info.getPreviousRun(),
             info.getSchedule(),
             info.getRestartOf(),
@@ -272,6 +272,7 @@ public final class RecordCodec {
             .setPendingSignals(asks.pending())
             .setCancelHeard(asks.cancelObserved())
             .setTimedOut(asks.timedOut())
+            .setChildrenCancelledMs(asks.childrenCancelledMs())
             .setEndedMs(head.endedMs())
             .setRelease(head.release())
             .setCheckpoints(head.checkpoints())
@@ -302,7 +303,8 @@ public final class RecordCodec {
             head.getPendingSignals(),
             head.hasCancelReason() ? head.getCancelReason() : null,
             head.getCancelHeard(),
-            head.getTimedOut()),
+            head.getTimedOut(),
+            head.getChildrenCancelledMs()),
         head.getActivitiesList().stream().map(WireCodec::decode).toList(),
         head.getRelease(),
         List.copyOf(head.getTurnsList()));
@@ -562,19 +564,21 @@ public final class RecordCodec {
     };
   }
 
-  public static WorkflowProto.OnParentClose onParentClose(ParentClosePolicy policy) {
+  public static WorkflowProto.OnParentClose onParentClose(ChildPolicy policy) {
     return switch (policy) {
       case TERMINATE -> WorkflowProto.OnParentClose.ON_PARENT_CLOSE_TERMINATE;
       case REQUEST_CANCEL -> WorkflowProto.OnParentClose.ON_PARENT_CLOSE_REQUEST_CANCEL;
       case ABANDON -> WorkflowProto.OnParentClose.ON_PARENT_CLOSE_ABANDON;
+      case CANCEL_WITH_PARENT -> WorkflowProto.OnParentClose.ON_PARENT_CLOSE_CANCEL_WITH_PARENT;
     };
   }
 
-  public static ParentClosePolicy onParentClose(WorkflowProto.OnParentClose policy) {
+  public static ChildPolicy onParentClose(WorkflowProto.OnParentClose policy) {
     return switch (policy) {
-      case ON_PARENT_CLOSE_TERMINATE -> ParentClosePolicy.TERMINATE;
-      case ON_PARENT_CLOSE_REQUEST_CANCEL -> ParentClosePolicy.REQUEST_CANCEL;
-      case ON_PARENT_CLOSE_ABANDON -> ParentClosePolicy.ABANDON;
+      case ON_PARENT_CLOSE_TERMINATE -> ChildPolicy.TERMINATE;
+      case ON_PARENT_CLOSE_REQUEST_CANCEL -> ChildPolicy.REQUEST_CANCEL;
+      case ON_PARENT_CLOSE_ABANDON -> ChildPolicy.ABANDON;
+      case ON_PARENT_CLOSE_CANCEL_WITH_PARENT -> ChildPolicy.CANCEL_WITH_PARENT;
       case UNRECOGNIZED -> throw new UnknownCommandException("what happens to a child");
     };
   }

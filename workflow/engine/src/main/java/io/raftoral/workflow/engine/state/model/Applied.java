@@ -8,6 +8,7 @@ import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Holder;
 import io.raftoral.workflow.wire.Result;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An event that reports the result of applying a command, for the local node to act on. The state
@@ -53,8 +54,17 @@ public sealed interface Applied {
   record RequestsChanged(RunInfo info, RunHead.Requests requests) implements Applied {}
 
   /** A client request was applied or rejected. */
-  record RequestHandled(String workflowId, String requestId, RequestStatus status)
-      implements Applied {}
+  record RequestHandled(
+      String workflowId,
+      String requestId,
+      RequestStatus status,
+      @Nullable RunInfo deduplicationKeyHolder)
+      implements Applied {
+    /** Creates the event for a request that is not a duplicate in a queue. */
+    public RequestHandled(String workflowId, String requestId, RequestStatus status) {
+      this(workflowId, requestId, status, null);
+    }
+  }
 
   /** The owner table changed. */
   record OwnersChanged(OwnerTable owners) implements Applied {}

@@ -70,6 +70,7 @@ public sealed interface Command {
    * @param queue the queue in which the run waits; null if it starts immediately, and always before
    *     format 3
    * @param validated see {@link Signal}
+   * @param update whether the signal is an update; always false before format 5
    */
   record StartWithOptions(
       Start start,
@@ -79,7 +80,8 @@ public sealed interface Command {
       byte[] value,
       boolean strict,
       @Nullable QueueEntry queue,
-      boolean validated)
+      boolean validated,
+      boolean update)
       implements Command {
     /** Creates a start whose signal is not validated. */
     public StartWithOptions(
@@ -90,7 +92,7 @@ public sealed interface Command {
         byte[] value,
         boolean strict,
         @Nullable QueueEntry queue) {
-      this(start, requestId, reuse, signal, value, strict, queue, false);
+      this(start, requestId, reuse, signal, value, strict, queue, false, false);
     }
 
     /** Creates a start without a queue, with a signal that is not strict. */

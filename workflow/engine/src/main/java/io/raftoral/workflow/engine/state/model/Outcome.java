@@ -1,6 +1,5 @@
 package io.raftoral.workflow.engine.state.model;
 
-import io.raftoral.workflow.ParentClosePolicy;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.payload.ArgumentPrints;
@@ -83,7 +82,7 @@ public sealed interface Outcome {
       int version,
       byte[] input,
       long timeoutMs,
-      ParentClosePolicy onParentClose,
+      ChildPolicy onParentClose,
       @Nullable QueueEntry queue) {}
 
   /** A replicated variable was assigned. A failure means that the value was rejected. */
@@ -305,6 +304,30 @@ public sealed interface Outcome {
     }
   }
 
+  /**
+   * A signal or a cancellation request was sent to another run. Needs format 5.
+   *
+   * @param signal the signal's name, or {@link #CANCEL}
+   * @param value the signal's value as JSON, or the reason for cancellation as UTF-8
+   * @param validated see {@link InboxEntry}
+   * @param refusal why nothing is delivered; null if the applier delivers the message
+   */
+  @SuppressWarnings("ArrayRecordComponent") // never compared
+  record MessageSent(
+      String workflowId,
+      String signal,
+      byte[] value,
+      boolean validated,
+      Result.@Nullable Failure refusal)
+      implements Outcome {
+    /** The signal name of a cancellation request. */
+    public static final String CANCEL = "";
+
+    public boolean isCancel() {
+      return signal.equals(CANCEL);
+    }
+  }
+
   /** A version marker: the version of a code change that the run uses from this position on. */
   record VersionMarked(String changeId, int version) implements Outcome {}
 
@@ -329,6 +352,7 @@ public sealed interface Outcome {
       case BranchEnded b -> "branch-end";
       case ChildStarted c -> "child-start";
       case ChildEnded c -> "child-end";
+      case MessageSent m -> m.isCancel() ? "cancel-sent" : "signal-sent";
       case VersionMarked v -> "version";
     };
   }
@@ -346,6 +370,7 @@ public sealed interface Outcome {
       case NothingReceived n -> n.signal();
       case ChildStarted c -> c.start().workflowId();
       case ChildEnded c -> c.workflowId();
+      case MessageSent m -> m.workflowId();
       case VersionMarked v -> v.changeId();
       case TimerSet _,
           TimerFired _,

@@ -61,34 +61,49 @@ public record RunHead(
    * @param cancelReason the reason for cancellation; null if none was requested
    * @param cancelObserved whether the main branch has observed the cancellation
    * @param timedOut whether the run has passed its deadline and was given extra time to compensate
+   * @param childrenCancelledMs when the cancellation first reached a child, on the group's clock; 0
+   *     if it has not
    */
   public record Requests(
       long signals,
       long pending,
       @Nullable String cancelReason,
       boolean cancelObserved,
-      boolean timedOut) {
-    public static final Requests NONE = new Requests(0, 0, null, false, false);
+      boolean timedOut,
+      long childrenCancelledMs) {
+    public static final Requests NONE = new Requests(0, 0, null, false, false, 0);
 
     public Requests withSignalAdded() {
-      return new Requests(signals + 1, pending + 1, cancelReason, cancelObserved, timedOut);
+      return new Requests(
+          signals + 1, pending + 1, cancelReason, cancelObserved, timedOut, childrenCancelledMs);
     }
 
     public Requests withSignalReceived() {
-      return new Requests(signals, pending - 1, cancelReason, cancelObserved, timedOut);
+      return new Requests(
+          signals, pending - 1, cancelReason, cancelObserved, timedOut, childrenCancelledMs);
     }
 
     public Requests withCancelRequested(String reason) {
       return new Requests(
-          signals, pending, cancelReason == null ? reason : cancelReason, cancelObserved, timedOut);
+          signals,
+          pending,
+          cancelReason == null ? reason : cancelReason,
+          cancelObserved,
+          timedOut,
+          childrenCancelledMs);
     }
 
     public Requests withCancelObserved() {
-      return new Requests(signals, pending, cancelReason, true, timedOut);
+      return new Requests(signals, pending, cancelReason, true, timedOut, childrenCancelledMs);
     }
 
     public Requests withTimedOut() {
-      return new Requests(signals, pending, cancelReason, cancelObserved, true);
+      return new Requests(
+          signals, pending, cancelReason, cancelObserved, true, childrenCancelledMs);
+    }
+
+    public Requests withChildrenCancelled(long atMs) {
+      return new Requests(signals, pending, cancelReason, cancelObserved, timedOut, atMs);
     }
 
     /**

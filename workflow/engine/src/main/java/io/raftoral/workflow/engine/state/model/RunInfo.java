@@ -1,6 +1,5 @@
 package io.raftoral.workflow.engine.state.model;
 
-import io.raftoral.workflow.ParentClosePolicy;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.payload.Envelopes;
@@ -79,7 +78,7 @@ public record RunInfo(
       long deadlineMs,
       long parent,
       int parentSlot,
-      ParentClosePolicy onParentClose,
+      ChildPolicy onParentClose,
       long previous,
       String schedule,
       long restartOf,
@@ -102,7 +101,7 @@ public record RunInfo(
             NO_DEADLINE,
             NO_RUN,
             0,
-            ParentClosePolicy.ABANDON,
+            ChildPolicy.ABANDON,
             NO_RUN,
             "",
             NO_RUN,

@@ -294,6 +294,22 @@ public final class QueueState {
     return taken ? Applied.RequestStatus.DUPLICATE : null;
   }
 
+  /** Returns the queued run that holds an entry's deduplication key, or null if there is none. */
+  public @Nullable RunInfo deduplicationKeyHolder(@Nullable QueueEntry entry) {
+    if (entry == null || entry.deduplicationKey().isEmpty()) {
+      return null;
+    }
+    LiveQueue queue = queues.get(entry.queue());
+    byte[] stored =
+        queue == null ? null : writer.get(queue.keys.deduplication(entry.deduplicationKey()));
+    if (stored == null) {
+      return null;
+    }
+    ByteBuffer ref = ByteBuffer.wrap(stored);
+    long run = ref.getLong();
+    return writer.info(Short.toUnsignedInt(ref.getShort()), run);
+  }
+
   /** Allocates a ticket and returns the queue data to be stored with the run. */
   public RunInfo.Queued allocateTicket(QueueEntry entry, long timeoutMs) {
     return new RunInfo.Queued(entry, requireQueue(entry).nextTicket(), timeoutMs);

@@ -134,6 +134,10 @@ public final class OpenRun implements StepCodec.RunCounters {
     mayHaveChildren = checkpoints > 0;
   }
 
+  public boolean isTerminated() {
+    return status == RunStatus.TERMINATED;
+  }
+
   public boolean isEnded() {
     return status.ended();
   }

@@ -8,7 +8,6 @@ import io.raftoral.storage.memory.MemoryDisk;
 import io.raftoral.storage.memory.MemoryStateStore;
 import io.raftoral.workflow.IdReuse;
 import io.raftoral.workflow.OverlapPolicy;
-import io.raftoral.workflow.ParentClosePolicy;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.RunStatus;
@@ -18,6 +17,7 @@ import io.raftoral.workflow.engine.state.codec.KeyLayout;
 import io.raftoral.workflow.engine.state.codec.OutcomeCodec;
 import io.raftoral.workflow.engine.state.codec.RecordCodec;
 import io.raftoral.workflow.engine.state.model.BranchPath;
+import io.raftoral.workflow.engine.state.model.ChildPolicy;
 import io.raftoral.workflow.engine.state.model.Command;
 import io.raftoral.workflow.engine.state.model.Epoch;
 import io.raftoral.workflow.engine.state.model.Outcome;
@@ -383,7 +383,7 @@ class BatchCutsTest {
             case 2 -> encoded(new Outcome.Answered(request, new Result.Value(JSON)));
             case 3 -> encoded(new Outcome.Forked(Outcome.Join.ALL, 1));
             case 4 -> {
-              ParentClosePolicy policy = any(random, ParentClosePolicy.values());
+              ChildPolicy policy = any(random, ChildPolicy.values());
               yield encoded(
                   new Outcome.ChildStarted(
                       new ChildStart(

@@ -1,0 +1,317 @@
+package io.raftoral.simulation.junit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftoral.workflow.ChildWorkflow;
+import io.raftoral.workflow.ContinueOptions;
+import io.raftoral.workflow.ParentClosePolicy;
+import io.raftoral.workflow.QueueEntry;
+import io.raftoral.workflow.QueueLimits;
+import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.StartOptions;
+import io.raftoral.workflow.WorkflowCancelledException;
+import io.raftoral.workflow.WorkflowCode;
+import io.raftoral.workflow.WorkflowContext;
+import io.raftoral.workflow.WorkflowFailedException;
+import io.raftoral.workflow.WorkflowType;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** What a parent's cancellation does to its children. */
+class ChildCancellationTest {
+  private static final Duration MINUTE = Duration.ofMinutes(1);
+  private static final Duration DAY = Duration.ofDays(1);
+
+  /** External calls by operation key, as a service that deduplicates would see them. */
+  private final Map<String, String> calls = new LinkedHashMap<>();
+
+  private WorkflowCode<String, String> parentCode = (context, _) -> awaitChild(context, "saga");
+  private final WorkflowType<String, String> parent =
+      WorkflowType.of(
+          "parent",
+          1,
+          String.class,
+          String.class,
+          (context, input) -> parentCode.run(context, input));
+  private final WorkflowType<String, String> child =
+      WorkflowType.of("child", 1, String.class, String.class, this::runChild);
+
+  @RegisterExtension
+  final SimulatedCluster cluster =
+      SimulatedCluster.of(3).register(parent, child).reset(calls::clear).build();
+
+  private String call(WorkflowContext context, String name) {
+    return context
+        .sideEffect(
+            name,
+            String.class,
+            effect -> {
+              calls.put(effect.operationKey(), name + " " + context.workflowId());
+              return name;
+            })
+        .call();
+  }
+
+  private String runChild(WorkflowContext context, String kind) {
+    return switch (kind) {
+      case "nested" -> awaitChild(context, "saga");
+      case "continued" -> context.continueAsNew("saga");
+      case "cleanup" -> {
+        context.sleep(MINUTE.multipliedBy(5));
+        yield call(context, "clean");
+      }
+      case "ignoring" -> {
+        try {
+          context.sleep(DAY);
+        } catch (WorkflowCancelledException _) {
+          context.sleep(DAY);
+        }
+        yield call(context, "finish");
+      }
+      default ->
+          context.saga(
+              saga -> {
+                saga.compensateWith(
+                    () -> {
+                      context.sleep(MINUTE);
+                      call(context, "release");
+                    });
+                call(context, "reserve");
+                context.sleep(DAY);
+                return "reserved";
+              });
+    };
+  }
+
+  private String awaitChild(WorkflowContext context, String kind) {
+    return context.saga(
+        saga -> {
+          saga.compensateWith(() -> call(context, "refund"));
+          return context.startChild(child, context.workflowId() + "c", kind).result();
+        });
+  }
+
+  private RunStatus status(String id) {
+    return cluster.describe(id).summary().status();
+  }
+
+  private void startAndCancel(WorkflowCode<String, String> code) {
+    parentCode = code;
+    SimulatedRun<String> run = cluster.start(parent, "p", "");
+    cluster.advance(MINUTE);
+    run.cancel("changed my mind");
+    cluster.advance(MINUTE.multipliedBy(10));
+  }
+
+  @ParameterizedTest
+  @EnumSource(Disaster.class)
+  void childCompensatesBeforeItsParentWithACrashAtEveryStep(Disaster disaster) {
+    cluster
+        .everyStepOf(parent, "p", "")
+        .withRequestsAfter(MINUTE, client -> client.cancel("p", "stop"))
+        .withCheck(
+            _ -> {
+              assertThat(calls.values()).containsExactly("reserve pc", "release pc", "refund p");
+              assertThat(List.of(status("p"), status("pc"))).containsOnly(RunStatus.CANCELLED);
+            })
+        .survives(disaster);
+  }
+
+  @Test
+  void explicitlyCancelledChildCompensatesWithACrashAtEveryStep() {
+    parentCode =
+        (context, _) -> {
+          ChildWorkflow<String> started = context.startChild(child, "pc", "saga");
+          context.sleep(MINUTE);
+          started.cancel("no longer needed");
+          try {
+            return started.result();
+          } catch (WorkflowFailedException failed) {
+            started.cancel("again");
+            return failed.status().name();
+          }
+        };
+    cluster
+        .everyStepOf(parent, "p", "")
+        .withCheck(
+            run -> {
+              assertThat(run.result()).isEqualTo("\"CANCELLED\"");
+              assertThat(calls.values()).containsExactly("reserve pc", "release pc");
+            })
+        .survives(Disaster.LEADER_CRASH);
+  }
+
+  @Test
+  void descendantsCompensateFromTheBottomUp() {
+    startAndCancel((context, _) -> awaitChild(context, "nested"));
+    assertThat(calls.values())
+        .containsExactly("reserve pcc", "release pcc", "refund pc", "refund p");
+  }
+
+  @Test
+  void childThatContinuedAsNewCompensates() {
+    startAndCancel((context, _) -> awaitChild(context, "continued"));
+    assertThat(calls.values()).containsExactly("reserve pc", "release pc", "refund p");
+  }
+
+  @Test
+  void inheritedChildCompensates() {
+    startAndCancel(
+        (context, input) -> {
+          if (input.isEmpty()) {
+            return context.continueAsNew(
+                context.startChild(child, "pc", "saga").id(),
+                ContinueOptions.DEFAULT.withChildren());
+          }
+          try {
+            return context.child(input, String.class).result();
+          } finally {
+            call(context, "refund");
+          }
+        });
+    assertThat(calls.values()).containsExactly("reserve pc", "release pc", "refund p");
+  }
+
+  @Test
+  void childrenOfParallelBranchesCompensateBeforeTheParent() {
+    startAndCancel(
+        (context, _) -> {
+          try {
+            return context
+                .all(List.of("a", "b"), id -> context.startChild(child, id, "saga").result())
+                .toString();
+          } finally {
+            call(context, "refund");
+          }
+        });
+    assertThat(List.copyOf(calls.values())).contains("release a", "release b").endsWith("refund p");
+    assertThat(status("p")).isEqualTo(RunStatus.CANCELLED);
+  }
+
+  @Test
+  void childCompensatesIfTheParentCatchesTheCancellationElsewhereAndCompletes() {
+    startAndCancel(
+        (context, _) -> {
+          context.startChild(child, "pc", "saga");
+          try {
+            return context.receive("never", String.class);
+          } catch (WorkflowCancelledException _) {
+            return "caught";
+          }
+        });
+    assertThat(status("p")).isEqualTo(RunStatus.COMPLETED);
+    assertThat(calls.values()).containsExactly("reserve pc", "release pc");
+  }
+
+  @Test
+  void parentThatCancelsItsChildAndReturnsDoesNotInterruptTheCompensation() {
+    parentCode =
+        (context, _) -> {
+          ChildWorkflow<String> started = context.startChild(child, "pc", "saga");
+          context.sleep(MINUTE);
+          started.cancel("no longer needed");
+          return "done";
+        };
+    assertThat(cluster.start(parent, "p", "").result()).isEqualTo("done");
+    cluster.advance(MINUTE.multipliedBy(2));
+    assertThat(calls.values()).containsExactly("reserve pc", "release pc");
+  }
+
+  @Test
+  void parentWaitsThirtyMinutesForAChildThatIgnoresCancellationEvenAcrossARestart() {
+    startAndCancel((context, _) -> awaitChild(context, "ignoring"));
+    cluster.restartAll();
+    cluster.advance(MINUTE.multipliedBy(19));
+    assertThat(calls).isEmpty();
+    cluster.advance(MINUTE.multipliedBy(2));
+    assertThat(status("p")).isEqualTo(RunStatus.CANCELLED);
+    cluster.advance(DAY);
+    assertThat(calls.values()).containsExactly("refund p", "finish pc");
+  }
+
+  @Test
+  void timedOutParentStillCompensatesIfItsChildIgnoresCancellation() {
+    parentCode = (context, _) -> awaitChild(context, "ignoring");
+    var _ = cluster.client().start(parent, "p", "", StartOptions.DEFAULT.withTimeout(MINUTE));
+    cluster.advance(Duration.ofHours(2));
+    assertThat(status("p")).isEqualTo(RunStatus.TIMED_OUT);
+    assertThat(calls.values()).containsExactly("refund p");
+  }
+
+  @Test
+  void childStartedAfterTheCancellationIsNotCancelled() {
+    startAndCancel(
+        (context, _) -> {
+          try {
+            return context.receive("never", String.class);
+          } finally {
+            context.startChild(child, "pc", "cleanup").result();
+          }
+        });
+    assertThat(calls.values()).containsExactly("clean pc");
+  }
+
+  @Test
+  void childStartedByACompensationIsNotCancelled() {
+    startAndCancel(
+        (context, _) ->
+            context.saga(
+                saga -> {
+                  saga.compensateWith(() -> context.startChild(child, "pc", "cleanup").result());
+                  throw new IllegalStateException("declined");
+                }));
+    assertThat(calls.values()).containsExactly("clean pc");
+  }
+
+  @Test
+  void queuedChildIsCancelledAndTheParentSeesItsOwnCancellation() {
+    cluster.client().queues().put("q", QueueLimits.NONE);
+    cluster.client().queues().pause("q");
+    startAndCancel(
+        (context, _) -> context.startChild(child, "pc", "saga", QueueEntry.in("q")).result());
+    assertThat(List.of(status("p"), status("pc"))).containsOnly(RunStatus.CANCELLED);
+    assertThat(calls).isEmpty();
+  }
+
+  @Test
+  void explicitPoliciesApplyOnlyWhenTheParentEnds() {
+    startAndCancel(
+        (context, _) -> {
+          context.startChild(child, "a", "saga", ParentClosePolicy.ABANDON);
+          return context.startChild(child, "t", "saga", ParentClosePolicy.TERMINATE).result();
+        });
+    assertThat(status("a")).isEqualTo(RunStatus.RUNNING);
+    assertThat(status("t")).isEqualTo(RunStatus.TERMINATED);
+  }
+
+  @Test
+  void terminatingACancelledParentTerminatesItsChild() {
+    startAndCancel((context, _) -> awaitChild(context, "ignoring"));
+    cluster.client().terminate("p", "now");
+    assertThat(status("pc")).isEqualTo(RunStatus.TERMINATED);
+  }
+
+  @Test
+  void losingARaceDoesNotCancelTheChild() {
+    parentCode =
+        (context, _) -> {
+          ChildWorkflow<String> started = context.startChild(child, "pc", "saga");
+          String first =
+              context.race(
+                  List.of(
+                      started::result,
+                      () -> {
+                        context.sleep(MINUTE);
+                        return "slow";
+                      }));
+          return first + ", " + started.result();
+        };
+    assertThat(cluster.start(parent, "p", "").result()).isEqualTo("slow, reserved");
+  }
+}

@@ -1,0 +1,137 @@
+package io.raftoral.workflow.engine.operation;
+
+import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.engine.replica.Branch;
+import io.raftoral.workflow.engine.replica.BranchScope;
+import io.raftoral.workflow.engine.state.model.ChildPolicy;
+import io.raftoral.workflow.engine.state.model.Outcome;
+import io.raftoral.workflow.engine.state.model.RunHead;
+import io.raftoral.workflow.engine.state.model.RunInfo;
+import io.raftoral.workflow.engine.state.store.StateReader;
+import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.Result;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One branch's wait for the end of a child.
+ *
+ * <p>The applier cancels a child together with its parent. The owner then withholds the
+ * cancellation from the waiting branch until the child has compensated. This only delays an
+ * outcome, so replay does not depend on it.
+ */
+final class ChildWait implements Branch.AwaitedEvent {
+  /**
+   * Half of the hour that a timed-out run has for compensation, so that its own steps still fit.
+   */
+  private static final long COMPENSATION_WAIT_MS = 30 * 60_000;
+
+  private static final long NOT_CANCELLED = 0;
+
+  private final RunContext context;
+  private final StateReader reader;
+  private final RunInfo parent;
+  private final BranchScope scope;
+  private final String id;
+
+  private volatile long deadlineMs = RunHead.NEVER;
+
+  ChildWait(RunContext context, String id) {
+    this.context = context;
+    this.id = id;
+    reader = context.services().reader();
+    parent = context.info();
+    scope = context.branch().scope();
+  }
+
+  /** A run that was restarted from a position of another run takes over that run's children. */
+  static boolean isChildOf(RunInfo parent, RunInfo run) {
+    return parent.origin().restartOf() != RunInfo.Origin.NO_RUN
+        || run.origin().parent() == parent.family();
+  }
+
+  @Override
+  public String awaitedChildId() {
+    return id;
+  }
+
+  @Override
+  public long deadlineMs() {
+    return deadlineMs;
+  }
+
+  @Override
+  public boolean defersCancel() {
+    RunInfo child = reader.info(id);
+    if (child == null || !isChildOf(parent, child) || hasFinished(reader.head(child))) {
+      return false;
+    }
+    long cancelledMs = cancelledWithParentMs(child);
+    if (cancelledMs == NOT_CANCELLED) {
+      return false;
+    }
+    deadlineMs = Math.min(cancelledMs, parent.origin().deadlineMs()) + COMPENSATION_WAIT_MS;
+    return context.services().clock().nowMs() < deadlineMs;
+  }
+
+  /**
+   * Lets the parent collect the results of several finished children without a commit between them.
+   */
+  @Override
+  public @Nullable Outcome pollBeforeCommit() {
+    RunInfo child = reader.info(id);
+    // The ID may still belong to a child of the previous run, which a start in flight is about to
+    // replace.
+    return child == null
+            || child.origin().parent() != parent.family()
+            || parent.isRestartOfParentOf(child)
+        ? null
+        : outcomeIfEnded(child);
+  }
+
+  @Override
+  public @Nullable Outcome poll() {
+    RunInfo child = reader.info(id);
+    if (child == null || !isChildOf(parent, child)) {
+      return new Outcome.ChildEnded(
+          id,
+          new Result.Failure(
+              IllegalStateException.class.getName(),
+              "it was not started: its id belongs to a run that this one has not started",
+              List.of()));
+    }
+    return outcomeIfEnded(child);
+  }
+
+  private @Nullable Outcome outcomeIfEnded(RunInfo child) {
+    RunHead head = reader.head(child);
+    if (!hasFinished(head)) {
+      return null;
+    }
+    if (cancelledWithParentMs(child) != NOT_CANCELLED && !scope.isCleaningUp()) {
+      // The store is ahead of the run's notifications. The next one delivers the cancellation,
+      // which the code must see instead of its consequence.
+      return null;
+    }
+    Result result = reader.result(child, head);
+    Result kept =
+        result instanceof Result.Failure failure ? failure.keptIn(parent.format()) : result;
+    // A replica of an older release would ignore the status, and its copy of the parent could take
+    // another path.
+    return context.services().capabilities().format() < Format.FOURTH
+        ? new Outcome.ChildEnded(id, kept)
+        : new Outcome.ChildEnded(id, kept, head.status());
+  }
+
+  private long cancelledWithParentMs(RunInfo child) {
+    RunHead head =
+        child.origin().onParentClose() == ChildPolicy.CANCEL_WITH_PARENT
+            ? reader.headOrNull(parent.slot(), parent.run())
+            : null;
+    return head == null ? NOT_CANCELLED : head.requests().childrenCancelledMs();
+  }
+
+  private static boolean hasFinished(RunHead head) {
+    return head.status().ended() && head.status() != RunStatus.CONTINUED_AS_NEW;
+  }
+}

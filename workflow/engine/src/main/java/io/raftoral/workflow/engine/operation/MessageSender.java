@@ -1,0 +1,154 @@
+package io.raftoral.workflow.engine.operation;
+
+import io.raftoral.workflow.PayloadException;
+import io.raftoral.workflow.RefusedException;
+import io.raftoral.workflow.RefusedException.Code;
+import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.SignalTypes;
+import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.Texts;
+import io.raftoral.workflow.engine.replica.Branch;
+import io.raftoral.workflow.engine.replica.Operation;
+import io.raftoral.workflow.engine.state.apply.Signals;
+import io.raftoral.workflow.engine.state.model.Outcome.MessageSent;
+import io.raftoral.workflow.engine.state.model.RunHead;
+import io.raftoral.workflow.engine.state.model.RunInfo;
+import io.raftoral.workflow.engine.state.store.StateReader;
+import io.raftoral.workflow.payload.Payloads;
+import io.raftoral.workflow.payload.TypedValue;
+import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.Result;
+import java.lang.reflect.Type;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends signals and cancellation requests from workflow code to one workflow ID. The owner checks
+ * the target and records the message as an outcome. The applier delivers it together with that
+ * outcome, so it arrives exactly once without retries or deduplication.
+ */
+final class MessageSender {
+  private static final long PAUSE_MS = 250;
+
+  /**
+   * How long a sender waits for a full inbox. Without a limit, two runs could wait for each other.
+   */
+  private static final long FULL_INBOX_TIMEOUT_MS = 60_000;
+
+  private final RunContext context;
+  private final String id;
+  private final Predicate<RunInfo> isIntendedTarget;
+
+  MessageSender(RunContext context, String id, Predicate<RunInfo> isIntendedTarget) {
+    RunInfo.checkId(id);
+    this.context = context;
+    this.id = id;
+    this.isIntendedTarget = isIntendedTarget;
+  }
+
+  void signal(String signal, @Nullable Object value) {
+    Class<?> type =
+        switch (value) {
+          case null -> Void.class;
+          case Enum<?> constant -> constant.getDeclaringClass();
+          default -> value.getClass();
+        };
+    signal(signal, type, value);
+  }
+
+  void signal(String signal, Type type, @Nullable Object value) {
+    RunContext.checkName("signal", signal);
+    String what = "the value of signal " + signal + " for " + id;
+    // Encoded as a client would, because the target may have another format than the sender.
+    Payloads payloads = Payloads.ofRequests();
+    byte[] json = payloads.encodeStable(what, type, value);
+    if (context.checkPayloadSize(what, json) instanceof Result.Failure tooLarge) {
+      throw RunContext.toException(what, tooLarge);
+    }
+    send(signal, json, new TypedValue(payloads, type, value));
+  }
+
+  void cancel(String reason) {
+    String stored = Texts.storable(Texts.start(reason, Result.Failure.MAX_MESSAGE));
+    send(MessageSent.CANCEL, stored.getBytes(StandardCharsets.UTF_8), null);
+  }
+
+  private void send(String signal, byte[] value, @Nullable TypedValue typed) {
+    MessageSent message = new MessageSent(id, signal, value, false, null);
+    MessageSent recorded =
+        (MessageSent)
+            context.branch().perform(new Operation.Send(message, typed), () -> decide(message));
+    Result.Failure refusal = recorded.refusal();
+    if (refusal != null) {
+      throw new RefusedException(Code.valueOf(refusal.supertypes().getFirst()), refusal.message());
+    }
+  }
+
+  /** Checks the target, and returns the outcome to record. */
+  private MessageSent decide(MessageSent message) {
+    Branch branch = context.branch();
+    // The state must include what this run has done so far, such as starting the target.
+    branch.journal().awaitOutputCommit();
+    while (context.services().capabilities().format() < Format.FIFTH) {
+      branch.pause(PAUSE_MS);
+    }
+    StateReader reader = context.services().reader();
+    for (long waitedMs = 0; waitedMs < FULL_INBOX_TIMEOUT_MS; waitedMs += PAUSE_MS) {
+      RunInfo target = reader.info(id);
+      RunHead head = target == null ? null : reader.headOrNull(target.slot(), target.run());
+      if (target == null || head == null) {
+        return refused(message, Code.UNKNOWN_WORKFLOW, "no workflow has this ID; start it first");
+      }
+      if (!isIntendedTarget.test(target)) {
+        return refused(
+            message, Code.ID_IN_USE, "it is not a child of this run; give the child an unused ID");
+      }
+      if (message.isCancel()) {
+        return message;
+      }
+      if (head.status().ended() && head.status() != RunStatus.CONTINUED_AS_NEW) {
+        return refused(message, Code.RUN_ENDED, "it has ended");
+      }
+      if (head.requests().pending() < Signals.MAX_PENDING) {
+        return validate(message, target);
+      }
+      branch.pause(PAUSE_MS);
+    }
+    return refused(message, Code.OVERLOADED, "it has too many pending signals; try again later");
+  }
+
+  /** Refuses a value that the target would ignore, if the target declares its type. */
+  private MessageSent validate(MessageSent message, RunInfo target) {
+    WorkflowType<?, ?> workflow =
+        context.services().capabilities().types().find(target.type(), target.version());
+    Type declared =
+        workflow != null && workflow.code() instanceof SignalTypes known
+            ? known.signalType(message.signal())
+            : null;
+    if (declared == null) {
+      return message;
+    }
+    try {
+      var _ = Payloads.of(target.format()).decode("a signal", declared, message.value());
+      return new MessageSent(id, message.signal(), message.value(), true, null);
+    } catch (PayloadException _) {
+      // The exception may quote the value, and refusals are not encrypted.
+      return refused(
+          message, Code.BAD_REQUEST, "the value cannot be read as " + declared.getTypeName());
+    }
+  }
+
+  /** As for a refused child, the code is recorded in place of the exception's supertypes. */
+  private MessageSent refused(MessageSent message, Code code, String reason) {
+    String action = message.isCancel() ? "cancelled" : "sent signal " + message.signal();
+    String text = "workflow \"" + id + "\" was not " + action + ": " + reason;
+    return new MessageSent(
+        id,
+        message.signal(),
+        message.value(),
+        false,
+        new Result.Failure(RefusedException.class.getName(), text, List.of(code.name())));
+  }
+}
