@@ -1,5 +1,6 @@
 package io.raftoral.simulation.junit;
 
+import io.raftoral.workflow.engine.QueryTask;
 import io.raftoral.simulation.workflow.SimWorker;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.client.Deadline;
@@ -25,6 +26,8 @@ final class SimulatedRequester implements Requester {
 
   private static final Duration ATTEMPT = Duration.ofSeconds(2);
   private static final Duration RETRY = Duration.ofMillis(50);
+  private static final Duration QUERY_POLL = Duration.ofMillis(1);
+  private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(30);
 
   private final VirtualCluster cluster;
 
@@ -52,7 +55,7 @@ final class SimulatedRequester implements Requester {
       case Request.Command command -> execute(command);
       case Request.AskMembers ignored -> SimWorker.members(cluster.session().size());
       case Request.Wait wait -> await(wait, deadline);
-      case Request.Query query -> answer(() -> readFrom(query.workflowId()), query);
+      case Request.Query query -> query(query);
       case Request.Describe describe -> readFrom(describe.workflowId()).views().answer(describe);
       case Request.History history -> readFrom(history.workflowId()).views().answer(history);
       case Request.Read read -> answer(this::active, read);
@@ -63,6 +66,35 @@ final class SimulatedRequester implements Requester {
           throw new UnsupportedOperationException(
               "operator requests are not simulated; use SimulatedCluster to find the leader and the running nodes");
     };
+  }
+
+  /** Queries the workflow's owner, and lets time pass until the run has settled. */
+  private Answer query(Request.Query query) {
+    Session session = cluster.session();
+    WorkflowEngine node = readFrom(query.workflowId());
+    QueryTask task = node.views().beginQuery(query);
+    long untilMs = session.nowMs() + QUERY_TIMEOUT.toMillis();
+    while (true) {
+      try {
+        if (task.advance() == QueryTask.Step.READY) {
+          return task.execute();
+        }
+        if (session.nowMs() >= untilMs) {
+          return task.timeoutResponse();
+        }
+        session.runFor(QUERY_POLL, () -> false);
+      } catch (RefusedException refused) {
+        if (refused.code() != RefusedException.Code.UNAVAILABLE || session.nowMs() >= untilMs) {
+          throw refused;
+        }
+        session.runFor(RETRY, () -> false);
+      }
+      WorkflowEngine owner = readFrom(query.workflowId());
+      if (owner != node) {
+        node = owner;
+        task = node.views().beginQuery(query);
+      }
+    }
   }
 
   private Answer answer(Supplier<WorkflowEngine> node, Request.Read question) {

@@ -1,5 +1,6 @@
 package io.raftoral.workflow.weave;
 
+import org.jspecify.annotations.Nullable;
 import io.raftoral.workflow.WorkflowContext;
 
 /**
@@ -15,4 +16,12 @@ public interface RunOfFormat extends WorkflowContext {
    * failure.
    */
   default void onFailureRebuilt(Throwable rebuilt) {}
+
+  /** Called when the object of an annotated workflow has been created. */
+  default void setWorkflowObject(Object workflow) {}
+
+  /** The object of an annotated workflow, or null if it has not been created. */
+  default @Nullable Object workflowObject() {
+    return null;
+  }
 }

@@ -639,7 +639,23 @@ public sealed interface Request {
    *
    * @param argumentJson not to be changed
    */
-  record Query(String workflowId, String name, byte[] argumentJson) implements Read {}
+  record Query(String workflowId, String name, byte[] argumentJson) implements Read {
+    /** Not a valid query name. */
+    private static final String SETTLE = "\0settle";
+
+    /**
+     * Creates the request with which a node asks a run's owner for the position that a query may
+     * see. It has the form of a query so that nodes of release 0.4.0 refuse it with a response.
+     */
+    public static Query settle(String workflowId) {
+      return new Query(workflowId, SETTLE, new byte[0]);
+    }
+
+    /** Whether {@link #settle} created this request. */
+    public boolean isSettle() {
+      return name.equals(SETTLE);
+    }
+  }
 
   /**
    * Waits for the end of a run, as long as the caller does.

@@ -105,6 +105,11 @@ public final class EngineViews {
     strictJson = new StrictJson(reader, types, runs, config.envelopes());
   }
 
+  /** Starts a linearizable query. The caller must have passed a read barrier. */
+  public QueryTask beginQuery(Request.Query query) {
+    return queries.begin(query);
+  }
+
   /** Serves a read request from the state that this node has applied. */
   public Answer answer(Request.Read request) {
     return switch (request) {

@@ -1,5 +1,6 @@
 package io.raftoral.workflow.engine;
 
+import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.RaftoralException;
 import io.raftoral.workflow.RefusedException;
@@ -28,8 +29,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Executes queries against committed state. A query does not need the run's threads, so it works on
- * any node, and for sleeping and finished runs. The caller is responsible for any freshness
- * guarantee. May be called on any thread.
+ * any node, and for sleeping and finished runs. {@link QueryTask} chooses the position whose state a query sees. May be called on any thread.
  */
 final class Queries {
   private final StateReader reader;
@@ -45,14 +45,32 @@ final class Queries {
     this.runs = runs;
   }
 
-  /** Returns the query result as JSON; null if no run has this workflow ID. */
+  /** Starts a query that has passed its read barrier. */
+  QueryTask begin(Request.Query query) {
+    Runs open = runs.get();
+    if (open == null) {
+      throw new RefusedException(RefusedException.Code.UNAVAILABLE, "the node is starting; try again");
+    }
+    return new QueryTask(query, this, reader, open);
+  }
+
+  /** Executes a query on whatever this node has applied; null if no run has this workflow ID. */
   byte @Nullable [] execute(String id, String name, byte[] argumentJson) {
     RunInfo newest = reader.info(id);
-    if (newest == null) {
-      return null;
+    return newest == null ? null : execute(new Request.Query(id, name, argumentJson), newest.run(), Long.MAX_VALUE);
+  }
+
+  /** Executes a query on a run's state at an applied position, and returns its result as JSON. */
+  byte[] execute(Request.Query request, long run, long position) {
+    String id = request.workflowId();
+    String name = request.name();
+    RunInfo newest = reader.info(id);
+    RunInfo info = newest == null || newest.run() == run ? newest : reader.info(id, run);
+    if (newest == null || info == null) {
+      throw new RefusedException(
+          RefusedException.Code.UNAVAILABLE, "a run of workflow \"" + id + "\" was deleted during the query; try again");
     }
-    RunInfo info = visibleRun(newest);
-    Map<String, byte[]> variables = reader.variables(info);
+    Map<String, byte[]> variables = reader.variablesAt(info, position);
     WorkflowType<?, ?> type = types.find(info.type(), info.version());
     WorkflowQuery<?, ?> query = type == null ? null : type.queries().get(name);
     Runs open = runs.get();
@@ -62,7 +80,7 @@ final class Queries {
           "the node is in safe mode and executes no queries; try another node");
     }
     if (query != null) {
-      return execute(newest, info, query, argumentJson, variables);
+      return execute(statusAt(newest, run, position), info, query, request.argumentJson(), variables);
     }
     byte[] variable = variables.get(name);
     if (variable == null && open != null) {
@@ -90,6 +108,17 @@ final class Queries {
                 .toList());
   }
 
+  /** A run that has ended since it settled was still running in the state that the query sees. */
+  private RunStatus statusAt(RunInfo newest, long run, long position) {
+    RunStatus status = reader.status(newest);
+    if (!status.ended()) {
+      return status;
+    }
+    long seen = newest.run() == run ? Math.max(0, position) : 0;
+    boolean isFinal = seen >= reader.head(newest).main().next() - 2 && reader.isNewest(newest);
+    return isFinal ? status : RunStatus.RUNNING;
+  }
+
   private byte[] seal(byte[] json) {
     return RequestValues.seal(envelopes::seal, json);
   }
@@ -104,29 +133,10 @@ final class Queries {
     }
   }
 
-  /**
-   * Selects the run whose variables a query sees. A run that has just continued as new has assigned
-   * nothing yet, so its predecessor is used until it first waits or calls a side effect.
-   */
-  private RunInfo visibleRun(RunInfo newest) {
-    RunInfo.Origin origin = newest.origin();
-    Runs open = runs.get();
-    if (origin.previous() == RunInfo.Origin.NO_RUN
-        || origin.restartOf() != RunInfo.Origin.NO_RUN
-        || open == null) {
-      return newest;
-    }
-    RunHead head = reader.head(newest);
-    boolean begins =
-        !head.status().ended() && open.hasJustStarted(newest.run(), head.checkpoints());
-    RunInfo before = begins ? reader.info(newest.slot(), origin.previous()) : null;
-    return before == null ? newest : before;
-  }
 
   @SuppressWarnings("NullAway") // an argument is null only if A may be
   private <A extends @Nullable Object, R extends @Nullable Object> byte[] execute(
-      RunInfo newest,
-      RunInfo info,
+      RunStatus status, RunInfo info,
       WorkflowQuery<A, R> query,
       byte[] argumentJson,
       Map<String, byte[]> variables) {
@@ -138,7 +148,7 @@ final class Queries {
           (A) Payloads.ofRequests().decode("the argument of " + what, query.argumentType(), json);
       R answer;
       try (WorkflowLog.MdcScope _ = WorkflowLog.MdcScope.open(info)) {
-        answer = query.code().answer(new CommittedRunState(newest, info, variables), argument);
+        answer = query.code().answer(new CommittedRunState(status, info, variables), argument);
       }
       return seal(
           Payloads.ofRequests().encode("the result of " + what, query.resultType(), answer));
@@ -155,12 +165,12 @@ final class Queries {
 
   /** The committed state of a run, as query code sees it. */
   private final class CommittedRunState implements RunState {
-    private final RunInfo newest;
+    private final RunStatus status;
     private final RunInfo info;
     private final Map<String, byte[]> variables;
 
-    CommittedRunState(RunInfo newest, RunInfo info, Map<String, byte[]> variables) {
-      this.newest = newest;
+    CommittedRunState(RunStatus status, RunInfo info, Map<String, byte[]> variables) {
+      this.status = status;
       this.info = info;
       this.variables = variables;
     }
@@ -172,7 +182,7 @@ final class Queries {
 
     @Override
     public RunStatus status() {
-      return reader.status(newest);
+      return status;
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.raftoral.workflow.node;
 
+import io.raftoral.workflow.engine.QueryTask;
 import io.raftoral.node.ClusterMember;
 import io.raftoral.node.MemberChanges;
 import io.raftoral.proto.log.QueuedLog;
@@ -295,6 +296,11 @@ final class EngineReplica implements Replica {
                 .description()
                 .withOwner(members.nameOf(owner(described.description().summary().workflowId()))))
         : answer;
+  }
+
+  @Override
+  public QueryTask beginQuery(Request.Query query) {
+    return engine.views().beginQuery(query);
   }
 
   @Override

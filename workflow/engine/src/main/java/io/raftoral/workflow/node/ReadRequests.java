@@ -75,20 +75,17 @@ final class ReadRequests {
     }
   }
 
-  /** A query runs application code, so it gets a thread of the {@link QueryExecutor}. */
   private void query(Request.Query query, RequestServer.PendingRequest pending) {
-    QueryExecutor.QueryCall call =
-        threads.queries().new QueryCall(query, pending.deadline(), pending.answer());
+    PendingQuery call = new PendingQuery(query, pending, replica, members, threads);
     threads.completeAtDeadline(
         pending.deadline(),
         pending.answer(),
-        () ->
-            Objects.requireNonNullElseGet(call.atDeadline(), () -> timeoutResponse(NOT_CONFIRMED)));
+        () -> Objects.requireNonNullElseGet(call.atDeadline(), () -> timeoutResponse(NOT_CONFIRMED)));
     afterBarrier(
         pending,
         () -> {
           if (pending.forwarded() || !clusterReads.forwardIfCodeMissing(query, pending)) {
-            call.submit(replica.workflowType(query.workflowId()), () -> replica.read(query));
+            call.start();
           }
           return null;
         },

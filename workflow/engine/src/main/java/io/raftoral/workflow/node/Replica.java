@@ -1,5 +1,6 @@
 package io.raftoral.workflow.node;
 
+import io.raftoral.workflow.engine.QueryTask;
 import io.raftoral.raft.driver.StateMachine.RoleChange;
 import io.raftoral.raft.driver.StateMachine.SnapshotView;
 import io.raftoral.workflow.NodeStatus;
@@ -85,6 +86,9 @@ interface Replica {
 
   /** Serves a read from the locally applied state. Reads the disk. */
   Answer read(Request.Read request);
+
+  /** Starts a query that has passed its read barrier. */
+  QueryTask beginQuery(Request.Query query);
 
   /**
    * Completes when the awaited event is applied locally. Reads the disk. Cancelling the future ends

@@ -1,5 +1,6 @@
 package io.raftoral.workflow.node;
 
+import io.raftoral.workflow.engine.QueryTask;
 import io.raftoral.proto.Roster;
 import io.raftoral.raft.driver.ImageView;
 import io.raftoral.raft.driver.StateMachine.RoleChange;
@@ -197,5 +198,10 @@ final class FakeReplica implements Replica {
   @Override
   public Answer.Members members() {
     return new Answer.Members(Roster.NONE, Map.of("n1", 1L), "");
+  }
+
+  @Override
+  public QueryTask beginQuery(Request.Query query) {
+    throw Answer.Refusal.UNKNOWN_WORKFLOW.toException("no workflow has the id " + query.workflowId());
   }
 }

@@ -232,27 +232,6 @@ public record LiveRun(RunHost host, RunServices services, String node) {
     return known == null ? null : known.initialJson();
   }
 
-  /**
-   * Returns whether the code has neither waited nor called a side effect yet.
-   *
-   * @param recorded the number of positions in the run's journal
-   * @throws RefusedException with code {@code UNAVAILABLE} if this node is still replaying the
-   *     journal
-   */
-  boolean hasJustStarted(long recorded) {
-    try (ShortLock _ = host.hold()) {
-      Incarnation incarnation = host.incarnation();
-      if (incarnation == null
-          || incarnation.branches().stream()
-              .anyMatch(branch -> branch.isFinished() || branch.hasWaited())) {
-        return false;
-      }
-      if (incarnation.positionCount() < recorded) {
-        throw unavailable("has just continued as a new run");
-      }
-      return true;
-    }
-  }
 
   /**
    * Returns the type as which a signal sent now would be decoded, or null if it is unknown on this

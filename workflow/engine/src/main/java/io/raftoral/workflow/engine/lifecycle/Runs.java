@@ -239,17 +239,24 @@ public final class Runs {
     }
   }
 
-  /**
-   * Returns whether an open run has neither waited nor called a side effect yet. Any thread.
-   *
-   * @param recorded the number of positions in the run's journal
-   * @throws RefusedException with code {@code UNAVAILABLE} if this node is still replaying the
-   *     journal
-   */
-  public boolean hasJustStarted(long run, long recorded) {
+  /** Whether this process owns a run. Any thread. */
+  public boolean owns(RunInfo run) {
+    return services.ownership().owns(run.ownerSlot());
+  }
+
+  /** Whether no live node has a run's type, or this node owns it in safe mode. Any thread. */
+  public boolean cannotExecute(RunInfo run) {
+    return Holder.NOBODY.equals(services.ownership().owners().owner(run.ownerSlot()))
+        || isSafeMode() && owns(run);
+  }
+
+  /** Returns an awake run's replica, activating it if that was deferred; or null. Any thread. */
+  public @Nullable RunHost activeHost(long run) {
     RunHost host = hosts.get(run);
-    return host != null
-        && (recorded == 0 && isQueued(host) || liveView(host).hasJustStarted(recorded));
+    if (host != null && !pendingActivations.isEmpty()) {
+      host.refreshOwnership(false);
+    }
+    return host;
   }
 
   /**

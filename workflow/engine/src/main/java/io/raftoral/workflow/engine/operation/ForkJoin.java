@@ -1,5 +1,7 @@
 package io.raftoral.workflow.engine.operation;
 
+import java.util.Set;
+import io.raftoral.workflow.engine.replica.YieldPoint;
 import io.raftoral.workflow.BranchFailedException;
 import io.raftoral.workflow.WorkflowCancelledException;
 import io.raftoral.workflow.base.InheritedVariables;
@@ -321,7 +323,8 @@ final class ForkJoin {
   }
 
   private <T extends @Nullable Object> void awaitEnd(Branch parent, List<Task<T>> tasks) {
-    parent.parkUntil(() -> areAllFinished(tasks));
+    parent.markYield(YieldPoint.Kind.JOIN_END, Set.of());
+parent.parkUntil(() -> areAllFinished(tasks));
     try (ShortLock _ = host.hold()) {
       tasks.forEach(task -> incarnation.removeIfFinished(task.branch));
     }

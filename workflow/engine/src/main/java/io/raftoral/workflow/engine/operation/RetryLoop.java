@@ -36,7 +36,6 @@ final class RetryLoop<T extends @Nullable Object> {
   }
 
   T call() {
-    context.branch().markWaited();
     if (options.delivery() == Delivery.AT_MOST_ONCE && context.signals().canRunHandlers()) {
       // An intent refers to the next position, which a signal handled in the meantime would take.
       // So the effect runs in a branch with its own journal.

@@ -1,5 +1,6 @@
 package io.raftoral.workflow.engine.operation;
 
+import io.raftoral.workflow.engine.replica.YieldPoint;
 import io.raftoral.workflow.ChildWorkflow;
 import io.raftoral.workflow.Completion;
 import io.raftoral.workflow.ContinueOptions;
@@ -69,6 +70,7 @@ public final class RunContext implements RunOfFormat {
   private final Payloads payloads;
   private final RunCounts counts;
   private volatile @Nullable Logger logger;
+ private volatile @Nullable Object workflowObject;
 
   /** Created on first use. Guarded by the run's lock. */
   private @Nullable Children children;
@@ -526,7 +528,8 @@ public final class RunContext implements RunOfFormat {
   public void commit() {
     Branch branch = branch();
     branch.scope().checkNotNested();
-    branch.journal().awaitOutputCommit();
+    branch.markYield(YieldPoint.Kind.COMMIT, branch.scope().handledNames());
+branch.journal().awaitOutputCommit();
   }
 
   // ---------------------------------------------------------------------------------------------
@@ -575,6 +578,16 @@ public final class RunContext implements RunOfFormat {
       // be recorded.
       return toFailure(failed);
     }
+  }
+
+  @Override
+  public void setWorkflowObject(Object workflow) {
+    workflowObject = workflow;
+  }
+
+  @Override
+  public @Nullable Object workflowObject() {
+    return workflowObject;
   }
 
   @Override

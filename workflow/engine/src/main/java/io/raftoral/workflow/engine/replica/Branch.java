@@ -1,5 +1,6 @@
 package io.raftoral.workflow.engine.replica;
 
+import java.util.Set;
 import io.raftoral.workflow.Current;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.engine.limiter.LingerBuffer;
@@ -54,8 +55,8 @@ public final class Branch implements LingerBuffer.Sender {
   /** When the thread last returned from the engine to workflow code, on the monotonic clock. */
   private volatile long lastProgressNanos;
 
-  /** Whether the thread has ever waited for an external event or called a side effect. */
-  private volatile boolean hasWaited;
+  /** The last point at which the code paused, or null. */
+  private volatile @Nullable YieldPoint lastYield;
 
   /** The long-running operation in progress, or null. */
   private volatile @Nullable Operation currentOperation;
@@ -270,6 +271,7 @@ public final class Branch implements LingerBuffer.Sender {
     // A handler may perform other operations while an effect runs.
     Operation before = currentOperation;
     currentOperation = operation;
+    markYield();
     try {
       return replayOrExecute(operation, action, signalHandler);
     } finally {
@@ -315,6 +317,7 @@ public final class Branch implements LingerBuffer.Sender {
     parkIfIgnoringDiscard();
     scope.checkAllowed(operation);
     currentOperation = operation;
+    markYield();
     Outcome arrived = journal.await(operation, waiting);
     currentOperation = null;
     tracker.advance(journal.position());
@@ -452,7 +455,7 @@ public final class Branch implements LingerBuffer.Sender {
     seenOverdue = false;
     idleUntilMs = idle ? untilMs : NOT_IDLE;
     if (idle) {
-      hasWaited = true;
+ markYield();
       host.onThreadIdle();
     }
   }
@@ -462,9 +465,19 @@ public final class Branch implements LingerBuffer.Sender {
     lastProgressNanos = services.runtime().nanoTime();
   }
 
-  /** Records that the thread has reached an operation that waits. */
-  public void markWaited() {
-    hasWaited = true;
+  /** Records that the code has paused at the current position; see {@link Settlement}. */
+  public void markYield(YieldPoint.Kind kind, Set<String> messages) {
+    lastYield = new YieldPoint(kind, journal.position(), messages);
+  }
+
+  /** Records a yield point if the current operation is a wait or a side effect. */
+  void markYield() {
+    switch (currentOperation) {
+      case Operation.Effect effect -> markYield(YieldPoint.Kind.EFFECT, effect.signals());
+      case Operation.Wait wait -> markYield(YieldPoint.Kind.WAIT, wait.signals());
+      case Operation.AwaitJoin join -> markYield(YieldPoint.Kind.JOIN, join.signals());
+      case null, default -> {}
+    }
   }
 
   /** Marks the branch as finished and notifies its parent. */
@@ -495,9 +508,15 @@ public final class Branch implements LingerBuffer.Sender {
     return lastProgressNanos;
   }
 
-  /** Whether the thread has ever waited for an external event or called a side effect. */
-  public boolean hasWaited() {
-    return hasWaited;
+  /** The last point at which the code paused, or null. */
+  @Nullable YieldPoint lastYield() {
+    return lastYield;
+  }
+
+  /** Whether a cancellation is about to end the current operation. */
+  boolean isBeingCancelled() {
+    Operation operation = currentOperation;
+    return operation != null && operation.isCancellable() && scope.pendingCancel() != null;
   }
 
   /**

@@ -1,5 +1,6 @@
 package io.raftoral.workflow.engine.replica;
 
+import java.util.Collection;
 import io.raftoral.workflow.Current;
 import io.raftoral.workflow.EffectContext;
 import io.raftoral.workflow.LimitExceededException;
@@ -211,6 +212,11 @@ public final class BranchScope {
     executingOperation = null;
     try {
       handler.run();
+      branch.markYield();
+    } catch (Throwable failed) {
+      // No further message is handled until the effect has ended.
+      branch.markYield(YieldPoint.Kind.EFFECT, Set.of());
+      throw failed;
     } finally {
       executingOperation = before;
     }
@@ -429,6 +435,11 @@ public final class BranchScope {
       variables = new ConcurrentHashMap<>();
     }
     variables.put(name, variable);
+  }
+
+  /** The variables that this branch has declared. Any thread. */
+  public Collection<ReplicatedVar<?>> declaredVariables() {
+    return variables.values();
   }
 
   /** Finds a variable of this branch or an ancestor; null if there is none. */

@@ -181,6 +181,11 @@ public final class Residency {
     }
   }
 
+  /** The estimated size of a probe, which reserves no memory. */
+  long probeBytes() {
+    return initialBytes() + sizeBytes;
+  }
+
   /** Whether the run could continue here, and waits for memory. */
   public boolean isQueued() {
     return account != null && account.isQueued();

@@ -512,6 +512,14 @@ public sealed class StateReader permits StateWriter {
 
   /** The variables of a run, in the order of their first assignment, as JSON. */
   public Map<String, byte[]> variables(RunInfo info) {
+    return variablesAt(info, Long.MAX_VALUE);
+  }
+
+  /**
+   * Like {@link #variables}, without the assignments that follow {@code position} in the main
+   * journal.
+   */
+  public Map<String, byte[]> variablesAt(RunInfo info, long position) {
     Map<String, WorkflowProto.VariableRef> found = new LinkedHashMap<>();
     forEach(
         keys.variables(info.slot(), info.run()),
@@ -521,12 +529,35 @@ public sealed class StateReader permits StateWriter {
         .sorted(Comparator.comparingLong(variable -> variable.getValue().getFirst()))
         .forEach(
             variable -> {
-              byte[] json = assignedValue(info, variable.getValue());
+              WorkflowProto.VariableRef last = variable.getValue();
+ boolean isLater = last.getLast() > position && RecordCodec.branch(last.getBranch()).equals(BranchPath.MAIN);
+ byte[] json = isLater ? earlierValue(info, variable.getKey(), position) : assignedValue(info, last);
               if (json != null) {
                 variables.put(variable.getKey(), json);
               }
             });
     return variables;
+  }
+
+  /** Searches the main journal backwards for a variable's last value up to {@code position}. */
+  private byte @Nullable [] earlierValue(RunInfo info, String name, long position) {
+    byte[][] found = {null};
+    KeyLayout.Range journal = keys.journalFrom(info.slot(), info.run(), BranchPath.MAIN, 0);
+    store.scanBackwards(
+        journal.from(),
+        journal.to(),
+        (key, record) -> {
+          long last = KeyLayout.journalPosition(key);
+          for (JournalEntry entry : RecordCodec.decodeJournalEntries(last, record, 0, position + 1, Integer.MAX_VALUE)) {
+            if (entry.outcome() instanceof Outcome.Assigned assigned
+                && assigned.variable().equals(name)
+                && assigned.result() instanceof Result.Value value) {
+              found[0] = value.json();
+            }
+          }
+          return found[0] == null;
+        });
+    return found[0];
   }
 
   /** The value of one variable as JSON, null if it was never assigned. */

@@ -1,0 +1,224 @@
+package io.raftoral.workflow.engine;
+
+import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.wire.Answer;
+import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
+import java.util.Objects;
+import io.raftoral.workflow.wire.Request;
+import io.raftoral.workflow.engine.state.model.RunHead;
+import io.raftoral.workflow.engine.replica.RunHost;
+import io.raftoral.workflow.engine.state.model.RunInfo;
+import io.raftoral.workflow.engine.lifecycle.Runs;
+import io.raftoral.workflow.engine.replica.Settlement;
+import io.raftoral.workflow.engine.state.store.StateReader;
+/**
+ * One query on its way from the read barrier to its result. The run's owner names the position at
+ * which the run has {@linkplain Settlement settled}, and this node evaluates the query on the state
+ * at that position.
+ *
+ * <p>The caller supplies threads, timers and the network: it calls {@link #advance} until the task
+ * is ready, and then {@link #execute}. Both read the store. Calls must not overlap.
+ */
+public final class QueryTask {
+  /** What the caller has to do next. */
+  public enum Step {
+    /** Call {@link #advance} again shortly. */
+    WAIT,
+    /** Send {@link Request.Query#settle} to the owner, and call {@link #onOwnerResponse}. */
+    ASK_OWNER,
+    /** Call {@link #execute}. */
+    READY
+  }
+
+  private final Request.Query query;
+  private final Queries queries;
+  private final StateReader reader;
+  private final Runs runs;
+
+  /** The run to which {@link #lastMessage} refers. */
+  private long run = RunInfo.Origin.NO_RUN;
+
+  /** The sequence number of the last message that preceded the query. */
+  private long lastMessage;
+
+  /** Whether {@link #run} started after the query, and inherited no earlier message. */
+  private boolean followsEarlierMessages;
+
+  private @Nullable Settlement settlement;
+  private @Nullable Point point;
+  private boolean ownerIsOlderRelease;
+  private volatile String waitsFor = "";
+
+  /** A position in a run's main journal, or {@link Settlement#NOT_STARTED}. */
+  private record Point(long run, long position) {}
+
+  QueryTask(Request.Query query, Queries queries, StateReader reader, Runs runs) {
+    this.query = query;
+    this.queries = queries;
+    this.reader = reader;
+    this.runs = runs;
+  }
+
+  /** Makes as much progress as possible without waiting. */
+  public Step advance() {
+    RunInfo newest = reader.info(query.workflowId());
+    if (newest == null) {
+      point = null;
+      return Step.READY;
+    }
+    if (point == null) {
+      Step step = findPoint(newest);
+      if (step != Step.READY) {
+        return step;
+      }
+    }
+    Point settled = Objects.requireNonNull(point);
+    RunHead head = reader.headOrNull(newest.slot(), settled.run);
+    if (head == null && settled.run < newest.run()) {
+      // The run was deleted in the meantime.
+      point = null;
+    }
+    if (head == null || head.main().next() <= settled.position) {
+      return waitFor(Step.WAIT, "this node has not applied the run's latest steps");
+    }
+    return Step.READY;
+  }
+
+  private Step findPoint(RunInfo newest) {
+    RunHead passed = followsEarlierMessages && run != newest.run() ? reader.headOrNull(newest.slot(), run) : null;
+    if (passed != null && passed.status() == RunStatus.CONTINUED_AS_NEW) {
+      // The runs are too short to be observed at a yield point.
+      point = new Point(run, positionBeforeEnd(passed));
+      return Step.READY;
+    }
+    // Read before the head: a queued run looks like a sleeping one.
+    boolean queued = reader.isQueued(newest);
+    RunHead head = reader.headOrNull(newest.slot(), newest.run());
+    if (head == null || head.status().ended() && !reader.isNewest(newest)) {
+      return waitFor(Step.WAIT, "the workflow keeps continuing as new without waiting");
+    }
+    long position = head.main().next() - 1;
+    if (queued) {
+      position = Settlement.NOT_STARTED;
+    } else if (head.status().ended()) {
+      position = positionBeforeEnd(head);
+    } else if (head.isAsleep()) {
+      settlement = null;
+    } else if (ownerIsOlderRelease || runs.cannotExecute(newest)) {
+      position = position == 0 ? Settlement.NOT_STARTED : position;
+    } else if (runs.owns(newest)) {
+      position = pollSettlement(newest, head);
+    } else {
+      return waitFor(Step.ASK_OWNER, "its owner is unavailable, or has not processed earlier requests");
+    }
+    if (position == Settlement.UNSETTLED) {
+      return waitFor(
+          Step.WAIT,
+          "its code has not processed earlier requests up to a wait, a side effect or commit()");
+    }
+    point = position == Settlement.NOT_STARTED ? beforeStart(newest) : new Point(newest.run(), position);
+    return Step.READY;
+  }
+
+  /** The end is left out, because code cannot replay an end that was imposed on it. */
+  private static long positionBeforeEnd(RunHead ended) {
+    long position = ended.main().next() - 2;
+    boolean imposed =
+        switch (ended.status()) {
+          case TERMINATED, CANCELLED, TIMED_OUT -> true;
+          default -> false;
+        };
+    return position == 0 && imposed ? Settlement.NOT_STARTED : position;
+  }
+
+  /** A continuation that has not started shows its predecessor, so that results never go back. */
+  private Point beforeStart(RunInfo info) {
+    RunInfo.Origin origin = info.origin();
+    boolean continues =
+        origin.previous() != RunInfo.Origin.NO_RUN && origin.restartOf() == RunInfo.Origin.NO_RUN;
+    RunHead previous = continues ? reader.headOrNull(info.slot(), origin.previous()) : null;
+    return previous == null
+        ? new Point(info.run(), Settlement.NOT_STARTED)
+        : new Point(origin.previous(), positionBeforeEnd(previous));
+  }
+
+  private long pollSettlement(RunInfo newest, RunHead head) {
+    if (run != newest.run()) {
+      lastMessage = Math.min(head.requests().signals(), carriedMessages(newest));
+      followsEarlierMessages = run != RunInfo.Origin.NO_RUN && lastMessage == 0;
+run = newest.run();
+    }
+    RunHost host = runs.activeHost(run);
+    if (host == null) {
+      return Settlement.UNSETTLED;
+    }
+    if (settlement == null || settlement.host() != host) {
+      settlement = new Settlement(host, reader, head.requests(), lastMessage);
+    }
+    return settlement.poll();
+  }
+
+  /**
+   * Returns an upper bound for the number of earlier messages that {@code continueAsNew} has moved
+   * to the front of the newest run's inbox. Awaiting that whole inbox instead would starve the
+   * query under load.
+   */
+  private long carriedMessages(RunInfo newest) {
+    RunInfo before = run == RunInfo.Origin.NO_RUN ? null : reader.info(newest.slot(), run);
+    if (before == null) {
+      return Long.MAX_VALUE;
+    }
+    long[] count = {0};
+    var _ =
+        reader.findSignal(
+            before,
+            1,
+            lastMessage,
+            _ -> {
+              count[0]++;
+              return false;
+            });
+    return count[0];
+  }
+
+  private Step waitFor(Step step, String reason) {
+    waitsFor = reason;
+    return step;
+  }
+
+  /** Takes the owner's response. After a refusal, the task asks again. */
+  public void onOwnerResponse(Answer response) {
+    if (response instanceof Answer.Answered answered && point == null) {
+      ByteBuffer encoded = ByteBuffer.wrap(answered.json());
+      point = new Point(encoded.getLong(), encoded.getLong());
+    } else if (response instanceof Answer.Refused refused) {
+      // Release 0.4.0 takes the request for an unknown query.
+      ownerIsOlderRelease = refused.refusal() == Answer.Refusal.BAD_REQUEST;
+    }
+  }
+
+  /** Returns the response. Runs application code, unless the request only asks for the position. */
+  public Answer execute() {
+    Point settled = point;
+    if (settled == null) {
+      return Answer.unknown(query.workflowId());
+    }
+    byte[] result =
+        query.isSettle()
+            ? ByteBuffer.allocate(2 * Long.BYTES).putLong(settled.run).putLong(settled.position).array()
+            : queries.execute(query, settled.run, settled.position);
+    return new Answer.Answered(result);
+  }
+
+  /** Returns the response for a task that did not become ready in time. Any thread. */
+  public Answer.Refused timeoutResponse() {
+    return new Answer.Refused(
+        Answer.Refusal.UNAVAILABLE,
+        "the current state of workflow \""
+            + query.workflowId()
+            + "\" is not available yet: "
+            + waitsFor
+            + ". Try again; describe shows what the run is doing, and its last committed variables");
+  }
+}

@@ -1,0 +1,217 @@
+package io.raftoral.workflow.engine.replica;
+
+import io.raftoral.workflow.engine.state.model.BranchPath;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import java.util.Objects;
+import io.raftoral.workflow.engine.state.model.RunHead;
+import java.util.Set;
+import io.raftoral.workflow.engine.runtime.ShortLock;
+import io.raftoral.workflow.engine.state.store.StateReader;
+/**
+ * Finds, on a run's owner, a journal position at which the run has <em>settled</em> for one query:
+ * a committed {@link YieldPoint} that follows everything applied so far, and at which the code
+ * accepts none of the messages that preceded the query.
+ *
+ * <p>Neither later messages nor later outcomes are awaited, so a busy run settles too. The caller
+ * polls, which leaves workflow threads nothing to do but publish their yield points. Not
+ * thread-safe.
+ */
+public final class Settlement {
+  /** The result of a poll while the run has not settled. */
+  public static final long UNSETTLED = -2;
+
+  /** The result of a poll if the run's code has not started, and cannot start now. */
+  public static final long NOT_STARTED = -1;
+
+  /**
+   * A message to a forked branch can decide a join, which cancels other branches and resumes their
+   * parent. Each such handover takes a round. A large fan-out hands over all the time, so the
+   * rounds are limited.
+   */
+  private static final int MAX_ROUNDS = 16;
+
+  private final RunHost host;
+  private final StateReader reader;
+  private final RunHead.Requests requests;
+  private final long lastMessage;
+
+  /** The message names under which the inbox is known to hold nothing that the query awaits. */
+  private final Set<String> drained = new HashSet<>();
+
+  /** The branches that have not yielded in this round yet. */
+  private final Map<Branch, Baseline> awaited = new LinkedHashMap<>();
+
+  /** Where the other branches have yielded. */
+  private final Map<Branch, YieldPoint> reached = new LinkedHashMap<>();
+
+  private @Nullable Incarnation incarnation;
+  private boolean needsRound = true;
+  private int rounds;
+
+  /** A branch's last yield point and last applied position at the start of a round. */
+  private record Baseline(@Nullable YieldPoint point, long applied) {}
+
+  /**
+   * Creates the settlement for a query that has passed its read barrier.
+   *
+   * @param lastMessage the sequence number of the last message that preceded the query
+   */
+  public Settlement(RunHost host, StateReader reader, RunHead.Requests requests, long lastMessage) {
+    this.host = host;
+    this.reader = reader;
+    this.requests = requests;
+    this.lastMessage = lastMessage;
+  }
+
+  public RunHost host() {
+    return host;
+  }
+
+  /**
+   * Returns the settled position of the main journal, {@link #NOT_STARTED} or {@link #UNSETTLED}.
+   * Reads the store.
+   */
+  public long poll() {
+    while (true) {
+      Set<String> unchecked = new HashSet<>();
+      try (ShortLock _ = host.hold()) {
+        Incarnation current = host.incarnation();
+        if (host.isClosed() || !host.isActive()) {
+          return UNSETTLED;
+        }
+        if (current == null || host.blockage().isReportedAsBlocked()) {
+          return positionWithoutProgress();
+        }
+        if (!haveAllYielded(current)) {
+          return UNSETTLED;
+        }
+        reached.values().forEach(point -> unchecked.addAll(point.messages()));
+        unchecked.removeAll(drained);
+        if (unchecked.isEmpty() || requests.pending() == 0) {
+          return committedPosition(current);
+        }
+      }
+      // A message leaves the inbox before its handler has run, so the branches must yield again.
+      needsRound = true;
+      rounds = 0;
+      if (hasEarlierMessage(unchecked)) {
+        return UNSETTLED;
+      }
+      drained.addAll(unchecked);
+    }
+  }
+
+  private boolean hasEarlierMessage(Set<String> names) {
+    return reader.findSignal(host.info(), 1, lastMessage, entry -> names.contains(entry.name()))
+        != null;
+  }
+
+  /** Handles a run that is blocked or has no threads. */
+  private long positionWithoutProgress() {
+    long applied = host.head(BranchPath.MAIN).next() - 1;
+    if (host.blockage().isReportedAsBlocked()) {
+      return applied == 0 ? NOT_STARTED : applied;
+    }
+    if (host.residency().suspension() != null) {
+      return applied;
+    }
+    boolean untouched = applied == 0 && requests.signals() == 0;
+    return untouched && host.residency().isQueued() ? NOT_STARTED : UNSETTLED;
+  }
+
+  private boolean haveAllYielded(Incarnation current) {
+    if (current != incarnation) {
+      incarnation = current;
+      rounds = 0;
+      startRound(current);
+    }
+    awaited.entrySet().removeIf(each -> hasYielded(each.getKey(), each.getValue()));
+    if (awaited.isEmpty() && needsRound) {
+      startRound(current);
+    }
+    return awaited.isEmpty();
+  }
+
+  private void startRound(Incarnation current) {
+    needsRound = false;
+    rounds++;
+    awaited.clear();
+    reached.clear();
+    for (Branch branch : includesForks() ? current.branches() : List.of(main(current))) {
+      YieldPoint resting = restingPoint(branch);
+      if (resting == null) {
+        awaited.put(branch, new Baseline(branch.lastYield(), applied(branch)));
+      } else {
+        reached.put(branch, resting);
+      }
+    }
+  }
+
+  /** Forked branches matter only if they may have a request to react to. */
+  private boolean includesForks() {
+    return lastMessage > 0 || requests.cancelReason() != null;
+  }
+
+  private boolean hasYielded(Branch branch, Baseline baseline) {
+    YieldPoint point = restingPoint(branch);
+    YieldPoint last = branch.lastYield();
+    if (point == null && last != null && isAfter(last, baseline) && !branch.isBeingCancelled()) {
+      point = last;
+    }
+    if (point == null) {
+      return false;
+    }
+    reached.put(branch, point);
+    boolean handsOver =
+        branch.isFinished()
+            || last != null
+                && (last.kind() == YieldPoint.Kind.JOIN || last.kind() == YieldPoint.Kind.JOIN_END);
+    needsRound |= handsOver && includesForks() && rounds < MAX_ROUNDS;
+    return true;
+  }
+
+  @SuppressWarnings("ReferenceEquality") // a branch can yield at one position repeatedly
+  private static boolean isAfter(YieldPoint point, Baseline baseline) {
+    return point != baseline.point && point.position() >= baseline.applied;
+  }
+
+  /** Returns the point at which a branch stays until an event occurs, or null if it is moving. */
+  private static @Nullable YieldPoint restingPoint(Branch branch) {
+    long position = branch.journal().position();
+    if (position < applied(branch)) {
+      return null;
+    }
+    if (branch.isFinished() ? position == applied(branch) : branch.idleUntilMs() != Branch.NOT_IDLE) {
+      // A message that the branch accepts would have woken it.
+      return new YieldPoint(YieldPoint.Kind.WAIT, position, Set.of());
+    }
+    YieldPoint last = branch.lastYield();
+    if (last == null || last.position() != position) {
+      return null;
+    }
+    return switch (last.kind()) {
+      case EFFECT, COMMIT -> branch.isBeingCancelled() ? null : last;
+      case JOIN_END -> branch.isRunning() ? null : last;
+      case WAIT, JOIN -> null;
+    };
+  }
+
+  private long committedPosition(Incarnation current) {
+    boolean committed =
+        reached.entrySet().stream()
+            .allMatch(each -> each.getValue().position() <= applied(each.getKey()));
+    return committed ? Objects.requireNonNull(reached.get(main(current))).position() : UNSETTLED;
+  }
+
+  private static long applied(Branch branch) {
+    return branch.journal().head().next() - 1;
+  }
+
+  private static Branch main(Incarnation incarnation) {
+    return Objects.requireNonNull(incarnation.branch(BranchPath.MAIN));
+  }
+}

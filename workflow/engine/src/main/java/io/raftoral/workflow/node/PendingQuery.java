@@ -1,0 +1,125 @@
+package io.raftoral.workflow.node;
+
+import io.raftoral.workflow.wire.Answer;
+import java.util.concurrent.CompletableFuture;
+import io.raftoral.workflow.client.Deadline;
+import io.raftoral.workflow.base.Futures;
+import io.raftoral.raft.message.Message;
+import org.jspecify.annotations.Nullable;
+import io.raftoral.workflow.engine.QueryTask;
+import io.raftoral.workflow.wire.Request;
+/**
+ * Drives a {@link QueryTask} on the request threads, and hands it to the {@link QueryExecutor} when
+ * it is ready. A waiting query holds no thread. Each step schedules the next, so none overlap.
+ */
+final class PendingQuery {
+  /** Most runs settle within one commit, so the first polls follow each other closely. */
+  private static final int POLLS_PER_DELAY_MS = 4;
+
+  private static final long MAX_POLL_MS = 100;
+
+  /** How often a query that awaits the owner's response checks whether the owner has changed. */
+  private static final long OWNER_CHECK_MS = 100;
+
+  private final Request.Query query;
+  private final RequestServer.PendingRequest pending;
+  private final Replica replica;
+  private final Members members;
+  private final RequestThreads threads;
+  private final QueryExecutor.QueryCall call;
+  private volatile @Nullable QueryTask started;
+  private int polls;
+  private int refusals;
+  private long askedNode = Message.NOBODY;
+  private @Nullable CompletableFuture<Answer> ownerResponse;
+
+  PendingQuery(
+      Request.Query query,
+      RequestServer.PendingRequest pending,
+      Replica replica,
+      Members members,
+      RequestThreads threads) {
+    this.query = query;
+    this.pending = pending;
+    this.replica = replica;
+    this.members = members;
+    this.threads = threads;
+    call = threads.queries().new QueryCall(query, pending.deadline(), pending.answer());
+  }
+
+  /** Called on a request thread after the read barrier. */
+  void start() {
+    QueryTask task = replica.beginQuery(query);
+    started = task;
+    step(task);
+  }
+
+  /** The response at the deadline; null if the query has not started. */
+  @Nullable Answer atDeadline() {
+    Answer ofExecutor = call.atDeadline();
+    QueryTask task = started;
+    return ofExecutor != null || task == null ? ofExecutor : task.timeoutResponse();
+  }
+
+  private void step(QueryTask task) {
+    if (ownerResponse != null && ownerResponse.isDone()) {
+      Answer response = ownerResponse.join();
+      ownerResponse = null;
+      task.onOwnerResponse(response);
+      if (response instanceof Answer.Refused refused && refused.refusal() != Answer.Refusal.BAD_REQUEST) {
+        stepAfter(task, Deadline.pauseMs(refusals++));
+        return;
+      }
+    }
+    switch (task.advance()) {
+      case WAIT -> stepAfter(task, Math.min(MAX_POLL_MS, 1 + polls++ / POLLS_PER_DELAY_MS));
+      case ASK_OWNER -> askOwner(task);
+      case READY -> {
+        if (query.isSettle()) {
+          pending.answer().complete(task.execute());
+        } else {
+          call.submit(replica.workflowType(query.workflowId()), task::execute);
+        }
+      }
+    }
+  }
+
+  private void askOwner(QueryTask task) {
+    if (query.isSettle() && pending.forwarded()) {
+      // Ownership has moved. The sender finds the new owner.
+      pending.answer().complete(task.timeoutResponse());
+      return;
+    }
+    long owner = replica.owner(query.workflowId());
+    if (owner == Message.NOBODY || owner == members.self().id()) {
+      stepAfter(task, Deadline.pauseMs(refusals++));
+      return;
+    }
+    CompletableFuture<Answer> response = ownerResponse;
+    if (response == null || owner != askedNode) {
+      response =
+          members
+              .request(owner, Request.Query.settle(query.workflowId()), Math.max(1, pending.deadline().leftMs()))
+              .exceptionally(_ -> task.timeoutResponse());
+      ownerResponse = response;
+      askedNode = owner;
+    }
+    CompletableFuture<@Nullable Void> due = new CompletableFuture<>();
+    Futures.whenEnded(response, () -> due.complete(null));
+    threads.schedule(OWNER_CHECK_MS, due, () -> due.complete(null));
+    Futures.whenEnded(due, () -> submitStep(task));
+  }
+
+  private void stepAfter(QueryTask task, long delayMs) {
+    threads.schedule(delayMs, () -> submitStep(task));
+  }
+
+  private void submitStep(QueryTask task) {
+    threads.submit(
+        pending.answer(),
+        () -> {
+          step(task);
+          return null;
+        });
+  }
+}
