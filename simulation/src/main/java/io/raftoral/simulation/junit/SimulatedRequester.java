@@ -1,10 +1,10 @@
 package io.raftoral.simulation.junit;
 
-import io.raftoral.workflow.engine.QueryTask;
 import io.raftoral.simulation.workflow.SimWorker;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.client.Deadline;
 import io.raftoral.workflow.client.Requester;
+import io.raftoral.workflow.engine.QueryTask;
 import io.raftoral.workflow.engine.WorkflowEngine;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Request;

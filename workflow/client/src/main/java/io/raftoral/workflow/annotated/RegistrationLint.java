@@ -1,7 +1,6 @@
 package io.raftoral.workflow.annotated;
 
 import io.raftoral.workflow.ConfigurationException;
-import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.bytecode.ClassIndex;
 import io.raftoral.workflow.bytecode.ClassSource;
@@ -26,7 +25,6 @@ import java.util.Collections;
 import java.util.Enumeration;
 import java.util.List;
 import java.util.Objects;
-import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -35,8 +33,6 @@ import org.slf4j.LoggerFactory;
 /** Scans a workflow class, and what it calls, when it is registered. */
 final class RegistrationLint {
   private static final Logger LOG = LoggerFactory.getLogger(RegistrationLint.class);
-
-  private static final String RAFTORAL = Workflow.class.getName().replace('.', '/');
 
   /**
    * What the last class was checked with: applications register many in a row, and then no more.
@@ -73,7 +69,7 @@ final class RegistrationLint {
     if (model == null) {
       return;
     }
-    Scan.Result scanned = Scan.of(index, model, application(type, name), shared.rules);
+    Scan.Result scanned = Scan.of(index, model, Application.loadedWith(type, name), shared.rules);
     List<Finding> findings = scanned.findings();
     for (Finding finding : findings) {
       if (policy.atRegistration(finding.rule(), finding.isWarnOnly()) == Severity.WARNING) {
@@ -116,7 +112,7 @@ final class RegistrationLint {
     ClassModel model = shared.index.find(name);
     return model == null
         ? List.of()
-        : Scan.of(shared.index, model, application(type, name), shared.rules).findings();
+        : Scan.of(shared.index, model, Application.loadedWith(type, name), shared.rules).findings();
   }
 
   /**
@@ -133,7 +129,8 @@ final class RegistrationLint {
     for (PlainCode each :
         model == null ? List.<PlainCode>of() : PlainCode.in(shared.index, model)) {
       if (each.workflow().isEmpty() || each.workflow().equals(type.name())) {
-        findings.addAll(Scan.of(shared.index, each, application(code, name), shared.rules));
+        findings.addAll(
+            Scan.of(shared.index, each, Application.loadedWith(code, name), shared.rules));
       }
     }
     return findings;
@@ -161,20 +158,5 @@ final class RegistrationLint {
       throw new UncheckedIOException(
           "a file " + KnownCalls.FILE + " on the class path cannot be read", e);
     }
-  }
-
-  private static Predicate<String> application(Class<?> type, String name) {
-    String own = root(type.getClassLoader(), name);
-    if (own == null || own.equals(root(type.getClassLoader(), RAFTORAL))) {
-      return Application.inOneJar(name);
-    }
-    return Application.of(name, each -> own.equals(root(type.getClassLoader(), each)));
-  }
-
-  private static @Nullable String root(@Nullable ClassLoader loader, String name) {
-    String file = name + ".class";
-    URL url = loader == null ? ClassLoader.getSystemResource(file) : loader.getResource(file);
-    String text = url == null ? "" : url.toString();
-    return text.endsWith(file) ? text.substring(0, text.length() - file.length()) : null;
   }
 }

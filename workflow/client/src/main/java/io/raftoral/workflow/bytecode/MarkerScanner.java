@@ -100,7 +100,7 @@ public final class MarkerScanner {
    * The instruction that created the lambda or, if that is unknown, all in its class that create
    * workflow code.
    */
-  private static List<InvokeDynamicInstruction> lambdaCandidates(ClassModel host, Class<?> lambda) {
+  public static List<InvokeDynamicInstruction> lambdaCandidates(ClassModel host, Class<?> lambda) {
     for (LambdaSites.Call call : LambdaSites.calls(lambda)) {
       for (MethodModel method : host.methods()) {
         boolean isCaller =

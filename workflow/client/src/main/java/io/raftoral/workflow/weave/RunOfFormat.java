@@ -1,7 +1,7 @@
 package io.raftoral.workflow.weave;
 
-import org.jspecify.annotations.Nullable;
 import io.raftoral.workflow.WorkflowContext;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The context of a run that knows in which format it began: what a run's code sees never changes

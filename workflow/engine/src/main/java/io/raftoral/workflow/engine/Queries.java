@@ -1,6 +1,5 @@
 package io.raftoral.workflow.engine;
 
-import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.RaftoralException;
 import io.raftoral.workflow.RefusedException;
@@ -12,11 +11,11 @@ import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.engine.cluster.WorkflowTypes;
 import io.raftoral.workflow.engine.lifecycle.Runs;
 import io.raftoral.workflow.engine.replica.WorkflowLog;
-import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.payload.Payloads;
+import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.Result;
 import io.raftoral.workflow.wire.SealedResults;
 import java.lang.reflect.Type;
@@ -29,7 +28,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Executes queries against committed state. A query does not need the run's threads, so it works on
- * any node, and for sleeping and finished runs. {@link QueryTask} chooses the position whose state a query sees. May be called on any thread.
+ * any node, and for sleeping and finished runs. {@link QueryTask} chooses the position whose state
+ * a query sees. May be called on any thread.
  */
 final class Queries {
   private final StateReader reader;
@@ -49,7 +49,8 @@ final class Queries {
   QueryTask begin(Request.Query query) {
     Runs open = runs.get();
     if (open == null) {
-      throw new RefusedException(RefusedException.Code.UNAVAILABLE, "the node is starting; try again");
+      throw new RefusedException(
+          RefusedException.Code.UNAVAILABLE, "the node is starting; try again");
     }
     return new QueryTask(query, this, reader, open);
   }
@@ -57,7 +58,9 @@ final class Queries {
   /** Executes a query on whatever this node has applied; null if no run has this workflow ID. */
   byte @Nullable [] execute(String id, String name, byte[] argumentJson) {
     RunInfo newest = reader.info(id);
-    return newest == null ? null : execute(new Request.Query(id, name, argumentJson), newest.run(), Long.MAX_VALUE);
+    return newest == null
+        ? null
+        : execute(new Request.Query(id, name, argumentJson), newest.run(), Long.MAX_VALUE);
   }
 
   /** Executes a query on a run's state at an applied position, and returns its result as JSON. */
@@ -68,7 +71,8 @@ final class Queries {
     RunInfo info = newest == null || newest.run() == run ? newest : reader.info(id, run);
     if (newest == null || info == null) {
       throw new RefusedException(
-          RefusedException.Code.UNAVAILABLE, "a run of workflow \"" + id + "\" was deleted during the query; try again");
+          RefusedException.Code.UNAVAILABLE,
+          "a run of workflow \"" + id + "\" was deleted during the query; try again");
     }
     Map<String, byte[]> variables = reader.variablesAt(info, position);
     WorkflowType<?, ?> type = types.find(info.type(), info.version());
@@ -80,7 +84,8 @@ final class Queries {
           "the node is in safe mode and executes no queries; try another node");
     }
     if (query != null) {
-      return execute(statusAt(newest, run, position), info, query, request.argumentJson(), variables);
+      return execute(
+          statusAt(newest, run, position), info, query, request.argumentJson(), variables);
     }
     byte[] variable = variables.get(name);
     if (variable == null && open != null) {
@@ -133,10 +138,10 @@ final class Queries {
     }
   }
 
-
   @SuppressWarnings("NullAway") // an argument is null only if A may be
   private <A extends @Nullable Object, R extends @Nullable Object> byte[] execute(
-      RunStatus status, RunInfo info,
+      RunStatus status,
+      RunInfo info,
       WorkflowQuery<A, R> query,
       byte[] argumentJson,
       Map<String, byte[]> variables) {

@@ -1,17 +1,18 @@
 package io.raftoral.workflow.engine;
 
 import io.raftoral.workflow.RunStatus;
-import io.raftoral.workflow.wire.Answer;
-import java.nio.ByteBuffer;
-import org.jspecify.annotations.Nullable;
-import java.util.Objects;
-import io.raftoral.workflow.wire.Request;
-import io.raftoral.workflow.engine.state.model.RunHead;
-import io.raftoral.workflow.engine.replica.RunHost;
-import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.lifecycle.Runs;
+import io.raftoral.workflow.engine.replica.RunHost;
 import io.raftoral.workflow.engine.replica.Settlement;
+import io.raftoral.workflow.engine.state.model.RunHead;
+import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.StateReader;
+import io.raftoral.workflow.wire.Answer;
+import io.raftoral.workflow.wire.Request;
+import java.nio.ByteBuffer;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
 /**
  * One query on its way from the read barrier to its result. The run's owner names the position at
  * which the run has {@linkplain Settlement settled}, and this node evaluates the query on the state
@@ -86,7 +87,10 @@ public final class QueryTask {
   }
 
   private Step findPoint(RunInfo newest) {
-    RunHead passed = followsEarlierMessages && run != newest.run() ? reader.headOrNull(newest.slot(), run) : null;
+    RunHead passed =
+        followsEarlierMessages && run != newest.run()
+            ? reader.headOrNull(newest.slot(), run)
+            : null;
     if (passed != null && passed.status() == RunStatus.CONTINUED_AS_NEW) {
       // The runs are too short to be observed at a yield point.
       point = new Point(run, positionBeforeEnd(passed));
@@ -110,14 +114,18 @@ public final class QueryTask {
     } else if (runs.owns(newest)) {
       position = pollSettlement(newest, head);
     } else {
-      return waitFor(Step.ASK_OWNER, "its owner is unavailable, or has not processed earlier requests");
+      return waitFor(
+          Step.ASK_OWNER, "its owner is unavailable, or has not processed earlier requests");
     }
     if (position == Settlement.UNSETTLED) {
       return waitFor(
           Step.WAIT,
           "its code has not processed earlier requests up to a wait, a side effect or commit()");
     }
-    point = position == Settlement.NOT_STARTED ? beforeStart(newest) : new Point(newest.run(), position);
+    point =
+        position == Settlement.NOT_STARTED
+            ? beforeStart(newest)
+            : new Point(newest.run(), position);
     return Step.READY;
   }
 
@@ -147,7 +155,7 @@ public final class QueryTask {
     if (run != newest.run()) {
       lastMessage = Math.min(head.requests().signals(), carriedMessages(newest));
       followsEarlierMessages = run != RunInfo.Origin.NO_RUN && lastMessage == 0;
-run = newest.run();
+      run = newest.run();
     }
     RunHost host = runs.activeHost(run);
     if (host == null) {
@@ -206,7 +214,10 @@ run = newest.run();
     }
     byte[] result =
         query.isSettle()
-            ? ByteBuffer.allocate(2 * Long.BYTES).putLong(settled.run).putLong(settled.position).array()
+            ? ByteBuffer.allocate(2 * Long.BYTES)
+                .putLong(settled.run)
+                .putLong(settled.position)
+                .array()
             : queries.execute(query, settled.run, settled.position);
     return new Answer.Answered(result);
   }

@@ -1,6 +1,5 @@
 package io.raftoral.workflow.node;
 
-import io.raftoral.workflow.engine.QueryTask;
 import io.raftoral.node.ClusterMember;
 import io.raftoral.node.MemberChanges;
 import io.raftoral.proto.log.QueuedLog;
@@ -19,6 +18,7 @@ import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RunReplica;
 import io.raftoral.workflow.base.Futures;
 import io.raftoral.workflow.engine.EngineStatus;
+import io.raftoral.workflow.engine.QueryTask;
 import io.raftoral.workflow.engine.RunEnd;
 import io.raftoral.workflow.engine.WorkflowEngine;
 import io.raftoral.workflow.engine.owners.Ownership;

@@ -1,13 +1,14 @@
 package io.raftoral.workflow.node;
 
-import io.raftoral.workflow.wire.Answer;
-import java.util.concurrent.CompletableFuture;
-import io.raftoral.workflow.client.Deadline;
-import io.raftoral.workflow.base.Futures;
 import io.raftoral.raft.message.Message;
-import org.jspecify.annotations.Nullable;
+import io.raftoral.workflow.base.Futures;
+import io.raftoral.workflow.client.Deadline;
 import io.raftoral.workflow.engine.QueryTask;
+import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Request;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
 /**
  * Drives a {@link QueryTask} on the request threads, and hands it to the {@link QueryExecutor} when
  * it is ready. A waiting query holds no thread. Each step schedules the next, so none overlap.
@@ -66,7 +67,8 @@ final class PendingQuery {
       Answer response = ownerResponse.join();
       ownerResponse = null;
       task.onOwnerResponse(response);
-      if (response instanceof Answer.Refused refused && refused.refusal() != Answer.Refusal.BAD_REQUEST) {
+      if (response instanceof Answer.Refused refused
+          && refused.refusal() != Answer.Refusal.BAD_REQUEST) {
         stepAfter(task, Deadline.pauseMs(refusals++));
         return;
       }
@@ -99,7 +101,10 @@ final class PendingQuery {
     if (response == null || owner != askedNode) {
       response =
           members
-              .request(owner, Request.Query.settle(query.workflowId()), Math.max(1, pending.deadline().leftMs()))
+              .request(
+                  owner,
+                  Request.Query.settle(query.workflowId()),
+                  Math.max(1, pending.deadline().leftMs()))
               .exceptionally(_ -> task.timeoutResponse());
       ownerResponse = response;
       askedNode = owner;

@@ -80,7 +80,8 @@ final class ReadRequests {
     threads.completeAtDeadline(
         pending.deadline(),
         pending.answer(),
-        () -> Objects.requireNonNullElseGet(call.atDeadline(), () -> timeoutResponse(NOT_CONFIRMED)));
+        () ->
+            Objects.requireNonNullElseGet(call.atDeadline(), () -> timeoutResponse(NOT_CONFIRMED)));
     afterBarrier(
         pending,
         () -> {

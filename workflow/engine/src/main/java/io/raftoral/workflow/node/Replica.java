@@ -1,10 +1,10 @@
 package io.raftoral.workflow.node;
 
-import io.raftoral.workflow.engine.QueryTask;
 import io.raftoral.raft.driver.StateMachine.RoleChange;
 import io.raftoral.raft.driver.StateMachine.SnapshotView;
 import io.raftoral.workflow.NodeStatus;
 import io.raftoral.workflow.RunReplica;
+import io.raftoral.workflow.engine.QueryTask;
 import io.raftoral.workflow.engine.state.store.StateImage;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Request;

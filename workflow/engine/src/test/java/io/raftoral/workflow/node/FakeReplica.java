@@ -1,6 +1,5 @@
 package io.raftoral.workflow.node;
 
-import io.raftoral.workflow.engine.QueryTask;
 import io.raftoral.proto.Roster;
 import io.raftoral.raft.driver.ImageView;
 import io.raftoral.raft.driver.StateMachine.RoleChange;
@@ -16,6 +15,7 @@ import io.raftoral.workflow.RunReplica;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.RunSummary;
 import io.raftoral.workflow.base.Futures;
+import io.raftoral.workflow.engine.QueryTask;
 import io.raftoral.workflow.engine.RunEnd;
 import io.raftoral.workflow.engine.state.store.StateImage;
 import io.raftoral.workflow.wire.Answer;
@@ -202,6 +202,7 @@ final class FakeReplica implements Replica {
 
   @Override
   public QueryTask beginQuery(Request.Query query) {
-    throw Answer.Refusal.UNKNOWN_WORKFLOW.toException("no workflow has the id " + query.workflowId());
+    throw Answer.Refusal.UNKNOWN_WORKFLOW.toException(
+        "no workflow has the id " + query.workflowId());
   }
 }

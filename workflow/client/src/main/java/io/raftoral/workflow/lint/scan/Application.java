@@ -1,25 +1,35 @@
 package io.raftoral.workflow.lint.scan;
 
+import io.raftoral.workflow.Workflow;
+import java.net.URL;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /** Which classes the lint looks into: the application's own. */
 public final class Application {
   /** Second parts of packages that many organizations share: io.github.acme, uk.co.acme. */
   private static final Pattern SHARED =
-      Pattern.compile("[^/]+/(github|gitlab|bitbucket|sourceforge|co|com|org|net|ac|gov|edu|raftoral)/");
+      Pattern.compile(
+          "[^/]+/(github|gitlab|bitbucket|sourceforge|co|com|org|net|ac|gov|edu|raftoral)/");
 
-  /** Raftoral itself, and libraries that were given a package of the organization when they were packed. */
+  /**
+   * Raftoral itself, and libraries that were given a package of the organization when they were
+   * packed.
+   */
   private static final Pattern LIBRARY =
       Pattern.compile(
           "io/raftoral/(workflow|raft|proto|storage|transport)/.*"
               + "|.*/(shaded|shadow|shade|relocated|repackaged|thirdparty)/.*");
 
+  private static final String RAFTORAL = Workflow.class.getName().replace('.', '/');
+
   private Application() {}
 
   /**
-   * The classes of the workflow's own directory or jar, and those that are called after the same organization: whose
-   * package begins with the same two parts, such as com.acme (three where many share the first two, as in io.github.acme).
+   * The classes of the workflow's own directory or jar, and those that are called after the same
+   * organization: whose package begins with the same two parts, such as com.acme (three where many
+   * share the first two, as in io.github.acme).
    *
    * @param workflow its name, with slashes
    * @param together whether a class comes from the same place as the workflow
@@ -30,11 +40,15 @@ public final class Application {
     return each -> together.test(each) || isNamed && isOf(organization, each);
   }
 
-  /** The same where one jar holds the application and its libraries, so that names alone tell them apart. */
+  /**
+   * The same where one jar holds the application and its libraries, so that names alone tell them
+   * apart.
+   */
   public static Predicate<String> inOneJar(String workflow) {
     String organization = organization(workflow);
     String outermost = workflow.replaceAll("\\$.*", "");
-    return each -> each.equals(outermost) || each.startsWith(outermost + "$") || isOf(organization, each);
+    return each ->
+        each.equals(outermost) || each.startsWith(outermost + "$") || isOf(organization, each);
   }
 
   private static boolean isOf(String organization, String name) {
@@ -51,5 +65,21 @@ public final class Application {
     int third = name.indexOf('/', second) + 1;
     boolean shared = third > 0 && SHARED.matcher(name.substring(0, second)).matches();
     return name.substring(0, shared ? third : second);
+  }
+
+  /** The classes that belong to the same application as the loaded class of this name. */
+  public static Predicate<String> loadedWith(Class<?> type, String name) {
+    String own = root(type.getClassLoader(), name);
+    if (own == null || own.equals(root(type.getClassLoader(), RAFTORAL))) {
+      return inOneJar(name);
+    }
+    return of(name, each -> own.equals(root(type.getClassLoader(), each)));
+  }
+
+  private static @Nullable String root(@Nullable ClassLoader loader, String name) {
+    String file = name + ".class";
+    URL url = loader == null ? ClassLoader.getSystemResource(file) : loader.getResource(file);
+    String text = url == null ? "" : url.toString();
+    return text.endsWith(file) ? text.substring(0, text.length() - file.length()) : null;
   }
 }

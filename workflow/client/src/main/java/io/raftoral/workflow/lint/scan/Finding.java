@@ -12,11 +12,20 @@ import org.jspecify.annotations.Nullable;
  * @param file the source file's name, empty if it is not known
  * @param line 0 if it is not known
  * @param what is called or done
- * @param path the callers that lead there from the workflow, the nearest first; empty if it is the workflow's own method
- * @param isWarnOnly whether it is at most a warning at registration, since release 0.1.0 did not see it
+ * @param path the callers that lead there from the workflow, the nearest first; empty if it is the
+ *     workflow's own method
+ * @param isWarnOnly whether it is at most a warning at registration, since release 0.1.0 did not
+ *     see it
  */
 public record Finding(
-    Rule rule, String owner, String method, String file, int line, String what, String path, boolean isWarnOnly) {
+    Rule rule,
+    String owner,
+    String method,
+    String file,
+    int line,
+    String what,
+    String path,
+    boolean isWarnOnly) {
 
   /** A finding in the workflow's own method. */
   public Finding(Rule rule, String owner, String method, String file, int line, String what) {
@@ -40,8 +49,17 @@ public record Finding(
 
   /** What, where, why, and what to do. */
   public String message() {
-    return "[" + rule.id() + "] " + what + " in " + where() + (path.isEmpty() ? "" : ", called by " + path) + ": "
-        + Advice.why(this) + "; " + Advice.instead(this);
+    return "["
+        + rule.id()
+        + "] "
+        + what
+        + " in "
+        + where()
+        + (path.isEmpty() ? "" : ", called by " + path)
+        + ": "
+        + Advice.why(this)
+        + "; "
+        + Advice.instead(this);
   }
 
   /** The same in the words of the plain API, which has a context in place of annotations. */
@@ -56,10 +74,11 @@ public record Finding(
     return called.substring(Math.max(called.lastIndexOf('.'), called.lastIndexOf(' ')) + 1);
   }
 
-  private String where() {
+  String where() {
     String name = ClassIndex.shown(owner);
     String simple = name.substring(name.lastIndexOf('.') + 1).replace('$', '.');
     // A lambda in a field is written in no method.
-    return (method.startsWith("<") ? simple : simple + "." + method) + (file.isEmpty() ? "" : " (" + file + (line > 0 ? ":" + line : "") + ")");
+    return (method.startsWith("<") ? simple : simple + "." + method)
+        + (file.isEmpty() ? "" : " (" + file + (line > 0 ? ":" + line : "") + ")");
   }
 }

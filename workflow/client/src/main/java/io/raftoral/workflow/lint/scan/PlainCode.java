@@ -2,6 +2,7 @@ package io.raftoral.workflow.lint.scan;
 
 import io.raftoral.workflow.bytecode.ClassIndex;
 import io.raftoral.workflow.bytecode.ClassIndex.Declared;
+import io.raftoral.workflow.bytecode.MarkerScanner;
 import java.lang.classfile.ClassModel;
 import java.lang.classfile.CodeElement;
 import java.lang.classfile.MethodModel;
@@ -13,14 +14,17 @@ import java.lang.constant.DirectMethodHandleDesc;
 import java.lang.reflect.AccessFlag;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The code of a workflow of the plain API, as class files have it: a lambda, a reference to a method, or a class of its own.
+ * The code of a workflow of the plain API, as class files have it: a lambda, a reference to a
+ * method, or a class of its own.
  *
  * @param workflow its name, empty if that is not written where the type is made
  * @param method what runs
- * @param captured the types of what it was given when the type was made, its own object first if it has one: all runs share that
+ * @param captured the types of what it was given when the type was made, its own object first if it
+ *     has one: all runs share that
  */
 public record PlainCode(String workflow, Declared method, List<String> captured) {
   private static final String INTERFACE = "io/raftoral/workflow/WorkflowCode";
@@ -28,13 +32,21 @@ public record PlainCode(String workflow, Declared method, List<String> captured)
   /** What a class has of it. */
   public static List<PlainCode> in(ClassIndex index, ClassModel model) {
     List<PlainCode> found = new ArrayList<>();
-    boolean isAbstract = model.flags().has(AccessFlag.ABSTRACT) || model.flags().has(AccessFlag.INTERFACE);
+    boolean isAbstract =
+        model.flags().has(AccessFlag.ABSTRACT) || model.flags().has(AccessFlag.INTERFACE);
     if (!isAbstract && index.isSubtype(ClassIndex.name(model), INTERFACE)) {
       for (ClassModel each : index.lineage(model)) {
         each.methods().stream()
-            .filter(method -> method.methodName().equalsString("run") && !method.flags().has(AccessFlag.SYNTHETIC))
-            .filter(method -> method.code().isPresent() && method.methodTypeSymbol().parameterCount() == 2)
-            .map(method -> new PlainCode("", new Declared(each, method), List.of(ClassIndex.name(model))))
+            .filter(
+                method ->
+                    method.methodName().equalsString("run")
+                        && !method.flags().has(AccessFlag.SYNTHETIC))
+            .filter(
+                method ->
+                    method.code().isPresent() && method.methodTypeSymbol().parameterCount() == 2)
+            .map(
+                method ->
+                    new PlainCode("", new Declared(each, method), List.of(ClassIndex.name(model))))
             .forEach(found::add);
       }
     }
@@ -53,19 +65,40 @@ public record PlainCode(String workflow, Declared method, List<String> captured)
     return found;
   }
 
-  private static @Nullable PlainCode of(ClassIndex index, InvokeDynamicInstruction dynamic, String workflow) {
+  /**
+   * The code that objects of a loaded class may run. {@code host} is the class that contains it.
+   */
+  static List<PlainCode> of(ClassIndex index, ClassModel host, Class<?> code) {
+    return code.isHidden()
+        ? MarkerScanner.lambdaCandidates(host, code).stream()
+            .flatMap(each -> Stream.ofNullable(of(index, each, "")))
+            .toList()
+        : in(index, host);
+  }
+
+  private static @Nullable PlainCode of(
+      ClassIndex index, InvokeDynamicInstruction dynamic, String workflow) {
     for (var argument : dynamic.bootstrapArgs()) {
       if (argument instanceof DirectMethodHandleDesc handle) {
         Declared found =
-            index.resolve(MethodScan.internal(handle.owner()), handle.methodName(), handle.lookupDescriptor());
-        List<String> captured = dynamic.typeSymbol().parameterList().stream().map(MethodScan::internal).toList();
-        return found == null || found.method().code().isEmpty() ? null : new PlainCode(workflow, found, captured);
+            index.resolve(
+                MethodScan.internal(handle.owner()),
+                handle.methodName(),
+                handle.lookupDescriptor());
+        List<String> captured =
+            dynamic.typeSymbol().parameterList().stream().map(MethodScan::internal).toList();
+        return found == null || found.method().code().isEmpty()
+            ? null
+            : new PlainCode(workflow, found, captured);
       }
     }
     return null;
   }
 
-  /** The text before a number, nearest to the code: WorkflowType.of("checkout", 1, Order.class, Receipt.class, …). */
+  /**
+   * The text before a number, nearest to the code: WorkflowType.of("checkout", 1, Order.class,
+   * Receipt.class, …).
+   */
   private static String name(List<CodeElement> code, int before) {
     boolean isVersion = false;
     for (int i = before - 1; i >= 0; i--) {
@@ -74,7 +107,8 @@ public record PlainCode(String workflow, Declared method, List<String> captured)
           && MethodScan.internal(other.typeSymbol().returnType()).equals(INTERFACE)) {
         return "";
       }
-      Object constant = each instanceof ConstantInstruction written ? written.constantValue() : null;
+      Object constant =
+          each instanceof ConstantInstruction written ? written.constantValue() : null;
       if (isVersion && constant instanceof String text) {
         return text;
       }

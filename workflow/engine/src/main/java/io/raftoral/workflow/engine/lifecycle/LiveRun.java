@@ -232,7 +232,6 @@ public record LiveRun(RunHost host, RunServices services, String node) {
     return known == null ? null : known.initialJson();
   }
 
-
   /**
    * Returns the type as which a signal sent now would be decoded, or null if it is unknown on this
    * node.

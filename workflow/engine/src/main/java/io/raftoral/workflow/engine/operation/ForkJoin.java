@@ -1,7 +1,5 @@
 package io.raftoral.workflow.engine.operation;
 
-import java.util.Set;
-import io.raftoral.workflow.engine.replica.YieldPoint;
 import io.raftoral.workflow.BranchFailedException;
 import io.raftoral.workflow.WorkflowCancelledException;
 import io.raftoral.workflow.base.InheritedVariables;
@@ -9,6 +7,7 @@ import io.raftoral.workflow.engine.replica.Branch;
 import io.raftoral.workflow.engine.replica.Incarnation;
 import io.raftoral.workflow.engine.replica.Operation;
 import io.raftoral.workflow.engine.replica.RunHost;
+import io.raftoral.workflow.engine.replica.YieldPoint;
 import io.raftoral.workflow.engine.runtime.ShortLock;
 import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.Outcome;
@@ -18,6 +17,7 @@ import io.raftoral.workflow.wire.Result;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -324,7 +324,7 @@ final class ForkJoin {
 
   private <T extends @Nullable Object> void awaitEnd(Branch parent, List<Task<T>> tasks) {
     parent.markYield(YieldPoint.Kind.JOIN_END, Set.of());
-parent.parkUntil(() -> areAllFinished(tasks));
+    parent.parkUntil(() -> areAllFinished(tasks));
     try (ShortLock _ = host.hold()) {
       tasks.forEach(task -> incarnation.removeIfFinished(task.branch));
     }

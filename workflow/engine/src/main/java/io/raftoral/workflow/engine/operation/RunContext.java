@@ -1,6 +1,5 @@
 package io.raftoral.workflow.engine.operation;
 
-import io.raftoral.workflow.engine.replica.YieldPoint;
 import io.raftoral.workflow.ChildWorkflow;
 import io.raftoral.workflow.Completion;
 import io.raftoral.workflow.ContinueOptions;
@@ -27,6 +26,7 @@ import io.raftoral.workflow.engine.replica.RunHost;
 import io.raftoral.workflow.engine.replica.RunServices;
 import io.raftoral.workflow.engine.replica.Suspension;
 import io.raftoral.workflow.engine.replica.WorkflowLog;
+import io.raftoral.workflow.engine.replica.YieldPoint;
 import io.raftoral.workflow.engine.runtime.ShortLock;
 import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.ChildPolicy;
@@ -70,7 +70,7 @@ public final class RunContext implements RunOfFormat {
   private final Payloads payloads;
   private final RunCounts counts;
   private volatile @Nullable Logger logger;
- private volatile @Nullable Object workflowObject;
+  private volatile @Nullable Object workflowObject;
 
   /** Created on first use. Guarded by the run's lock. */
   private @Nullable Children children;
@@ -529,7 +529,7 @@ public final class RunContext implements RunOfFormat {
     Branch branch = branch();
     branch.scope().checkNotNested();
     branch.markYield(YieldPoint.Kind.COMMIT, branch.scope().handledNames());
-branch.journal().awaitOutputCommit();
+    branch.journal().awaitOutputCommit();
   }
 
   // ---------------------------------------------------------------------------------------------

@@ -1,6 +1,5 @@
 package io.raftoral.workflow.engine.replica;
 
-import java.util.Set;
 import io.raftoral.workflow.Current;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.engine.limiter.LingerBuffer;
@@ -13,6 +12,7 @@ import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunHead.BranchHead;
 import java.lang.reflect.Type;
+import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -455,7 +455,7 @@ public final class Branch implements LingerBuffer.Sender {
     seenOverdue = false;
     idleUntilMs = idle ? untilMs : NOT_IDLE;
     if (idle) {
- markYield();
+      markYield();
       host.onThreadIdle();
     }
   }

@@ -1,6 +1,5 @@
 package io.raftoral.workflow.engine.replica;
 
-import java.util.Collection;
 import io.raftoral.workflow.Current;
 import io.raftoral.workflow.EffectContext;
 import io.raftoral.workflow.LimitExceededException;
@@ -14,6 +13,7 @@ import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Result;
 import java.lang.reflect.Type;
 import java.util.ArrayDeque;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;

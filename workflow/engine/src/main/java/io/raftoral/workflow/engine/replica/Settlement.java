@@ -1,16 +1,17 @@
 package io.raftoral.workflow.engine.replica;
 
+import io.raftoral.workflow.engine.runtime.ShortLock;
 import io.raftoral.workflow.engine.state.model.BranchPath;
+import io.raftoral.workflow.engine.state.model.RunHead;
+import io.raftoral.workflow.engine.state.store.StateReader;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
 import java.util.Objects;
-import io.raftoral.workflow.engine.state.model.RunHead;
 import java.util.Set;
-import io.raftoral.workflow.engine.runtime.ShortLock;
-import io.raftoral.workflow.engine.state.store.StateReader;
+import org.jspecify.annotations.Nullable;
+
 /**
  * Finds, on a run's owner, a journal position at which the run has <em>settled</em> for one query:
  * a committed {@link YieldPoint} that follows everything applied so far, and at which the code
@@ -185,7 +186,9 @@ public final class Settlement {
     if (position < applied(branch)) {
       return null;
     }
-    if (branch.isFinished() ? position == applied(branch) : branch.idleUntilMs() != Branch.NOT_IDLE) {
+    if (branch.isFinished()
+        ? position == applied(branch)
+        : branch.idleUntilMs() != Branch.NOT_IDLE) {
       // A message that the branch accepts would have woken it.
       return new YieldPoint(YieldPoint.Kind.WAIT, position, Set.of());
     }

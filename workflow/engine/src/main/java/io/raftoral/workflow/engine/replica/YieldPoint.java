@@ -1,6 +1,7 @@
 package io.raftoral.workflow.engine.replica;
 
 import java.util.Set;
+
 /**
  * A point at which workflow code has paused, and whose state queries may therefore see.
  *

@@ -530,8 +530,13 @@ public sealed class StateReader permits StateWriter {
         .forEach(
             variable -> {
               WorkflowProto.VariableRef last = variable.getValue();
- boolean isLater = last.getLast() > position && RecordCodec.branch(last.getBranch()).equals(BranchPath.MAIN);
- byte[] json = isLater ? earlierValue(info, variable.getKey(), position) : assignedValue(info, last);
+              boolean isLater =
+                  last.getLast() > position
+                      && RecordCodec.branch(last.getBranch()).equals(BranchPath.MAIN);
+              byte[] json =
+                  isLater
+                      ? earlierValue(info, variable.getKey(), position)
+                      : assignedValue(info, last);
               if (json != null) {
                 variables.put(variable.getKey(), json);
               }
@@ -548,7 +553,8 @@ public sealed class StateReader permits StateWriter {
         journal.to(),
         (key, record) -> {
           long last = KeyLayout.journalPosition(key);
-          for (JournalEntry entry : RecordCodec.decodeJournalEntries(last, record, 0, position + 1, Integer.MAX_VALUE)) {
+          for (JournalEntry entry :
+              RecordCodec.decodeJournalEntries(last, record, 0, position + 1, Integer.MAX_VALUE)) {
             if (entry.outcome() instanceof Outcome.Assigned assigned
                 && assigned.variable().equals(name)
                 && assigned.result() instanceof Result.Value value) {

@@ -1,0 +1,367 @@
+package io.raftoral.workflow.lint.scan;
+
+import io.raftoral.workflow.bytecode.Annotated;
+import io.raftoral.workflow.bytecode.ClassIndex;
+import io.raftoral.workflow.bytecode.ClassIndex.Declared;
+import io.raftoral.workflow.lint.Rule;
+import io.raftoral.workflow.lint.scan.StateEvent.Context;
+import io.raftoral.workflow.lint.scan.StateEvent.Kind;
+import io.raftoral.workflow.lint.scan.StateEvent.Role;
+import io.raftoral.workflow.lint.scan.StateEvent.Storage;
+import io.raftoral.workflow.lint.scan.StateEvent.Target;
+import java.lang.classfile.Attributes;
+import java.lang.classfile.ClassModel;
+import java.lang.classfile.MethodModel;
+import java.lang.classfile.Opcode;
+import java.lang.classfile.constantpool.ClassEntry;
+import java.lang.constant.DirectMethodHandleDesc;
+import java.lang.reflect.AccessFlag;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Traces one call for {@link StateTrace}. It enters application code, and models the workflow API
+ * and the JDK's collections.
+ *
+ * @param operands the receiver, unless the call is static, and the arguments
+ */
+record CallTrace(
+    StateTrace trace,
+    MethodTrace at,
+    Opcode opcode,
+    String owner,
+    String name,
+    String descriptor,
+    List<Aliases> operands) {
+  private static final String API = "io/raftoral/workflow/";
+  private static final Set<String> BRANCH_TYPES =
+      Set.of("java/util/concurrent/Callable", API + "BranchTask");
+  private static final Pattern FUNCTION_TYPES =
+      Pattern.compile(
+          "java/util/(function/.*|concurrent/Callable)|java/lang/Runnable|"
+              + API
+              + "(BranchTask|EffectBody|Saga\\$.*)");
+  private static final Pattern MUTATORS =
+      Pattern.compile(
+          "(add|put|remove|offer|poll|compute|replace|set|append|delete|getAnd|compareAnd)([A-Z].*)?|.*AndGet"
+              + "|clear|sort|push|pop|merge|insert|retainAll|reverse|flip|increment|decrement");
+  private static final Pattern STATIC_MUTATORS =
+      Pattern.compile(
+          "java/util/(Collections|Arrays)\\.(sort|shuffle|reverse|swap|fill|rotate|addAll|setAll|replaceAll)");
+  private static final Pattern COPIES = Pattern.compile("stream|collect|clone|deepCopy|to[A-Z].*");
+
+  /** Returns the call's result. */
+  Aliases run() {
+    if (owner.startsWith(API) && owner.indexOf('/', API.length()) < 0) {
+      Aliases result = callApi(owner.substring(API.length()));
+      if (result != null) {
+        return result;
+      }
+    }
+    Declared declared =
+        trace.index.resolve(
+            isVirtual() && trace.isWorkflow(owner) ? trace.workflow : owner, name, descriptor);
+    if (declared != null && Annotated.has(declared.method(), "SideEffect")) {
+      at.emit(Kind.EFFECT, Target.NONE, shown());
+      MethodTrace body = at.in(at.context().as(Role.BODY));
+      use(body, Aliases.union(arguments()));
+      trace.visit(declared, operands, body.context(), body.frame());
+      return at.newObject();
+    }
+    List<Aliases> results = new ArrayList<>();
+    if (declared != null && declared.method().flags().has(AccessFlag.ABSTRACT)) {
+      for (Aliases.Closure closure : receiver().only(Aliases.Closure.class)) {
+        if (trace.index.isSubtype(closure.type(), owner)) {
+          results.add(call(closure, arguments(), at));
+        }
+      }
+    }
+    for (Declared each : implementations(declared)) {
+      results.add(trace.visit(each, operands, at.context(), at.frame()));
+    }
+    Aliases result = results.isEmpty() ? callLibrary() : Aliases.union(results);
+    if (name.equals("<init>")) {
+      trace.instantiated.add(owner);
+      at.frame().addToSame(receiver(), Aliases.union(arguments()).copy());
+    }
+    return result;
+  }
+
+  private List<Declared> implementations(@Nullable Declared declared) {
+    Set<String> types = new LinkedHashSet<>();
+    if (isVirtual()) {
+      receiver().only(Aliases.Instance.class).forEach(each -> types.add(each.type()));
+      if (trace.isApplication(owner)) {
+        types.addAll(trace.instantiated);
+        types.addAll(permittedSubclasses());
+      }
+    }
+    Map<String, Declared> found = new LinkedHashMap<>();
+    Stream.concat(
+            Stream.ofNullable(declared),
+            types.stream()
+                .filter(type -> trace.isApplication(type) && trace.index.isSubtype(type, owner))
+                .flatMap(type -> Stream.ofNullable(trace.index.resolve(type, name, descriptor))))
+        .filter(this::isTraced)
+        .forEach(each -> found.put(Scan.key(each), each));
+    return List.copyOf(found.values());
+  }
+
+  /** Subclasses of a sealed type or enum may exist without being instantiated by workflow code. */
+  private List<String> permittedSubclasses() {
+    return Optional.ofNullable(trace.index.find(owner)).stream()
+        .flatMap(model -> model.findAttribute(Attributes.permittedSubclasses()).stream())
+        .flatMap(permitted -> permitted.permittedSubclasses().stream())
+        .map(ClassEntry::asInternalName)
+        .toList();
+  }
+
+  /** The services that side effects call are not entered. */
+  private boolean isTraced(Declared method) {
+    String type = ClassIndex.name(method.owner());
+    return method.method().code().isPresent()
+        && (trace.isEntryClass(type)
+            || at.context().role() != Role.BODY && trace.isApplication(type));
+  }
+
+  /** Returns null for a call that behaves like any library call. */
+  private @Nullable Aliases callApi(String type) {
+    Context context = at.context();
+    switch (type.equals("Workflow") || type.equals("WorkflowContext") ? name : type + "." + name) {
+      case "replicated" -> {
+        List<Aliases.Literal> names = arguments().getFirst().only(Aliases.Literal.class);
+        Target target =
+            names.size() == 1
+                ? new Target(Storage.VARIABLE, names.getFirst().text())
+                : Target.UNNAMED;
+        at.emit(Kind.DECLARE, target, shown());
+        return Aliases.of(new Aliases.Handle(target));
+      }
+      case "ReplicatedVar.get" -> {
+        variables().forEach(each -> at.emit(Kind.READ, each, shown()));
+        return valueOfVariables();
+      }
+      case "ReplicatedVar.set" -> variables().forEach(each -> at.assign(each, operands.getLast()));
+      case "ReplicatedVar.update" -> {
+        callFunctions(context, valueOfVariables());
+        variables().forEach(each -> at.emit(Kind.REASSIGN, each, shown()));
+        return valueOfVariables();
+      }
+      case "onSignal", "onUpdate" -> {
+        trace.hasHandlers = true;
+        callFunctions(
+            new Context(name.equals("onSignal") ? Role.SIGNAL : Role.UPDATE, at.site(), false),
+            at.newObject());
+      }
+      case "all", "any", "race" -> {
+        at.emit(Kind.FORK, Target.NONE, shown());
+        callFunctions(context, arguments().getFirst().elements());
+      }
+      case "await" -> {
+        at.emit(Kind.WAIT, Target.NONE, shown());
+        callFunctions(new Context(context.role(), context.entry(), true), Aliases.NONE);
+      }
+      case "sleep", "sleepUntil", "receive", "ChildWorkflow.result", "Completion.await" ->
+          at.emit(Kind.WAIT, Target.NONE, shown());
+      case "Effect.call", "startChild" -> at.emit(Kind.EFFECT, Target.NONE, shown());
+      case "compute" -> {
+        at.emit(Kind.COMPUTE, Target.NONE, shown());
+        callFunctions(context.as(Role.BODY), Aliases.NONE);
+      }
+      case "sideEffect", "Effect.withVerify", "Effect.withNoOp" ->
+          callFunctions(context.as(Role.BODY), Aliases.NONE);
+      case "continueAsNew" -> at.emit(Kind.CONTINUE_AS_NEW, Target.NONE, shown());
+      case "handlersFinished" -> at.emit(Kind.HANDLERS_FINISHED, Target.NONE, shown());
+      default -> {
+        if (name.equals("signal") || name.equals("cancel")) {
+          // A method reference only names the other workflow's handler.
+          at.emit(Kind.EFFECT, Target.NONE, shown());
+          return Aliases.NONE;
+        }
+        return null;
+      }
+    }
+    return at.newObject();
+  }
+
+  private List<Target> variables() {
+    List<Target> known =
+        receiver().only(Aliases.Handle.class).stream().map(Aliases.Handle::target).toList();
+    return known.isEmpty() ? List.of(Target.UNNAMED) : known;
+  }
+
+  private Aliases valueOfVariables() {
+    return Aliases.union(
+        variables().stream().map(each -> Aliases.of(new Aliases.Part(each))).toList());
+  }
+
+  private Aliases callLibrary() {
+    traceThreads();
+    Aliases receiver = receiver();
+    Aliases given = Aliases.union(arguments());
+    Aliases computed = callFunctions(at.context(), receiver.elements());
+    if (STATIC_MUTATORS.matcher(owner + "." + name).matches()) {
+      mutate(operands.getFirst());
+    } else if (MUTATORS.matcher(name).matches()
+        && !owner.matches("java/(math|time)/.*|java/lang/String")) {
+      mutate(receiver);
+    }
+    if (name.startsWith("requireNonNull")) {
+      return given;
+    }
+    if (owner.matches("java/util/(List|Set|Map)")
+        && opcode == Opcode.INVOKESTATIC
+        && given.parts().all().isEmpty()) {
+      return given.copy();
+    }
+    if (opcode == Opcode.INVOKESTATIC) {
+      return at.newObject().or(owner.startsWith("java/util/") ? given.copy() : Aliases.NONE);
+    }
+    if (name.matches("map|flatMap|mapToObj")) {
+      return computed.copy();
+    }
+    if (COPIES.matcher(name).matches()) {
+      return at.newObject().or(receiver.copy());
+    }
+    // Anything but an element is taken for a view, such as an iterator or a key set.
+    Aliases result = descriptor.endsWith(")Ljava/lang/Object;") ? receiver.elements() : receiver;
+    return result.parts().all().isEmpty() ? result.or(at.newObject()) : result;
+  }
+
+  private void mutate(Aliases object) {
+    List<Aliases.Handle> collections = object.only(Aliases.Handle.class);
+    collections.forEach(each -> at.emit(Kind.REASSIGN, each.target(), shown()));
+    if (collections.isEmpty()) {
+      at.mutate(object, shown());
+    }
+  }
+
+  private void traceThreads() {
+    if (owner.startsWith("java/util/concurrent/locks/")) {
+      at.frame().locks +=
+          name.matches("lock|lockInterruptibly|tryLock") ? 1 : name.equals("unlock") ? -1 : 0;
+    }
+    KnownCalls.Broken broken =
+        at.context().isWorkflowCode() ? KnownCalls.SHIPPED.broken(owner, name, descriptor) : null;
+    if (broken != null && (broken.rule() == Rule.THREAD || broken.rule() == Rule.WAIT)) {
+      at.emit(Kind.THREAD, Target.NONE, shown());
+    }
+  }
+
+  /**
+   * Traces the functions among the arguments, which the callee may call, and returns their results.
+   */
+  private Aliases callFunctions(Context context, Aliases parameter) {
+    Aliases results = callFunctions(Aliases.union(arguments()), context, parameter);
+    // A stream may map its elements to branches, and collect them in a list that is not tracked.
+    callFunctions(results, context, Aliases.NONE);
+    return results;
+  }
+
+  private Aliases callFunctions(Aliases functions, Context context, Aliases parameter) {
+    Aliases results = Aliases.NONE;
+    List<Aliases> parameters = List.of(parameter, parameter);
+    for (Aliases.Closure closure : functions.only(Aliases.Closure.class)) {
+      MethodTrace place = at.in(contextOf(closure.type(), context));
+      if (context.role() == Role.BODY) {
+        use(place, Aliases.union(closure.captured()));
+      }
+      results = results.or(call(closure, parameters, place));
+    }
+    for (Aliases.Instance instance : functions.only(Aliases.Instance.class)) {
+      ClassModel model =
+          trace.isApplication(instance.type()) ? trace.index.find(instance.type()) : null;
+      if (model != null) {
+        callFunctionObject(model, context, parameter);
+      }
+    }
+    return results;
+  }
+
+  private void callFunctionObject(ClassModel model, Context context, Aliases parameter) {
+    for (ClassEntry type : model.interfaces()) {
+      if (FUNCTION_TYPES.matcher(type.asInternalName()).matches()) {
+        MethodTrace place = at.in(contextOf(type.asInternalName(), context));
+        for (MethodModel method : model.methods()) {
+          if (method.flags().has(AccessFlag.PUBLIC)
+              && !method.methodName().equalsString("<init>")) {
+            trace.visit(
+                new Declared(model, method),
+                List.of(Aliases.NONE, parameter),
+                place.context(),
+                place.frame());
+          }
+        }
+      }
+    }
+  }
+
+  /** A function that a constructor hands to a library may be called at any time later. */
+  private static Context contextOf(String functionType, Context context) {
+    if (context.role() != Role.MAIN && context.role() != Role.CONSTRUCTOR) {
+      return context;
+    }
+    return context.as(BRANCH_TYPES.contains(functionType) ? Role.BRANCH : Role.MAIN);
+  }
+
+  private Aliases call(Aliases.Closure closure, List<Aliases> parameters, MethodTrace place) {
+    DirectMethodHandleDesc method = closure.method();
+    List<Aliases> all = new ArrayList<>(closure.captured());
+    all.addAll(parameters);
+    Opcode kind =
+        switch (method.kind()) {
+          case STATIC, INTERFACE_STATIC -> Opcode.INVOKESTATIC;
+          case VIRTUAL, INTERFACE_VIRTUAL -> Opcode.INVOKEVIRTUAL;
+          default -> Opcode.INVOKESPECIAL;
+        };
+    boolean constructs = method.kind() == DirectMethodHandleDesc.Kind.CONSTRUCTOR;
+    int count = method.invocationType().parameterCount();
+    all.addAll(Collections.nCopies(count, Aliases.NONE));
+    all.subList(count, all.size()).clear();
+    if (constructs) {
+      all.addFirst(Aliases.NONE);
+    }
+    Aliases result =
+        new CallTrace(
+                trace,
+                place,
+                kind,
+                MethodScan.internal(method.owner()),
+                method.methodName(),
+                method.lookupDescriptor(),
+                all)
+            .run();
+    return constructs ? place.newObject() : result;
+  }
+
+  /** Records that the body of a side effect receives these objects. */
+  private static void use(MethodTrace body, Aliases objects) {
+    objects.only(Aliases.Part.class).forEach(each -> body.emit(Kind.READ, each.target(), ""));
+  }
+
+  private boolean isVirtual() {
+    return (opcode == Opcode.INVOKEVIRTUAL || opcode == Opcode.INVOKEINTERFACE)
+        && !name.startsWith("lambda$");
+  }
+
+  private Aliases receiver() {
+    return opcode == Opcode.INVOKESTATIC ? Aliases.NONE : operands.getFirst();
+  }
+
+  private List<Aliases> arguments() {
+    return operands.subList(opcode == Opcode.INVOKESTATIC ? 0 : 1, operands.size());
+  }
+
+  private String shown() {
+    return new MethodCall(owner, name, descriptor, null, List.of()).shown();
+  }
+}

@@ -1,0 +1,134 @@
+package io.raftoral.workflow.lint.scan;
+
+import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.LambdaSites;
+import io.raftoral.workflow.bytecode.ClassIndex;
+import io.raftoral.workflow.bytecode.ClassSource;
+import io.raftoral.workflow.bytecode.CodePrint;
+import io.raftoral.workflow.lint.scan.StateEvent.Role;
+import io.raftoral.workflow.lint.scan.StateEvent.Storage;
+import io.raftoral.workflow.lint.scan.StateEvent.Target;
+import io.raftoral.workflow.weave.ShapeReader;
+import java.lang.classfile.ClassModel;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * What the engine and the lint need to know about a workflow's use of its state: which queries need
+ * a replay, and whether the code depends on the scheduler that gives each branch its own thread.
+ * Immutable.
+ */
+public final class CodeAnalysis {
+  private static final Logger LOG = LoggerFactory.getLogger(CodeAnalysis.class);
+
+  private static final ClassValue<CodeAnalysis> KNOWN =
+      new ClassValue<>() {
+        @Override
+        protected CodeAnalysis computeValue(Class<?> code) {
+          return analyze(code);
+        }
+      };
+
+  private final @Nullable String threadsReason;
+  private final boolean annotated;
+  private final boolean complete;
+  private final Set<Target> mutatedInPlace;
+  private final Set<String> replayedQueries;
+  private final Set<String> mutatingQueries;
+
+  private CodeAnalysis(StateTrace trace) {
+    StateRules rules = new StateRules(trace);
+    threadsReason = rules.threadsReason();
+    annotated = !trace.workflow.isEmpty();
+    complete = trace.isComplete();
+    mutatedInPlace =
+        rules.unrecordedMutations().stream().map(StateEvent::target).collect(Collectors.toSet());
+    Set<Target> unrecorded = new HashSet<>(mutatedInPlace);
+    for (StateEvent event : trace.events) {
+      // Not every mutation can be seen, so any use of a mutable object in a plain field counts.
+      if (event.target().storage() == Storage.PLAIN_FIELD
+          && event.context().isWorkflowCode()
+          && (event.changes() || trace.mutableFields.contains(event.target()))) {
+        unrecorded.add(event.target());
+      }
+    }
+    replayedQueries = queries(trace, event -> unrecorded.contains(event.target()));
+    mutatingQueries = queries(trace, StateEvent::changes);
+  }
+
+  private static Set<String> queries(StateTrace trace, Predicate<StateEvent> test) {
+    return trace.events.stream()
+        .filter(event -> event.context().role() == Role.QUERY && test.test(event))
+        .map(event -> event.context().entry())
+        .collect(Collectors.toSet());
+  }
+
+  /** Analyzes a registered type. Reads its class files on the first call. */
+  public static CodeAnalysis of(WorkflowType<?, ?> type) {
+    Object code = type.code();
+    return KNOWN.get(code instanceof CodePrint.Written written ? written.type() : code.getClass());
+  }
+
+  /** Analyzes a workflow class from its class file. */
+  public static CodeAnalysis of(
+      ClassIndex index, ClassModel workflow, Predicate<String> isApplication) {
+    return new CodeAnalysis(StateTrace.ofClass(index, workflow, isApplication));
+  }
+
+  /** Analyzes code of the plain API from its class file. */
+  public static CodeAnalysis of(
+      ClassIndex index, List<PlainCode> code, Predicate<String> isApplication) {
+    return new CodeAnalysis(StateTrace.ofPlain(index, code, isApplication));
+  }
+
+  private static CodeAnalysis analyze(Class<?> code) {
+    String name = LambdaSites.hostName(code).replace('.', '/');
+    ClassIndex index = new ClassIndex(ClassSource.of(code.getClassLoader()));
+    try {
+      ClassModel model = index.find(name);
+      if (model != null) {
+        Predicate<String> application = Application.loadedWith(code, name);
+        return !code.isHidden() && ShapeReader.isWorkflow(model)
+            ? of(index, model, application)
+            : of(index, PlainCode.of(index, model, code), application);
+      }
+    } catch (RuntimeException | StackOverflowError failed) {
+      LOG.warn("the code of {} could not be analyzed; please report it", code.getName(), failed);
+    }
+    return new CodeAnalysis(StateTrace.unknown(index));
+  }
+
+  /**
+   * Returns why a type that declares no scheduler keeps a thread per branch, or null if it can be
+   * scheduled cooperatively.
+   */
+  public @Nullable String threadsReason() {
+    return threadsReason;
+  }
+
+  /** Whether a query handler may read state that the stored variables do not have. */
+  public boolean queryNeedsReplay(String query) {
+    return !complete || (annotated ? replayedQueries.contains(query) : !mutatedInPlace.isEmpty());
+  }
+
+  /** Whether a variable may differ from its last assigned value. */
+  public boolean variableNeedsReplay(String variable) {
+    return mutatedInPlace.stream()
+        .anyMatch(
+            each ->
+                each.name().equals(variable)
+                    || each.equals(Target.UNNAMED)
+                    || each.storage() == Storage.COLLECTION);
+  }
+
+  /** Whether a query handler may change the workflow object, which then cannot be used again. */
+  public boolean queryMutates(String query) {
+    return !complete || mutatingQueries.contains(query);
+  }
+}

@@ -1,0 +1,367 @@
+package io.raftoral.workflow.lint.scan;
+
+import io.raftoral.workflow.bytecode.ClassIndex;
+import io.raftoral.workflow.bytecode.ClassIndex.Declared;
+import io.raftoral.workflow.lint.scan.StateEvent.Context;
+import io.raftoral.workflow.lint.scan.StateEvent.Kind;
+import io.raftoral.workflow.lint.scan.StateEvent.Role;
+import io.raftoral.workflow.lint.scan.StateEvent.Storage;
+import io.raftoral.workflow.lint.scan.StateEvent.Target;
+import java.lang.classfile.CodeElement;
+import java.lang.classfile.Label;
+import java.lang.classfile.Opcode;
+import java.lang.classfile.TypeKind;
+import java.lang.classfile.instruction.ArrayLoadInstruction;
+import java.lang.classfile.instruction.ArrayStoreInstruction;
+import java.lang.classfile.instruction.BranchInstruction;
+import java.lang.classfile.instruction.ConstantInstruction;
+import java.lang.classfile.instruction.ConvertInstruction;
+import java.lang.classfile.instruction.ExceptionCatch;
+import java.lang.classfile.instruction.FieldInstruction;
+import java.lang.classfile.instruction.InvokeDynamicInstruction;
+import java.lang.classfile.instruction.InvokeInstruction;
+import java.lang.classfile.instruction.LabelTarget;
+import java.lang.classfile.instruction.LineNumber;
+import java.lang.classfile.instruction.LoadInstruction;
+import java.lang.classfile.instruction.LookupSwitchInstruction;
+import java.lang.classfile.instruction.MonitorInstruction;
+import java.lang.classfile.instruction.NewMultiArrayInstruction;
+import java.lang.classfile.instruction.NewObjectInstruction;
+import java.lang.classfile.instruction.NewPrimitiveArrayInstruction;
+import java.lang.classfile.instruction.NewReferenceArrayInstruction;
+import java.lang.classfile.instruction.OperatorInstruction;
+import java.lang.classfile.instruction.ReturnInstruction;
+import java.lang.classfile.instruction.StackInstruction;
+import java.lang.classfile.instruction.StoreInstruction;
+import java.lang.classfile.instruction.SwitchCase;
+import java.lang.classfile.instruction.TableSwitchInstruction;
+import java.lang.classfile.instruction.ThrowInstruction;
+import java.lang.classfile.instruction.TypeCheckInstruction;
+import java.lang.constant.ClassDesc;
+import java.lang.constant.DirectMethodHandleDesc;
+import java.lang.reflect.AccessFlag;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/** Traces one invocation of a method for {@link StateTrace}, in a single forward pass. */
+final class MethodTrace {
+  private static final Pattern IMMUTABLE =
+      Pattern.compile(
+          "java/lang/(String|Boolean|Character|Byte|Short|Integer|Long|Float|Double|Class)"
+              + "|java/(time|math)/.*|java/util/(UUID|Locale|Currency|regex/Pattern)|java/net/URI|.*Logger");
+
+  private final StateTrace trace;
+  private final Declared method;
+  private final Context context;
+  private final Map<Label, AliasFrame> jumps = new HashMap<>();
+  private final List<ExceptionCatch> catches = new ArrayList<>();
+  private final AliasFrame exit = new AliasFrame();
+  private AliasFrame frame = new AliasFrame();
+  private Aliases result = Aliases.NONE;
+  private boolean reachable = true;
+  private int instruction;
+  private int line;
+
+  MethodTrace(StateTrace trace, Declared method, Context context) {
+    this.trace = trace;
+    this.method = method;
+    this.context = context;
+  }
+
+  /** Returns the method's result, and passes its locks and assignments on to the caller. */
+  Aliases run(List<Aliases> arguments, AliasFrame caller) {
+    List<TypeKind> kinds = new ArrayList<>();
+    if (!ClassIndex.isStatic(method.method())) {
+      kinds.add(TypeKind.REFERENCE);
+    }
+    method
+        .method()
+        .methodTypeSymbol()
+        .parameterList()
+        .forEach(each -> kinds.add(TypeKind.from(each)));
+    int slot = 0;
+    for (int i = 0; i < Math.min(kinds.size(), arguments.size()); i++) {
+      frame.locals.put(slot, arguments.get(i));
+      slot += kinds.get(i).slotSize();
+    }
+    int monitor = method.method().flags().has(AccessFlag.SYNCHRONIZED) ? 1 : 0;
+    frame.locks = caller.locks + monitor;
+    frame.hasAssigned = caller.hasAssigned;
+    for (CodeElement element : method.method().code().orElseThrow()) {
+      instruction++;
+      step(element);
+    }
+    caller.locks = Math.max(0, exit.locks - monitor);
+    caller.hasAssigned |= exit.hasAssigned;
+    return result;
+  }
+
+  private void step(CodeElement element) {
+    switch (element) {
+      case ExceptionCatch caught -> catches.add(caught);
+      case LineNumber number -> line = number.line();
+      case LabelTarget target -> arrive(target.label());
+      case ConstantInstruction constant ->
+          frame.push(
+              constant.typeKind(),
+              constant.constantValue() instanceof String text
+                  ? Aliases.of(new Aliases.Literal(text))
+                  : Aliases.NONE);
+      case LoadInstruction load ->
+          frame.push(load.typeKind(), frame.locals.getOrDefault(load.slot(), Aliases.NONE));
+      case StoreInstruction store -> frame.locals.put(store.slot(), frame.pop(store.typeKind()));
+      case ArrayLoadInstruction load -> {
+        frame.pop();
+        frame.push(load.typeKind(), frame.pop().elements());
+      }
+      case ArrayStoreInstruction store -> storeElement(store);
+      case StackInstruction stack -> frame.shuffle(stack.opcode());
+      case OperatorInstruction operator -> operate(operator);
+      case ConvertInstruction convert ->
+          frame.push(convert.toType(), frame.pop(convert.fromType()));
+      case TypeCheckInstruction check -> push(check.type().asSymbol(), frame.pop());
+      case NewObjectInstruction created ->
+          frame.push(
+              newObject()
+                  .or(Aliases.of(new Aliases.Instance(created.className().asInternalName()))));
+      case NewPrimitiveArrayInstruction _, NewReferenceArrayInstruction _ -> newArray(1);
+      case NewMultiArrayInstruction array -> newArray(array.dimensions());
+      case FieldInstruction field -> accessField(field);
+      case InvokeInstruction call -> invoke(call);
+      case InvokeDynamicInstruction dynamic -> link(dynamic);
+      case MonitorInstruction monitor -> {
+        frame.pop();
+        frame.locks += monitor.opcode() == Opcode.MONITORENTER ? 1 : -1;
+      }
+      case BranchInstruction branch -> branch(branch);
+      case LookupSwitchInstruction choice -> choose(choice.cases(), choice.defaultTarget());
+      case TableSwitchInstruction choice -> choose(choice.cases(), choice.defaultTarget());
+      case ReturnInstruction returned -> {
+        result = result.or(frame.pop(returned.typeKind()));
+        exit.merge(frame);
+        reachable = false;
+      }
+      case ThrowInstruction _ -> throwException(frame.pop());
+      default -> {}
+    }
+  }
+
+  private void arrive(Label label) {
+    AliasFrame jumped = jumps.remove(label);
+    if (jumped != null) {
+      frame = reachable ? frame.merge(jumped) : jumped;
+      reachable = true;
+    }
+    for (ExceptionCatch caught : catches) {
+      if (caught.tryStart().equals(label)) {
+        AliasFrame handler = frame.withEmptyStack();
+        handler.push(Aliases.NONE);
+        jumps.merge(caught.handler(), handler, AliasFrame::merge);
+      }
+    }
+  }
+
+  private void branch(BranchInstruction branch) {
+    String name = branch.opcode().name();
+    reachable = !name.startsWith("GOTO");
+    if (reachable) {
+      frame.shuffle(name.startsWith("IF_") ? Opcode.POP2 : Opcode.POP);
+    }
+    jump(branch.target());
+  }
+
+  private void choose(List<SwitchCase> cases, Label otherwise) {
+    frame.pop();
+    cases.forEach(each -> jump(each.target()));
+    jump(otherwise);
+    reachable = false;
+  }
+
+  private void jump(Label target) {
+    jumps.merge(target, frame.copy(), AliasFrame::merge);
+  }
+
+  private void operate(OperatorInstruction operator) {
+    String name = operator.opcode().name();
+    if (!name.endsWith("NEG") && operator.opcode() != Opcode.ARRAYLENGTH) {
+      frame.pop(name.contains("SH") ? TypeKind.INT : operator.typeKind());
+    }
+    frame.pop(operator.typeKind());
+    frame.push(name.contains("CMP") ? TypeKind.INT : operator.typeKind(), Aliases.NONE);
+  }
+
+  private void newArray(int dimensions) {
+    for (int i = 0; i < dimensions; i++) {
+      frame.pop();
+    }
+    frame.push(newObject());
+  }
+
+  private void storeElement(ArrayStoreInstruction store) {
+    Aliases element = frame.pop(store.typeKind());
+    frame.pop();
+    Aliases array = frame.pop();
+    mutate(array, "assignment to an array element");
+    frame.addToSame(array, element.copy());
+  }
+
+  private void throwException(Aliases exception) {
+    // The compiler generates rethrows, and the exceptions of exhaustive switches and assertions.
+    boolean explicit =
+        exception.only(Aliases.Instance.class).stream()
+            .anyMatch(
+                each ->
+                    !each.type().matches("java/lang/(MatchException|AssertionError)|kotlin/.*"));
+    if (explicit
+        && frame.hasAssigned
+        && context.role() == Role.UPDATE
+        && trace.isEntryClass(ClassIndex.name(method.owner()))) {
+      emit(Kind.THROW_AFTER_ASSIGNMENT, Target.NONE, "");
+    }
+    reachable = false;
+  }
+
+  private void accessField(FieldInstruction field) {
+    String owner = field.owner().asInternalName();
+    String name = field.name().stringValue();
+    String key = (trace.isWorkflow(owner) ? trace.workflow : owner) + "." + name;
+    switch (field.opcode()) {
+      case GETSTATIC -> push(field.typeSymbol(), Aliases.of(new Aliases.Setting()));
+      case PUTSTATIC -> frame.pop(TypeKind.from(field.typeSymbol()));
+      case GETFIELD -> {
+        Aliases value = frame.pop().parts();
+        Target target = trace.target(owner, name);
+        if (target != null) {
+          emit(Kind.READ, target, "");
+          value =
+              Aliases.of(
+                  target.storage() == Storage.COLLECTION
+                      ? new Aliases.Handle(target)
+                      : new Aliases.Part(target));
+        }
+        push(field.typeSymbol(), value.or(trace.fields.getOrDefault(key, Aliases.NONE)));
+      }
+      default -> putField(field, key, trace.target(owner, name));
+    }
+  }
+
+  private void putField(FieldInstruction field, String key, @Nullable Target target) {
+    Aliases value = frame.pop(TypeKind.from(field.typeSymbol()));
+    Aliases receiver = frame.pop();
+    trace.fields.merge(key, value.map(alias -> outlivesMethod(alias) ? alias : null), Aliases::or);
+    if (target == null) {
+      if (!method.method().methodName().equalsString("<init>")) {
+        mutate(receiver, "assignment to field " + field.name().stringValue());
+      }
+      return;
+    }
+    if (!isImmutable(field.typeSymbol()) && !value.parts().all().isEmpty()) {
+      trace.mutableFields.add(target);
+    }
+    assign(target, value);
+  }
+
+  private static boolean outlivesMethod(Aliases.Alias alias) {
+    return switch (alias) {
+      case Aliases.Part part -> part.target().storage() != Storage.LOCAL;
+      case Aliases.Copy copy -> copy.target().storage() != Storage.LOCAL;
+      case Aliases.Handle _, Aliases.Closure _ -> true;
+      case Aliases.Literal _, Aliases.Instance _, Aliases.Setting _ -> false;
+    };
+  }
+
+  private void invoke(InvokeInstruction call) {
+    List<Aliases> arguments = frame.popArguments(call.typeSymbol());
+    if (call.opcode() != Opcode.INVOKESTATIC) {
+      arguments.addFirst(frame.pop());
+    }
+    CallTrace callee =
+        new CallTrace(
+            trace,
+            this,
+            call.opcode(),
+            call.owner().asInternalName(),
+            call.name().stringValue(),
+            call.type().stringValue(),
+            arguments);
+    push(call.typeSymbol().returnType(), callee.run());
+  }
+
+  private void link(InvokeDynamicInstruction dynamic) {
+    List<Aliases> captured = frame.popArguments(dynamic.typeSymbol());
+    ClassDesc type = dynamic.typeSymbol().returnType();
+    Aliases value = Aliases.NONE;
+    if (dynamic.bootstrapMethod().owner().displayName().equals("LambdaMetafactory")
+        && dynamic.bootstrapArgs().get(1) instanceof DirectMethodHandleDesc body) {
+      value = Aliases.of(new Aliases.Closure(MethodScan.internal(type), body, captured));
+    }
+    push(type, value);
+  }
+
+  private void push(ClassDesc type, Aliases value) {
+    frame.push(TypeKind.from(type), isImmutable(type) ? Aliases.NONE : value);
+  }
+
+  private static boolean isImmutable(ClassDesc type) {
+    return type.isPrimitive() || IMMUTABLE.matcher(MethodScan.internal(type)).matches();
+  }
+
+  Context context() {
+    return context;
+  }
+
+  AliasFrame frame() {
+    return frame;
+  }
+
+  /** Returns the current instruction as the place from which code runs in another context. */
+  MethodTrace in(Context other) {
+    if (other.equals(context)) {
+      return this;
+    }
+    MethodTrace place = new MethodTrace(trace, method, other);
+    place.instruction = instruction;
+    place.line = line;
+    return place;
+  }
+
+  /** Identifies the current instruction. */
+  String site() {
+    return Scan.key(method) + "@" + instruction;
+  }
+
+  Aliases newObject() {
+    return StateTrace.local(site());
+  }
+
+  void assign(Target target, Aliases value) {
+    emit(value.derivesFrom(target) ? Kind.REASSIGN : Kind.ASSIGN, target, "");
+    Aliases.Part stored = new Aliases.Part(target);
+    if (!value.derivesFrom(target)) {
+      // Locals that hold the previous value no longer refer to the state.
+      frame.locals.replaceAll((_, each) -> each.map(alias -> alias.equals(stored) ? null : alias));
+    }
+    frame.addToSame(value, Aliases.of(stored));
+  }
+
+  void mutate(Aliases object, String what) {
+    for (Aliases.Part part : object.only(Aliases.Part.class)) {
+      if (part.target().storage() != Storage.LOCAL || context.role() == Role.BRANCH) {
+        emit(Kind.MUTATE, part.target(), what);
+      }
+    }
+  }
+
+  void emit(Kind kind, Target target, String what) {
+    StateEvent event = new StateEvent(kind, target, context, method, line, what);
+    trace.events.add(event);
+    frame.hasAssigned |= event.assigns();
+    if (event.yields() && frame.locks > 0) {
+      emit(Kind.YIELD_WITH_LOCK, target, what);
+    }
+  }
+}

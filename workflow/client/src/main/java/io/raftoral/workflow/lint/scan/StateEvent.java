@@ -1,0 +1,126 @@
+package io.raftoral.workflow.lint.scan;
+
+import io.raftoral.workflow.bytecode.ClassIndex;
+import io.raftoral.workflow.bytecode.ClassIndex.Declared;
+import io.raftoral.workflow.lint.Rule;
+import java.lang.classfile.Attributes;
+
+/**
+ * Something that workflow code does to a run's state or scheduling, as {@link StateTrace} finds it.
+ *
+ * @param target the state that is accessed, or {@link Target#NONE}
+ * @param what the call, as messages show it; empty for other instructions
+ */
+record StateEvent(Kind kind, Target target, Context context, Declared in, int line, String what) {
+  enum Kind {
+    /** Declares a variable of the plain API. */
+    DECLARE,
+    READ,
+    /** Assigns a value that is unrelated to the previous one. */
+    ASSIGN,
+    /** Assigns a value that contains the previous one, and so records its mutations. */
+    REASSIGN,
+    /** Changes an object in place. */
+    MUTATE,
+    /** Calls a side effect. */
+    EFFECT,
+    /** Waits for a timer, a condition, a message or a child. */
+    WAIT,
+    FORK,
+    COMPUTE,
+    YIELD_WITH_LOCK,
+    /** Uses a thread of its own, or waits for one. */
+    THREAD,
+    THROW_AFTER_ASSIGNMENT,
+    CONTINUE_AS_NEW,
+    HANDLERS_FINISHED
+  }
+
+  /** The kind of code that is executing. */
+  enum Role {
+    CONSTRUCTOR,
+    MAIN,
+    BRANCH,
+    SIGNAL,
+    UPDATE,
+    QUERY,
+    /** The body of a side effect or computation. */
+    BODY
+  }
+
+  /**
+   * How the code was reached.
+   *
+   * @param entry identifies the entry method, handler or query; a query has its own name
+   */
+  record Context(Role role, String entry, boolean inCondition) {
+    Context as(Role changed) {
+      return new Context(changed, entry, inCondition);
+    }
+
+    boolean isHandler() {
+      return role == Role.SIGNAL || role == Role.UPDATE;
+    }
+
+    /** Whether every replica executes the code once the workflow object exists. */
+    boolean isWorkflowCode() {
+      return role == Role.MAIN || role == Role.BRANCH || isHandler();
+    }
+  }
+
+  /** Where state is kept. */
+  enum Storage {
+    /** A replicated field or variable. */
+    VARIABLE,
+    /** A field that holds a replicated list or map. */
+    COLLECTION,
+    PLAIN_FIELD,
+    /** An object that is identified by the instruction that produced it. */
+    LOCAL
+  }
+
+  /** A piece of state, with all objects that are reachable from it. */
+  record Target(Storage storage, String name) {
+    static final Target NONE = new Target(Storage.LOCAL, "");
+
+    /** Stands for all variables whose names are computed. */
+    static final Target UNNAMED = new Target(Storage.VARIABLE, "with a computed name");
+
+    boolean isReplicated() {
+      return storage == Storage.VARIABLE || storage == Storage.COLLECTION;
+    }
+  }
+
+  boolean assigns() {
+    return kind == Kind.ASSIGN || kind == Kind.REASSIGN;
+  }
+
+  boolean changes() {
+    return assigns() || kind == Kind.MUTATE;
+  }
+
+  boolean yields() {
+    return kind == Kind.EFFECT || kind == Kind.WAIT || kind == Kind.FORK;
+  }
+
+  boolean is(Kind wanted, Role role) {
+    return kind == wanted && context.role == role;
+  }
+
+  /** The method and source position, as messages show them. */
+  String where() {
+    String file =
+        in.owner()
+            .findAttribute(Attributes.sourceFile())
+            .map(each -> each.sourceFile().stringValue())
+            .orElse("");
+    return new Finding(
+            Rule.THREAD,
+            ClassIndex.name(in.owner()),
+            Suppressions.around(in.method()),
+            file,
+            line,
+            what)
+        .where();
+  }
+}

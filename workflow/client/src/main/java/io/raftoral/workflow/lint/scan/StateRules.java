@@ -1,0 +1,122 @@
+package io.raftoral.workflow.lint.scan;
+
+import io.raftoral.workflow.lint.scan.StateEvent.Context;
+import io.raftoral.workflow.lint.scan.StateEvent.Kind;
+import io.raftoral.workflow.lint.scan.StateEvent.Role;
+import io.raftoral.workflow.lint.scan.StateEvent.Target;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Evaluates a {@link StateTrace}. */
+final class StateRules {
+  private final StateTrace trace;
+
+  /** The events of the code that every replica executes. */
+  private final List<StateEvent> events;
+
+  private final boolean forks;
+
+  StateRules(StateTrace trace) {
+    this.trace = trace;
+    events = trace.events.stream().filter(each -> each.context().isWorkflowCode()).toList();
+    forks = any(Kind.FORK);
+  }
+
+  /**
+   * Returns the mutations of replicated values that no assignment records before the code yields.
+   */
+  List<StateEvent> unrecordedMutations() {
+    List<StateEvent> unrecorded = new ArrayList<>();
+    Map<Context, Set<Target>> assignedNext = new HashMap<>();
+    for (StateEvent event : events.reversed()) {
+      Set<Target> assigned = assignedNext.computeIfAbsent(event.context(), _ -> new HashSet<>());
+      if (event.yields()) {
+        assigned.clear();
+      } else if (event.kind() == Kind.REASSIGN) {
+        assigned.add(event.target());
+      } else if (event.kind() == Kind.MUTATE
+          && event.target().isReplicated()
+          && !assigned.contains(event.target())) {
+        unrecorded.add(event);
+      }
+    }
+    return unrecorded.reversed();
+  }
+
+  /** See {@link CodeAnalysis#threadsReason}. */
+  @Nullable String threadsReason() {
+    StateEvent event = threadDependence();
+    if (event == null) {
+      return trace.isComplete() ? null : "its code could not be analyzed completely";
+    }
+    String what =
+        switch (event.kind()) {
+          case READ ->
+              "a branch reads variable " + event.target().name() + ", which a handler assigns,";
+          case COMPUTE -> "a branch calls " + event.what();
+          case YIELD_WITH_LOCK -> "a lock is held during " + event.what();
+          default -> "the code calls " + event.what();
+        };
+    return what + " in " + event.where();
+  }
+
+  /** Returns the first event whose behavior cooperative scheduling would change, or null. */
+  private @Nullable StateEvent threadDependence() {
+    Stream<StateEvent> others =
+        select(
+            each ->
+                forks && each.is(Kind.COMPUTE, Role.BRANCH)
+                    || (forks || trace.hasHandlers)
+                        && (each.kind() == Kind.YIELD_WITH_LOCK || each.kind() == Kind.THREAD));
+    return Stream.concat(snapshotReads().filter(each -> !each.context().inCondition()), others)
+        .findFirst()
+        .orElse(null);
+  }
+
+  /**
+   * Returns the reads for which a branch with its own thread sees a snapshot. A branch that also
+   * assigns the variable cannot depend on that, because its assignment would throw.
+   */
+  private Stream<StateEvent> snapshotReads() {
+    Set<Target> concurrent =
+        targets(
+            each -> each.assigns() && each.context().isHandler() && each.target().isReplicated());
+    concurrent.removeAll(
+        targets(
+            each ->
+                each.assigns()
+                    && each.context().role() == Role.BRANCH
+                    && !each.target().equals(Target.UNNAMED)));
+    return select(
+        each ->
+            forks
+                && each.is(Kind.READ, Role.BRANCH)
+                && each.target().isReplicated()
+                && (concurrent.contains(each.target())
+                    || concurrent.contains(Target.UNNAMED)
+                    || each.target().equals(Target.UNNAMED) && !concurrent.isEmpty()));
+  }
+
+  private boolean any(Kind kind) {
+    return events.stream().anyMatch(each -> each.kind() == kind);
+  }
+
+  private Stream<StateEvent> select(Predicate<StateEvent> test) {
+    return events.stream().filter(test);
+  }
+
+  private Set<Target> targets(Predicate<StateEvent> test) {
+    return trace.events.stream()
+        .filter(test)
+        .map(StateEvent::target)
+        .collect(Collectors.toCollection(HashSet::new));
+  }
+}

@@ -1,0 +1,216 @@
+package io.raftoral.workflow.lint.scan;
+
+import io.raftoral.workflow.bytecode.Annotated;
+import io.raftoral.workflow.bytecode.ClassIndex;
+import io.raftoral.workflow.bytecode.ClassIndex.Declared;
+import io.raftoral.workflow.lint.scan.StateEvent.Context;
+import io.raftoral.workflow.lint.scan.StateEvent.Role;
+import io.raftoral.workflow.lint.scan.StateEvent.Storage;
+import io.raftoral.workflow.lint.scan.StateEvent.Target;
+import io.raftoral.workflow.weave.HandlerMethod;
+import io.raftoral.workflow.weave.ShapeReader;
+import io.raftoral.workflow.weave.WorkflowShape;
+import java.lang.classfile.ClassModel;
+import java.lang.classfile.FieldModel;
+import java.lang.classfile.MethodModel;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Lists what a workflow's code does to its state, in source order and with calls inlined. Unlike
+ * {@link Scan}, it also enters queries and the bodies of side effects, and it ignores lint
+ * settings, because its result decides how runs are executed.
+ */
+final class StateTrace {
+  private static final int MAX_VISITS = 20_000;
+
+  /** The second pass knows what the first found in fields. */
+  private static final int PASSES = 2;
+
+  final ClassIndex index;
+
+  /** The annotated class; empty for the plain API. */
+  final String workflow;
+
+  final List<StateEvent> events = new ArrayList<>();
+
+  /** What any object of a class may hold in a field, by class and field name. */
+  final Map<String, Aliases> fields = new HashMap<>();
+
+  final Set<String> instantiated = new LinkedHashSet<>();
+
+  /** The plain fields in which the constructor stores a mutable object of the run's own. */
+  final Set<Target> mutableFields = new HashSet<>();
+
+  boolean hasHandlers;
+
+  private final Predicate<String> application;
+  private final Map<String, Boolean> applicationClasses = new HashMap<>();
+  private final Map<Call, Aliases> callsWithoutEvents = new HashMap<>();
+  private final Set<Call> active = new HashSet<>();
+  private final Set<String> entryClasses = new HashSet<>();
+  private int visits;
+  private boolean complete = true;
+
+  private record Call(
+      String method, List<Aliases> arguments, Context context, boolean hasAssigned) {}
+
+  private StateTrace(ClassIndex index, String workflow, Predicate<String> application) {
+    this.index = index;
+    this.workflow = workflow;
+    this.application = application;
+  }
+
+  static StateTrace ofClass(ClassIndex index, ClassModel model, Predicate<String> application) {
+    StateTrace trace = new StateTrace(index, ClassIndex.name(model), application);
+    WorkflowShape shape = ShapeReader.read(index, model);
+    trace.instantiated.add(trace.workflow);
+    trace.repeat(() -> trace.enterClass(model, shape));
+    return trace;
+  }
+
+  static StateTrace ofPlain(ClassIndex index, List<PlainCode> code, Predicate<String> application) {
+    StateTrace trace = new StateTrace(index, "", application);
+    trace.repeat(
+        () -> code.forEach(each -> trace.enter(each.method(), Role.MAIN, Scan.key(each.method()))));
+    return trace;
+  }
+
+  /** Returns the trace of code that cannot be read. */
+  static StateTrace unknown(ClassIndex index) {
+    StateTrace trace = new StateTrace(index, "", _ -> false);
+    trace.complete = false;
+    return trace;
+  }
+
+  private void repeat(Runnable pass) {
+    for (int i = 0; i < PASSES; i++) {
+      events.clear();
+      callsWithoutEvents.clear();
+      pass.run();
+    }
+  }
+
+  private void enterClass(ClassModel model, WorkflowShape shape) {
+    for (MethodModel method : model.methods()) {
+      if (method.methodName().equalsString("<init>")) {
+        enter(new Declared(model, method), Role.CONSTRUCTOR, "");
+      }
+    }
+    enter(resolve(shape.entry()), Role.MAIN, "");
+    for (ClassModel each : index.lineage(model)) {
+      each.methods().stream()
+          .filter(Annotated::isTool)
+          .forEach(
+              tool ->
+                  enter(
+                      new Declared(each, tool),
+                      Annotated.has(tool, "SideEffect") ? Role.BODY : Role.MAIN,
+                      tool.methodName().stringValue()));
+    }
+    for (HandlerMethod handler : shape.handlers()) {
+      Role role =
+          switch (handler.kind()) {
+            case SIGNAL -> Role.SIGNAL;
+            case UPDATE -> Role.UPDATE;
+            case QUERY -> Role.QUERY;
+          };
+      hasHandlers |= role != Role.QUERY;
+      enter(resolve(handler.validator()), role, handler.name());
+      enter(resolve(handler.method()), role, handler.name());
+    }
+  }
+
+  private @Nullable Declared resolve(WorkflowShape.@Nullable Method method) {
+    return method == null ? null : index.resolve(workflow, method.name(), method.descriptor());
+  }
+
+  private void enter(@Nullable Declared method, Role role, String entry) {
+    if (method == null) {
+      return;
+    }
+    List<Aliases> arguments = new ArrayList<>();
+    if (!ClassIndex.isStatic(method.method())) {
+      arguments.add(Aliases.NONE);
+    }
+    for (int i = 0; i < method.method().methodTypeSymbol().parameterCount(); i++) {
+      arguments.add(
+          role == Role.CONSTRUCTOR
+              ? Aliases.of(new Aliases.Setting())
+              : local(Scan.key(method) + "#" + i));
+    }
+    visits = 0;
+    entryClasses.add(ClassIndex.name(method.owner()));
+    visit(method, arguments, new Context(role, entry, false), new AliasFrame());
+  }
+
+  /** Traces a call, and returns its result. The receiver is the first argument. */
+  Aliases visit(Declared method, List<Aliases> arguments, Context context, AliasFrame caller) {
+    Call call = new Call(Scan.key(method), arguments, context, caller.hasAssigned);
+    Aliases known = callsWithoutEvents.get(call);
+    Call recursion = new Call(call.method, List.of(), context, false);
+    if (known != null || method.method().code().isEmpty() || active.contains(recursion)) {
+      return known == null ? Aliases.NONE : known;
+    }
+    if (++visits > MAX_VISITS || active.size() > Scan.MAX_DEPTH) {
+      complete = false;
+      return Aliases.NONE;
+    }
+    int eventsBefore = events.size();
+    int locksBefore = caller.locks;
+    active.add(recursion);
+    Aliases result = new MethodTrace(this, method, context).run(arguments, caller);
+    active.remove(recursion);
+    if (events.size() == eventsBefore && caller.locks == locksBefore) {
+      callsWithoutEvents.put(call, result);
+    }
+    return result;
+  }
+
+  /** Whether all reachable code was traced. */
+  boolean isComplete() {
+    return complete;
+  }
+
+  boolean isApplication(String type) {
+    return !ClassIndex.isPlatform(type)
+        && applicationClasses.computeIfAbsent(type, application::test);
+  }
+
+  /** Whether a class is the workflow's, or one of its supertypes. */
+  boolean isWorkflow(String type) {
+    return !workflow.isEmpty() && !ClassIndex.isPlatform(type) && index.isSubtype(workflow, type);
+  }
+
+  /** Whether a class is the one in which the workflow is written, rather than one that it uses. */
+  boolean isEntryClass(String type) {
+    return entryClasses.contains(type) || isWorkflow(type);
+  }
+
+  /** Returns the state that an instance field holds, or null if it is not the workflow's. */
+  @Nullable Target target(String owner, String name) {
+    FieldModel field = isWorkflow(owner) ? index.field(owner, name) : null;
+    if (field == null) {
+      return null;
+    }
+    var replicated = Annotated.find(field, "Replicated");
+    if (replicated != null) {
+      String variable = Annotated.string(replicated, "name", "");
+      return new Target(Storage.VARIABLE, variable.isEmpty() ? name : variable);
+    }
+    boolean isCollection =
+        field.fieldType().stringValue().matches("Lio/raftoral/workflow/Replicated(List|Map);");
+    return new Target(isCollection ? Storage.COLLECTION : Storage.PLAIN_FIELD, name);
+  }
+
+  static Aliases local(String site) {
+    return Aliases.of(new Aliases.Part(new Target(Storage.LOCAL, site)));
+  }
+}
