@@ -19,6 +19,8 @@ final class Api {
           "io/raftoral/workflow/metrics/",
           "io/raftoral/workflow/tracing/",
           "io/raftoral/simulation/junit/",
+          "io/raftoral/simulation/server/",
+          "io/raftoral/server/",
           "io/raftoral/raft/");
 
   /** Of the artifacts for Spring Boot. */

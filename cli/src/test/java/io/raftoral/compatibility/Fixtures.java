@@ -1,5 +1,6 @@
 package io.raftoral.compatibility;
 
+import io.raftoral.server.RaftServerBuilder.LogStorageType;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -80,6 +81,15 @@ final class Fixtures {
     Jvm.run(directory, Jvm.command(jars, classes, "io.raftoral.workflow.weave.WeaveMain", woven.toString()));
     Files.move(apart, classes.resolve("shop/woven"));
     Zip.pack(classes, Program.jar(release));
+  }
+
+  /** Archives the directory of a crashed Raft server, for each log store. */
+  void writeServerData() throws IOException, InterruptedException {
+    for (LogStorageType store : LogStorageType.values()) {
+      Path data = directory.resolve("server-" + store);
+      Jvm.run(directory, Jvm.command(Jvm.classPath(release), Program.jar(release), Program.SERVER_MAIN, data.toString(), store.name()));
+      Zip.pack(data, release.serverDirectory(store));
+    }
   }
 
   /** Leaves open runs behind, and writes down how the release itself lets them end. */

@@ -34,6 +34,9 @@ class KeptFilesTest {
     Fixtures fixtures = new Fixtures(release, directory);
     fixtures.writeApi();
     fixtures.writeProgram();
+    if (release.hasRaftServer()) {
+ fixtures.writeServerData();
+}
     fixtures.writeData();
 
     assertThat(release.kept("ends.txt")).isNotEmptyFile();

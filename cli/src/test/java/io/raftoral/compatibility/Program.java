@@ -1,5 +1,7 @@
 package io.raftoral.compatibility;
 
+import io.raftoral.server.RaftServer;
+import io.raftoral.server.RaftServerBuilder.LogStorageType;
 import io.raftoral.workflow.NodeBuilder;
 import io.raftoral.workflow.RaftoralClient;
 import java.io.IOException;
@@ -19,6 +21,7 @@ import java.util.Map;
  */
 final class Program implements AutoCloseable {
   static final String MAIN = "shop.Shop";
+  static final String SERVER_MAIN = "ledger.Ledger";
 
   private final URLClassLoader classes;
   private final Class<?> shop;
@@ -41,6 +44,15 @@ final class Program implements AutoCloseable {
   /** A node that is alone in its cluster. */
   NodeBuilder node(Path directory) {
     return (NodeBuilder) call(shop, "node", "n1", "127.0.0.1:0", "n1=127.0.0.1:0", directory);
+  }
+
+  /** Starts a standalone Raft server that is alone in its cluster. */
+  RaftServer startServer(Path directory, LogStorageType store) {
+    try {
+      return (RaftServer) call(classes.loadClass(SERVER_MAIN), "start", directory, store.name());
+    } catch (ClassNotFoundException e) {
+      throw new IllegalStateException("the program has no Raft server", e);
+    }
   }
 
   /** Starts runs of every kind, whose timers and back-offs take so long. */

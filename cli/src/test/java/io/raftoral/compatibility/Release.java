@@ -1,5 +1,7 @@
 package io.raftoral.compatibility;
 
+import java.util.Locale;
+import io.raftoral.server.RaftServerBuilder.LogStorageType;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -52,6 +54,16 @@ record Release(String name) {
   /** The archives of data directories among what is kept: the same runs, one for each way to keep a log. */
   List<String> directories() {
     return names(KEPT.resolve(name)).filter(file -> file.startsWith("data") && file.endsWith(".zip")).toList();
+  }
+
+  /** Whether its program uses the standalone Raft server, which release 0.4.0 introduced. */
+  boolean hasRaftServer() {
+    return Files.isDirectory(kept("program/ledger"));
+  }
+
+  /** The archive of a standalone Raft server's data directory. */
+  Path serverDirectory(LogStorageType store) {
+    return kept("server-" + store.name().toLowerCase(Locale.ROOT) + ".zip");
   }
 
   /** Its own jars. They are built from the git history if they were not provided. */
