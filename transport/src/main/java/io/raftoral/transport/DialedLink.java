@@ -164,6 +164,10 @@ abstract class DialedLink {
               @Override
               protected void initChannel(Channel channel) {
                 channels.add(channel);
+                if (!channel.isOpen()) {
+                  // The node is closing, so its group has closed the channel. The attempt fails below.
+                  return;
+                }
                 Connection opened = new Dialed(channel);
                 connection = opened;
                 opening(opened, goal);
