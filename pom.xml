@@ -96,7 +96,7 @@
         </pluginManagement>
       </build>
     </profile>
-    <!-- For .ci/run: the default tests, the database servers, a rolling upgrade and two of the standalone projects. .ci/lint runs the
+    <!-- For .ci/run, after -Dquick: the slow tests except .ci/long-tests, and two of the standalone projects. .ci/lint runs the
          linter, and `.ci/nightly all` the remaining tests. -->
     <profile>
       <id>ci</id>
@@ -113,6 +113,8 @@
               <artifactId>maven-surefire-plugin</artifactId>
               <configuration>
                 <excludes combine.self="override"/>
+                <includes combine.self="override"/>
+                <includesFile>${maven.multiModuleProjectDirectory}/.ci/slow-tests</includesFile>
                 <excludesFile>${maven.multiModuleProjectDirectory}/.ci/long-tests</excludesFile>
               </configuration>
             </plugin>
@@ -503,7 +505,7 @@
               <exclude>**/compatibility/MixedClusterTest.java</exclude>
               <exclude>**/compatibility/KeptFilesTest.java</exclude>
               <exclude>**/process/KillTest.java</exclude>
-              <exclude>**/storm/*Test.java</exclude>
+              <exclude>**/storm/*CommandTest.java</exclude>
               <exclude>**/PowerCutWhereLoopMountsAreAllowedTest.java</exclude>
               <exclude>**/BenchCommandTest.java</exclude>
               <exclude>**/transactions/Postgres*Test.java</exclude>
@@ -517,6 +519,8 @@
             <!-- JUnit's threads and not surefire's processes: for those, Maven itself would have to run on Java 25. -->
             <properties>
               <configurationParameters>
+                junit.jupiter.extensions.autodetection.enabled = true
+                junit.jupiter.extensions.autodetection.include = io.raftoral.*
                 junit.jupiter.execution.parallel.enabled = true
                 junit.jupiter.execution.parallel.mode.default = same_thread
                 junit.jupiter.execution.parallel.mode.classes.default = concurrent
