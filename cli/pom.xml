@@ -102,6 +102,8 @@
       <dependencies>
         <!-- Disks whose power is cut. -->
         <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-storage</artifactId><type>test-jar</type><scope>test</scope></dependency>
+        <!-- The default deadline of tests. -->
+        <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-transport</artifactId><type>test-jar</type><scope>test</scope></dependency>
         <!-- The database of the programs that were compiled against releases. -->
         <dependency><groupId>com.h2database</groupId><artifactId>h2</artifactId><scope>test</scope></dependency>
         <!-- Whose direction is checked as well. -->

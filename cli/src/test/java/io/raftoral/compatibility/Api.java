@@ -10,7 +10,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.jar.JarFile;
 
-/** Which classes programs are written against; whatever these show of others belongs to them ({@link ApiStubs}). */
+/**
+ * Which classes programs are written against; whatever these show of others belongs to them ({@link
+ * ApiStubs}).
+ */
 final class Api {
   private static final List<String> PACKAGES =
       List.of(
@@ -24,7 +27,8 @@ final class Api {
           "io/raftoral/raft/");
 
   /** Of the artifacts for Spring Boot. */
-  private static final List<String> SPRING_PACKAGES = List.of("io/raftoral/spring/boot/", "io/raftoral/spring/boot/test/");
+  private static final List<String> SPRING_PACKAGES =
+      List.of("io/raftoral/spring/boot/", "io/raftoral/spring/boot/test/");
 
   /** Of the artifacts for transactions and agents. */
   private static final List<String> INTEGRATION_PACKAGES =
@@ -35,7 +39,10 @@ final class Api {
           "io/raftoral/spring/ai/",
           "io/raftoral/langchain4j/");
 
-  /** How the library's own artifacts find each other, and what they pass: not for applications. With nested classes. */
+  /**
+   * How the library's own artifacts find each other, and what they pass: not for applications. With
+   * nested classes.
+   */
   private static final List<String> INTERNAL =
       List.of(
           "io/raftoral/workflow/AnnotatedClasses",
@@ -80,7 +87,10 @@ final class Api {
         urls.add(jar.toUri().toURL());
         file.stream()
             .map(entry -> entry.getName())
-            .filter(name -> name.endsWith(".class") && packages.contains(name.substring(0, name.lastIndexOf('/') + 1)))
+            .filter(
+                name ->
+                    name.endsWith(".class")
+                        && packages.contains(name.substring(0, name.lastIndexOf('/') + 1)))
             .map(name -> name.substring(0, name.length() - ".class".length()))
             .filter(name -> !INTERNAL.contains(name.split("\\$", 2)[0]))
             .forEach(names::add);

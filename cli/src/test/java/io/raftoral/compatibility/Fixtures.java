@@ -14,8 +14,9 @@ import java.util.jar.JarFile;
 import java.util.stream.Stream;
 
 /**
- * Makes what is kept of a release, with its own jars: {@code api.jar}, {@code spring.jar}, {@code integrations.jar} and lines of what
- * is no class, the program {@code program.jar} from its source beside it, and what {@code shop.Fixture} leaves behind.
+ * Makes what is kept of a release, with its own jars: {@code api.jar}, {@code spring.jar}, {@code
+ * integrations.jar} and lines of what is no class, the program {@code program.jar} from its source
+ * beside it, and what {@code shop.Fixture} leaves behind.
  */
 final class Fixtures {
   private final Release release;
@@ -31,11 +32,18 @@ final class Fixtures {
   void writeApi() throws IOException, InterruptedException {
     Files.write(release.kept("api.jar"), Api.of(release.jars()));
     Path here = Jvm.testClasses();
-    String synopses = Jvm.run(directory, Jvm.command(Jvm.classPath(release), here, CommandSynopses.class.getName()));
+    String synopses =
+        Jvm.run(
+            directory, Jvm.command(Jvm.classPath(release), here, CommandSynopses.class.getName()));
     // The others are for work on Raftoral itself.
-    Files.write(release.kept("commands.txt"), synopses.lines().filter(line -> !line.matches("raftoral (bench|simulate).*")).toList());
-    String meters = Jvm.run(directory, Jvm.command(Jvm.classPath(release), here, Meters.class.getName()));
-    Files.write(release.kept("meters.txt"), meters.lines().filter(line -> line.startsWith(Meters.NAME)).toList());
+    Files.write(
+        release.kept("commands.txt"),
+        synopses.lines().filter(line -> !line.matches("raftoral (bench|simulate).*")).toList());
+    String meters =
+        Jvm.run(directory, Jvm.command(Jvm.classPath(release), here, Meters.class.getName()));
+    Files.write(
+        release.kept("meters.txt"),
+        meters.lines().filter(line -> line.startsWith(Meters.NAME)).toList());
     writeStubs(Api.forSpring(release.jars()), "spring.jar");
     writeStubs(Api.forIntegrations(release.jars()), "integrations.jar");
     writeLines(HttpInterface.FILE, HttpInterface::lines, "http.txt");
@@ -49,7 +57,8 @@ final class Fixtures {
   }
 
   /** Keeps the lines of a resource from every jar that has it. */
-  private void writeLines(String resource, Function<byte[], Collection<String>> lines, String kept) throws IOException {
+  private void writeLines(String resource, Function<byte[], Collection<String>> lines, String kept)
+      throws IOException {
     List<String> all = new ArrayList<>();
     for (Path jar : release.jars()) {
       try (JarFile file = new JarFile(jar.toFile())) {
@@ -71,14 +80,27 @@ final class Fixtures {
     String jars = Jvm.classPath(release);
     List<String> compile =
         new ArrayList<>(
-            List.of(Jvm.tool("javac"), "-parameters", "-proc:none", "-d", classes.toString(), "-cp", jars));
+            List.of(
+                Jvm.tool("javac"),
+                "-parameters",
+                "-proc:none",
+                "-d",
+                classes.toString(),
+                "-cp",
+                jars));
     try (Stream<Path> sources = Files.walk(release.kept("program"))) {
-      sources.map(Path::toString).filter(name -> name.endsWith(".java")).sorted().forEach(compile::add);
+      sources
+          .map(Path::toString)
+          .filter(name -> name.endsWith(".java"))
+          .sorted()
+          .forEach(compile::add);
     }
     Jvm.run(directory, compile);
     Path apart = Files.createDirectories(woven.resolve("shop")).resolve("woven");
     Files.move(classes.resolve("shop/woven"), apart);
-    Jvm.run(directory, Jvm.command(jars, classes, "io.raftoral.workflow.weave.WeaveMain", woven.toString()));
+    Jvm.run(
+        directory,
+        Jvm.command(jars, classes, "io.raftoral.workflow.weave.WeaveMain", woven.toString()));
     Files.move(apart, classes.resolve("shop/woven"));
     Zip.pack(classes, Program.jar(release));
   }
@@ -87,7 +109,14 @@ final class Fixtures {
   void writeServerData() throws IOException, InterruptedException {
     for (LogStorageType store : LogStorageType.values()) {
       Path data = directory.resolve("server-" + store);
-      Jvm.run(directory, Jvm.command(Jvm.classPath(release), Program.jar(release), Program.SERVER_MAIN, data.toString(), store.name()));
+      Jvm.run(
+          directory,
+          Jvm.command(
+              Jvm.classPath(release),
+              Program.jar(release),
+              Program.SERVER_MAIN,
+              data.toString(),
+              store.name()));
       Zip.pack(data, release.serverDirectory(store));
     }
   }
@@ -96,7 +125,9 @@ final class Fixtures {
   void writeData() throws IOException, InterruptedException {
     Path left = Files.createDirectory(directory.resolve("left"));
     String jars = Jvm.classPath(release);
-    Jvm.run(directory, Jvm.command(jars, Program.jar(release), "shop.Fixture", "leave", left.toString()));
+    Jvm.run(
+        directory,
+        Jvm.command(jars, Program.jar(release), "shop.Fixture", "leave", left.toString()));
     try (Stream<Path> found = Files.list(left)) {
       for (Path data : found.filter(Files::isDirectory).toList()) {
         Zip.pack(data, release.kept(data.getFileName() + ".zip"));
@@ -105,7 +136,9 @@ final class Fixtures {
     for (String file : List.of("picture.txt", "state.backup")) {
       Files.copy(left.resolve(file), release.kept(file), StandardCopyOption.REPLACE_EXISTING);
     }
-    Jvm.run(directory, Jvm.command(jars, Program.jar(release), "shop.Fixture", "end", left.toString()));
-    Files.copy(left.resolve("ends.txt"), release.kept("ends.txt"), StandardCopyOption.REPLACE_EXISTING);
+    Jvm.run(
+        directory, Jvm.command(jars, Program.jar(release), "shop.Fixture", "end", left.toString()));
+    Files.copy(
+        left.resolve("ends.txt"), release.kept("ends.txt"), StandardCopyOption.REPLACE_EXISTING);
   }
 }

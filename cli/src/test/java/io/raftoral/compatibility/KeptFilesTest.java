@@ -10,7 +10,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** What is kept of releases is made from their jars: {@code -Draftoral.compatibility=VERSION} does that anew for one. */
+/**
+ * What is kept of releases is made from their jars: {@code -Draftoral.compatibility=VERSION} does
+ * that anew for one.
+ */
 class KeptFilesTest {
   private static final String MADE_ANEW = "raftoral.compatibility";
 
@@ -19,7 +22,9 @@ class KeptFilesTest {
   }
 
   static List<Release> madeAnew() {
-    return Release.all().stream().filter(release -> release.name().equals(System.getProperty(MADE_ANEW))).toList();
+    return Release.all().stream()
+        .filter(release -> release.name().equals(System.getProperty(MADE_ANEW)))
+        .toList();
   }
 
   @ParameterizedTest
@@ -35,8 +40,8 @@ class KeptFilesTest {
     fixtures.writeApi();
     fixtures.writeProgram();
     if (release.hasRaftServer()) {
- fixtures.writeServerData();
-}
+      fixtures.writeServerData();
+    }
     fixtures.writeData();
 
     assertThat(release.kept("ends.txt")).isNotEmptyFile();

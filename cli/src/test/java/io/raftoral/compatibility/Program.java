@@ -16,8 +16,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The program that was compiled against a release ({@code program.jar}, its source beside it), on today's classes: a service
- * that leaves runs of every kind open and lets them end later. Its class {@code shop.Shop} says what each method does.
+ * The program that was compiled against a release ({@code program.jar}, its source beside it), on
+ * today's classes: a service that leaves runs of every kind open and lets them end later. Its class
+ * {@code shop.Shop} says what each method does.
  */
 final class Program implements AutoCloseable {
   static final String MAIN = "shop.Shop";
@@ -29,7 +30,9 @@ final class Program implements AutoCloseable {
 
   Program(Release release) {
     try {
-      classes = new URLClassLoader(new URL[] {jar(release).toUri().toURL()}, Program.class.getClassLoader());
+      classes =
+          new URLClassLoader(
+              new URL[] {jar(release).toUri().toURL()}, Program.class.getClassLoader());
       shop = classes.loadClass(MAIN);
       fixture = classes.loadClass("shop.Fixture");
     } catch (MalformedURLException | ClassNotFoundException e) {
@@ -80,7 +83,10 @@ final class Program implements AutoCloseable {
 
   private Object call(Class<?> type, String name, Object... arguments) {
     Method method =
-        Arrays.stream(type.getMethods()).filter(each -> each.getName().equals(name)).findFirst().orElseThrow();
+        Arrays.stream(type.getMethods())
+            .filter(each -> each.getName().equals(name))
+            .findFirst()
+            .orElseThrow();
     try {
       Object result = method.invoke(null, arguments);
       return result == null ? this : result;

@@ -1,12 +1,12 @@
 package io.raftoral.compatibility;
 
-import java.util.Locale;
 import io.raftoral.server.RaftServerBuilder.LogStorageType;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 import java.util.stream.Stream;
 
 /**
@@ -15,12 +15,15 @@ import java.util.stream.Stream;
  * @param name its version
  */
 record Release(String name) {
-  private static final Path ROOT = Path.of(System.getProperty("raftoral.root", ".")).toAbsolutePath();
+  private static final Path ROOT =
+      Path.of(System.getProperty("raftoral.root", ".")).toAbsolutePath();
   private static final Path KEPT = ROOT.resolve("cli/src/test/resources/compatibility");
 
   /** Where the jars of releases are looked for: a folder each. */
   private static final Path JARS =
-      Path.of(System.getProperty("raftoral.releases", ROOT.resolveSibling("shared/releases").toString()));
+      Path.of(
+          System.getProperty(
+              "raftoral.releases", ROOT.resolveSibling("shared/releases").toString()));
 
   /** All that this repository keeps something of, in order. */
   static List<Release> all() {
@@ -32,7 +35,10 @@ record Release(String name) {
     return all().getLast();
   }
 
-  /** The releases whose jars are run: the previous one, or every one with {@code -Draftoral.releases.all=true}. */
+  /**
+   * The releases whose jars are run: the previous one, or every one with {@code
+   * -Draftoral.releases.all=true}.
+   */
   static List<Release> withJars() {
     return Boolean.getBoolean("raftoral.releases.all") ? all() : List.of(previous());
   }
@@ -51,9 +57,14 @@ record Release(String name) {
     return KEPT.resolve(name).resolve(file);
   }
 
-  /** The archives of data directories among what is kept: the same runs, one for each way to keep a log. */
+  /**
+   * The archives of data directories among what is kept: the same runs, one for each way to keep a
+   * log.
+   */
   List<String> directories() {
-    return names(KEPT.resolve(name)).filter(file -> file.startsWith("data") && file.endsWith(".zip")).toList();
+    return names(KEPT.resolve(name))
+        .filter(file -> file.startsWith("data") && file.endsWith(".zip"))
+        .toList();
   }
 
   /** Whether its program uses the standalone Raft server, which release 0.4.0 introduced. */

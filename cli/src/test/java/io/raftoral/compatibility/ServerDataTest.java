@@ -18,12 +18,15 @@ class ServerDataTest {
   static Stream<Arguments> directories() {
     return Release.all().stream()
         .filter(Release::hasRaftServer)
-        .flatMap(release -> Stream.of(LogStorageType.values()).map(store -> Arguments.of(release, store)));
+        .flatMap(
+            release ->
+                Stream.of(LogStorageType.values()).map(store -> Arguments.of(release, store)));
   }
 
   @ParameterizedTest
   @MethodSource("directories")
-  void stateAndRequestIdsSurviveTheUpgrade(Release release, LogStorageType store, @TempDir Path directory) throws IOException {
+  void stateAndRequestIdsSurviveTheUpgrade(
+      Release release, LogStorageType store, @TempDir Path directory) throws IOException {
     Zip.extract(release.serverDirectory(store), directory);
 
     try (Program program = new Program(release)) {
@@ -33,7 +36,9 @@ class ServerDataTest {
           assertThat(submit(server, "first")).isEqualTo("6");
           assertThat(submit(server, "last")).isEqualTo("21");
           assertThat(submit(server, "new")).isEqualTo("25");
-          assertThat(server.read(new byte[0]).join()).asString(UTF_8).isEqualTo("first,anonymous,last,new,");
+          assertThat(server.read(new byte[0]).join())
+              .asString(UTF_8)
+              .isEqualTo("first,anonymous,last,new,");
         }
       }
     }

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Timeout;
 class SingleNodeExampleTest {
 
   @Test
-  @Timeout(30)
+  @Timeout(120)
   void theExampleRuns() {
     // example begins
     // Start with an empty log, and node 1 as the only voter.

@@ -22,8 +22,9 @@ import java.net.InetSocketAddress;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A link to one node that this side connects: looks up where the node is, opens a connection there, says Hello, and pings. One
- * connection at a time, all on the link's event loop. What travels on it is the business of the two kinds of links.
+ * A link to one node that this side connects: looks up where the node is, opens a connection there,
+ * says Hello, and pings. One connection at a time, all on the link's event loop. What travels on it
+ * is the business of the two kinds of links.
  */
 abstract class DialedLink {
   final EventLoop loop;
@@ -93,7 +94,10 @@ abstract class DialedLink {
    */
   abstract void unreachable(String why, boolean refused);
 
-  /** Refuses the certificate of the other side by throwing; not called without TLS. Nothing was said to it yet. */
+  /**
+   * Refuses the certificate of the other side by throwing; not called without TLS. Nothing was said
+   * to it yet.
+   */
   abstract void checkCertificate(CertificateIdentity identity) throws ProtocolException;
 
   abstract Hello hello();
@@ -158,14 +162,16 @@ abstract class DialedLink {
         .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, limits.admission().connectTimeoutMs())
         .option(
             ChannelOption.WRITE_BUFFER_WATER_MARK,
-            new WriteBufferWaterMark(limits.link().writeLowWaterBytes(), limits.link().writeHighWaterBytes()))
+            new WriteBufferWaterMark(
+                limits.link().writeLowWaterBytes(), limits.link().writeHighWaterBytes()))
         .handler(
             new ChannelInitializer<Channel>() {
               @Override
               protected void initChannel(Channel channel) {
                 channels.add(channel);
                 if (!channel.isOpen()) {
-                  // The node is closing, so its group has closed the channel. The attempt fails below.
+                  // The node is closing, so its group has closed the channel. The attempt fails
+                  // below.
                   return;
                 }
                 Connection opened = new Dialed(channel);

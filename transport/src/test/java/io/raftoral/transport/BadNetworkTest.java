@@ -26,13 +26,20 @@ class BadNetworkTest {
 
   @BeforeEach
   void start() {
+    restart(TestNode.limits());
+  }
+
+  private void restart(TransportLimits limits) {
+    nodes.forEach(TestNode::close);
     proxy.close();
     TransportLimits.Link narrow =
-        new TransportLimits.Link(16 << 10, 8 << 20, 1 << 20, 8 << 20, 8 << 20, 16 << 10, 32 << 10, 32 << 10);
-    UnaryOperator<TransportConfig> change = config -> config.withLimits(config.limits().withLink(narrow));
+        new TransportLimits.Link(
+            16 << 10, 8 << 20, 1 << 20, 8 << 20, 8 << 20, 16 << 10, 32 << 10, 32 << 10);
+    UnaryOperator<TransportConfig> change = config -> config.withLimits(limits.withLink(narrow));
     nodes = List.of(TestNode.start(1, change), TestNode.start(2, change));
     proxy = FaultProxy.inFrontOf(nodes.get(1).port(), 42);
-    one().transport
+    one()
+        .transport
         .updatePeers(
             new TreeMap<>(
                 java.util.Map.of(
@@ -78,7 +85,9 @@ class BadNetworkTest {
   }
 
   private static Message[] appendsOf6MiB() {
-    return IntStream.range(0, 300).mapToObj(i -> NettyTransportTest.append(1, 2, 20_000, i)).toArray(Message[]::new);
+    return IntStream.range(0, 300)
+        .mapToObj(i -> NettyTransportTest.append(1, 2, 20_000, i))
+        .toArray(Message[]::new);
   }
 
   @Test
@@ -122,12 +131,14 @@ class BadNetworkTest {
     one().send(NettyTransportTest.append(1, 2, 50_000, 1), heartbeat(1));
 
     await().until(() -> two().received.size() == 3);
-    assertThat(two().received.stream().map(received -> received.message().getClass().getSimpleName()))
+    assertThat(
+            two().received.stream().map(received -> received.message().getClass().getSimpleName()))
         .containsExactly("Heartbeat", "AppendRequest", "InstallSnapshot");
   }
 
   @Test
   void aHalfOpenConnectionIsFoundAndReplaced() {
+    restart(TestNode.limits(1_500, 2_000));
     proxy.both(Faults.SWALLOW);
     await().until(() -> one().unreachable.contains(2L));
     proxy.heal();
@@ -138,6 +149,7 @@ class BadNetworkTest {
 
   @Test
   void aConnectionCutInOneDirectionIsFoundToo() {
+    restart(TestNode.limits(1_500, 2_000));
     proxy.backward(Faults.SWALLOW);
     await().until(() -> one().unreachable.contains(2L));
     proxy.heal();

@@ -1,11 +1,5 @@
 package io.raftoral.transport;
 
-import io.raftoral.transport.tls.CertificateIdentity;
-import io.raftoral.proto.v1.Welcome;
-import io.raftoral.proto.v1.Pong;
-import io.raftoral.proto.v1.Ping;
-import io.raftoral.proto.v1.Hello;
-import io.raftoral.proto.v1.FrameType;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.netty.buffer.ByteBuf;
@@ -15,7 +9,11 @@ import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.util.concurrent.ImmediateEventExecutor;
+import io.raftoral.proto.v1.FrameType;
+import io.raftoral.proto.v1.Hello;
+import io.raftoral.proto.v1.Welcome;
 import io.raftoral.transport.testing.FreePorts;
+import io.raftoral.transport.tls.CertificateIdentity;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
@@ -42,27 +40,52 @@ class DialedLinkTest {
     final CompletableFuture<String> firstEvent = new CompletableFuture<>();
 
     RecordingLink(EventLoop loop, ChannelGroup channels) {
-      super(loop, channels, new PeerAddressResolver("127.0.0.1", FreePorts.find(1).getFirst()), Security.loopbackOnly(), TransportLimits.defaults(), new TestNode(TestNode.config(1)).transport.stats(), 1024);
+      super(
+          loop,
+          channels,
+          new PeerAddressResolver("127.0.0.1", FreePorts.find(1).getFirst()),
+          Security.loopbackOnly(),
+          TransportLimits.defaults(),
+          new TestNode(TestNode.config(1)).transport.stats(),
+          1024);
     }
 
-    @Override void opening(Connection opened, PeerAddressResolver.Goal goal) { firstEvent.complete("opening"); }
+    @Override
+    void opening(Connection opened, PeerAddressResolver.Goal goal) {
+      firstEvent.complete("opening");
+    }
 
-    @Override void unreachable(String why, boolean refused) { firstEvent.complete("unreachable"); }
+    @Override
+    void unreachable(String why, boolean refused) {
+      firstEvent.complete("unreachable");
+    }
 
-    @Override boolean isOver() { return false; }
+    @Override
+    boolean isOver() {
+      return false;
+    }
 
-    @Override Hello hello() { return Hello.getDefaultInstance(); }
+    @Override
+    Hello hello() {
+      return Hello.getDefaultInstance();
+    }
 
-    @Override void checkCertificate(CertificateIdentity identity) {}
+    @Override
+    void checkCertificate(CertificateIdentity identity) {}
 
-    @Override void checkWelcome(Welcome welcome) {}
+    @Override
+    void checkWelcome(Welcome welcome) {}
 
-    @Override void welcomed(Welcome welcome) {}
+    @Override
+    void welcomed(Welcome welcome) {}
 
-    @Override void frame(FrameType type, ByteBuf body) {}
+    @Override
+    void frame(FrameType type, ByteBuf body) {}
 
-    @Override void writable() {}
+    @Override
+    void writable() {}
 
-    @Override void closed(Connection.End end, boolean wasReady) {}
+    @Override
+    void closed(Connection.End end, boolean wasReady) {}
   }
 }

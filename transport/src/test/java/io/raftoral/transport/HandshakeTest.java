@@ -164,7 +164,10 @@ class HandshakeTest {
 
   @Test
   void whoeverStaysSilentIsClosed() throws IOException {
-    try (RawConnection connection = new RawConnection(node.port())) {
+    try (TestNode strict =
+            TestNode.start(
+                1, config -> config.withLimits(TestNode.limits(200, TestNode.NEVER_MS)));
+        RawConnection connection = new RawConnection(strict.port())) {
       assertThat(connection.readClose().getCode())
           .isEqualTo(CloseCode.CLOSE_CODE_HANDSHAKE_TIMEOUT);
     }
@@ -174,7 +177,7 @@ class HandshakeTest {
   void tooManySilentConnectionsCloseTheOldest() throws IOException {
     List<RawConnection> all = new ArrayList<>();
     try {
-      for (int i = 0; i < TestNode.quickLimits().admission().maxPendingHandshakes() + 1; i++) {
+      for (int i = 0; i < TestNode.limits().admission().maxPendingHandshakes() + 1; i++) {
         all.add(new RawConnection(node.port()));
       }
       assertThat(all.getFirst().readClose().getCode()).isEqualTo(CloseCode.CLOSE_CODE_TOO_MANY);

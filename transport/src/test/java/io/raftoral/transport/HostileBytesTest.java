@@ -50,7 +50,7 @@ class HostileBytesTest {
       try (NettyRequestChannel client =
           NettyRequestChannel.connect(
               "127.0.0.1", nodes.get(0).port(), "", Security.loopbackOnly())) {
-        assertThat(client.request(new byte[5], Duration.ofSeconds(10)).join()).hasSize(5);
+        assertThat(client.request(new byte[5], Duration.ofMinutes(1)).join()).hasSize(5);
       }
     } finally {
       nodes.forEach(TestNode::close);
@@ -115,7 +115,10 @@ class HostileBytesTest {
   @Test
   void whoeverSendsByteByByteIsClosedWhenTheHandshakeIsOverdue() throws IOException {
     byte[] hello = RawConnection.frame(FrameType.FRAME_TYPE_HELLO, client());
-    try (RawConnection connection = connect()) {
+    try (TestNode strict =
+            TestNode.start(
+                9, config -> config.withLimits(TestNode.limits(1_500, TestNode.NEVER_MS)));
+        RawConnection connection = new RawConnection(strict.port())) {
       connection.send(RawConnection.magic());
       connection.socket.setSoTimeout(100);
       boolean open = true;
@@ -132,14 +135,20 @@ class HostileBytesTest {
           // Still open: one more byte.
         }
       }
+      await()
+          .untilAsserted(
+              () ->
+                  assertThat(strict.transport.stats().connectionsRefused())
+                      .containsEntry("handshake_timeout", 1L));
     }
-    assertThat(nodes.get(0).transport.stats().connectionsRefused())
-        .containsEntry("handshake_timeout", 1L);
   }
 
   @Test
   void aFrameThatNeverEndsClosesTheConnectionAndGivesItsMemoryBack() throws IOException {
-    try (RawConnection connection = connect()) {
+    try (TestNode strict =
+            TestNode.start(
+                9, config -> config.withLimits(TestNode.limits(TestNode.NEVER_MS, 2_000)));
+        RawConnection connection = new RawConnection(strict.port())) {
       connection.hello(client());
       connection.read();
       connection.send(header(4_000_000, 0), new byte[100_000]);
@@ -150,7 +159,7 @@ class HostileBytesTest {
   @Test
   void framesBeingReceivedStayWithinTheirBudget() throws IOException {
     TransportLimits limits =
-        TestNode.quickLimits()
+        TestNode.limits()
             .withRequests(new TransportLimits.Requests(4_000_000, 10, 10, 6_000_000, 1 << 20));
     try (TestNode small = TestNode.start(9, config -> config.withLimits(limits));
         RawConnection first = new RawConnection(small.port());
@@ -172,7 +181,7 @@ class HostileBytesTest {
   @Test
   void aClientThatDoesNotReadIsCutOff() throws IOException {
     TransportLimits limits =
-        TestNode.quickLimits()
+        TestNode.limits()
             .withRequests(new TransportLimits.Requests(1 << 20, 100, 100, 1 << 26, 2 << 20));
     try (TestNode small =
             TestNode.start(

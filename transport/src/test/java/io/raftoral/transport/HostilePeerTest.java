@@ -30,8 +30,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * Peers that are let in and then send nonsense: frames with right lengths and checksums, so that what is in them is looked
- * at. And peers that are not let in, in great numbers. {@code -Draftoral.fuzz.rounds=N} makes it longer.
+ * Peers that are let in and then send nonsense: frames with right lengths and checksums, so that
+ * what is in them is looked at. And peers that are not let in, in great numbers. {@code
+ * -Draftoral.fuzz.rounds=N} makes it longer.
  */
 @ExtendWith(LeakWatch.class)
 class HostilePeerTest {
@@ -71,10 +72,15 @@ class HostilePeerTest {
   }
 
   private static byte[] frame(FrameType type, byte[] body) {
-    byte[] checked = ByteBuffer.allocate(1 + body.length).put((byte) type.getNumber()).put(body).array();
+    byte[] checked =
+        ByteBuffer.allocate(1 + body.length).put((byte) type.getNumber()).put(body).array();
     CRC32C crc = new CRC32C();
     crc.update(checked);
-    return ByteBuffer.allocate(8 + checked.length).putInt(checked.length).putInt((int) crc.getValue()).put(checked).array();
+    return ByteBuffer.allocate(8 + checked.length)
+        .putInt(checked.length)
+        .putInt((int) crc.getValue())
+        .put(checked)
+        .array();
   }
 
   /** Bodies of frames as honest peers and clients send them. */
@@ -85,25 +91,40 @@ class HostilePeerTest {
             NettyTransportTest.append(3, 1, 300, 7),
             new Message.Heartbeat(3, 1, 3, 2, 1),
             new Message.SnapshotPart(3, 1, 9, 2, new byte[9], new byte[9], new byte[900], 7),
-            new Message.InstallSnapshot(3, 1, 3, new Snapshot(new SnapshotMetadata(9, 2, members), new byte[50])));
+            new Message.InstallSnapshot(
+                3, 1, 3, new Snapshot(new SnapshotMetadata(9, 2, members), new byte[50])));
     List<Map.Entry<FrameType, byte[]>> corpus = new ArrayList<>();
     for (Message message : messages) {
       byte[] batch =
           RawConnection.bytes(
               MessageFrames.batch(
                   UnpooledByteBufAllocator.DEFAULT,
-                  List.of(new SendQueues.Queued(1, message, MessageKind.of(message), RaftCodec.sizeOf(message)))));
-      corpus.add(Map.entry(FrameType.FRAME_TYPE_MESSAGES, java.util.Arrays.copyOfRange(batch, 9, batch.length)));
-      corpus.add(Map.entry(FrameType.FRAME_TYPE_FRAGMENT, java.util.Arrays.copyOfRange(batch, 9, batch.length)));
+                  List.of(
+                      new SendQueues.Queued(
+                          1, message, MessageKind.of(message), RaftCodec.sizeOf(message)))));
+      corpus.add(
+          Map.entry(
+              FrameType.FRAME_TYPE_MESSAGES, java.util.Arrays.copyOfRange(batch, 9, batch.length)));
+      corpus.add(
+          Map.entry(
+              FrameType.FRAME_TYPE_FRAGMENT, java.util.Arrays.copyOfRange(batch, 9, batch.length)));
     }
-    byte[] request = RawConnection.bytes(Frames.request(UnpooledByteBufAllocator.DEFAULT, 1, 1_000, new byte[100]));
-    corpus.add(Map.entry(FrameType.FRAME_TYPE_REQUEST, java.util.Arrays.copyOfRange(request, 9, request.length)));
+    byte[] request =
+        RawConnection.bytes(
+            Frames.request(UnpooledByteBufAllocator.DEFAULT, 1, 1_000, new byte[100]));
+    corpus.add(
+        Map.entry(
+            FrameType.FRAME_TYPE_REQUEST,
+            java.util.Arrays.copyOfRange(request, 9, request.length)));
     corpus.add(Map.entry(FrameType.FRAME_TYPE_PING, new byte[0]));
     corpus.add(Map.entry(FrameType.FRAME_TYPE_REPLY, new byte[30]));
     return corpus;
   }
 
-  /** Changes some bytes, or replaces a piece by one that nests or counts absurdly, or cuts the end off. */
+  /**
+   * Changes some bytes, or replaces a piece by one that nests or counts absurdly, or cuts the end
+   * off.
+   */
   private static byte[] mutated(byte[] body, Random random) {
     byte[] bytes = body.clone();
     for (int i = random.nextInt(5); i > 0 && bytes.length > 0; i--) {
@@ -115,7 +136,9 @@ class HostilePeerTest {
         default -> java.util.Arrays.fill(bytes, at, Math.min(bytes.length, at + 12), (byte) 0x0a);
       }
     }
-    return random.nextInt(6) == 0 ? java.util.Arrays.copyOf(bytes, random.nextInt(bytes.length + 1)) : bytes;
+    return random.nextInt(6) == 0
+        ? java.util.Arrays.copyOf(bytes, random.nextInt(bytes.length + 1))
+        : bytes;
   }
 
   @Test
@@ -128,7 +151,11 @@ class HostilePeerTest {
         connection.hello(
             asPeer
                 ? peer(round)
-                : Hello.newBuilder().setMinVersion(1).setMaxVersion(1).setRole(Role.ROLE_CLIENT).build());
+                : Hello.newBuilder()
+                    .setMinVersion(1)
+                    .setMaxVersion(1)
+                    .setRole(Role.ROLE_CLIENT)
+                    .build());
         for (int i = 0; i < FRAMES; i++) {
           Map.Entry<FrameType, byte[]> one = corpus.get(random.nextInt(corpus.size()));
           connection.send(frame(one.getKey(), mutated(one.getValue(), random)));
@@ -137,15 +164,22 @@ class HostilePeerTest {
         // The node closed while this was still sending: what it should do.
       }
     }
-    await().until(() -> node.transport.stats().inboundPeers() == 1 && node.transport.stats().clients() == 0);
-    assertThat(node.transport.stats().connectionsRefused().getOrDefault("malformed", 0L)).isPositive();
+    await()
+        .until(
+            () ->
+                node.transport.stats().inboundPeers() == 1
+                    && node.transport.stats().clients() == 0);
+    assertThat(node.transport.stats().connectionsRefused().getOrDefault("malformed", 0L))
+        .isPositive();
     // What passed was at least sent by the node that it names.
-    assertThat(node.received).isNotEmpty().allMatch(one -> one.message().from() != 2 && one.message().to() == 1);
+    assertThat(node.received)
+        .isNotEmpty()
+        .allMatch(one -> one.message().from() != 2 && one.message().to() == 1);
   }
 
   @Test
   void strangersInGreatNumbersGetNoMoreMemoryThanTheyMay() throws IOException {
-    int most = TestNode.quickLimits().admission().maxPendingHandshakes();
+    int most = TestNode.limits().admission().maxPendingHandshakes();
     long before = usedBytes();
     byte[] half = new byte[50_000];
     List<RawConnection> flood = new ArrayList<>();
@@ -155,16 +189,20 @@ class HostilePeerTest {
         RawConnection one = new RawConnection(node.port());
         flood.add(one);
         try {
-          one.send(RawConnection.magic(), ByteBuffer.allocate(8).putInt(60_000).putInt(0).array(), half);
+          one.send(
+              RawConnection.magic(), ByteBuffer.allocate(8).putInt(60_000).putInt(0).array(), half);
         } catch (IOException e) {
           // Closed already, in favour of those who came later.
         }
         worst = Math.max(worst, usedBytes() - before);
       }
-      // Of 60 MB that were sent at most half a MB may be held; but the allocator takes and keeps pieces of a MB or so.
+      // Of 60 MB that were sent at most half a MB may be held; but the allocator takes and keeps
+      // pieces of a MB or so.
       assertThat(worst).as("bytes held for %d strangers", most).isLessThan(8 << 20);
       // The last of them wait in the kernel for a node that is slow.
-      await().until(() -> node.transport.stats().connectionsRefused().getOrDefault("too_many", 0L) > 600);
+      await()
+          .until(
+              () -> node.transport.stats().connectionsRefused().getOrDefault("too_many", 0L) > 600);
     } finally {
       for (RawConnection one : flood) {
         one.close();

@@ -22,13 +22,14 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * Node 2 runs at 127.0.0.1, while node 1 looks for it at 127.0.0.2, as a JVM does that remembers where a name led.
- * Time-outs are those of production: a test that waited for one of them would be too late.
+ * Node 2 runs at 127.0.0.1, while node 1 looks for it at 127.0.0.2, as a JVM does that remembers
+ * where a name led. No transport timeout expires during a test, so only noticing the move can
+ * reconnect the nodes.
  */
 @ExtendWith(LeakWatch.class)
 @EnabledOnOs(OS.LINUX)
 class MovedPeerTest {
-  private static final Duration SOON = Duration.ofSeconds(1);
+  private static final Duration DEADLINE = Duration.ofMinutes(1);
 
   private final TestNode one = start(1, 0, 1);
   private TestNode two = start(2, 0, 1);
@@ -38,6 +39,7 @@ class MovedPeerTest {
     TestNode node =
         new TestNode(
             TransportConfig.of(TestNode.CLUSTER, "n" + id, id, "127.0.0.1", port, new TreeMap<>())
+                .withLimits(TestNode.limits())
                 .withIncarnation(incarnation));
     node.transport.start(node, (body, timeoutMs, reply) -> reply.send(body));
     return node;
@@ -56,7 +58,9 @@ class MovedPeerTest {
 
   private void oneLooksForTwoAtItsOldAddress(int port) {
     one.transport.updatePeers(
-        new TreeMap<>(Map.of(1L, one.address(), 2L, new PeerAddress("n2", oldAddress.getHostAddress(), port))));
+        new TreeMap<>(
+            Map.of(
+                1L, one.address(), 2L, new PeerAddress("n2", oldAddress.getHostAddress(), port))));
   }
 
   private void twoConnects() {
@@ -66,14 +70,15 @@ class MovedPeerTest {
   private void assertOneReachesTwo() {
     Message heartbeat = new Message.Heartbeat(1, 2, 3, 2, 1);
     await()
-        .atMost(SOON)
+        .atMost(DEADLINE)
         .until(
             () -> {
               one.send(heartbeat);
               return !two.received.isEmpty();
             });
-    CompletableFuture<byte[]> answer = one.transport.requestChannel(2).request(new byte[] {1}, SOON);
-    assertThat(answer).succeedsWithin(SOON).isEqualTo(new byte[] {1});
+    CompletableFuture<byte[]> answer =
+        one.transport.requestChannel(2).request(new byte[] {1}, DEADLINE);
+    assertThat(answer).succeedsWithin(DEADLINE).isEqualTo(new byte[] {1});
   }
 
   @Test

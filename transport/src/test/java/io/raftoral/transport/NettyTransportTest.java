@@ -87,7 +87,7 @@ class NettyTransportTest {
   void nodesCompareTheirClocks() {
     long hourMs = 3_600_000;
     TestNode right = start(1, UnaryOperator.identity());
-    TestNode ahead = new TestNode(TestNode.config(2).withLimits(TestNode.quickLimits()));
+    TestNode ahead = new TestNode(TestNode.config(2).withLimits(TestNode.limits()));
     nodes.add(ahead);
     ahead.transport.wallClock(() -> System.currentTimeMillis() + hourMs);
     ahead.transport.start(ahead, (body, timeoutMs, reply) -> {});

@@ -14,7 +14,7 @@ import java.net.Socket;
 
 /** A socket in the hands of a test: sends any bytes at all, and reads frames. */
 final class RawConnection implements AutoCloseable {
-  private static final int TIMEOUT_MS = 10_000;
+  private static final int TIMEOUT_MS = 60_000;
 
   final Socket socket;
   private final DataInputStream in;

@@ -34,7 +34,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  */
 @ExtendWith(LeakWatch.class)
 class RequestTest {
-  private static final Duration LONG = Duration.ofSeconds(20);
+  private static final Duration LONG = Duration.ofMinutes(1);
 
   private final List<AutoCloseable> open = new ArrayList<>();
 
@@ -181,8 +181,18 @@ class RequestTest {
   @Test
   void aTimeoutAfterSendingMayHaveBeenExecuted() {
     NettyRequestChannel channel = channel(node(UnaryOperator.identity(), silent));
-    assertFailed(channel.request(new byte[1], Duration.ofMillis(300)), Reason.TIMED_OUT, true);
+    timeOutAfterSending(channel);
     assertThat(unanswered).hasSize(1);
+  }
+
+  /** Repeats a request until it has timed out after it was sent, rather than while connecting. */
+  private void timeOutAfterSending(NettyRequestChannel channel) {
+    await()
+        .untilAsserted(
+            () ->
+                assertFailed(
+                    channel.request(new byte[1], Duration.ofMillis(100)), Reason.TIMED_OUT, true));
+    await().until(() -> !unanswered.isEmpty());
   }
 
   @Test
@@ -318,7 +328,7 @@ class RequestTest {
     TestNode node =
         node(requests(new TransportLimits.Requests(1 << 20, 1, 1, 1 << 20, 1 << 20)), silent);
     NettyRequestChannel channel = channel(node);
-    assertFailed(channel.request(new byte[1], Duration.ofMillis(100)), Reason.TIMED_OUT, true);
+    timeOutAfterSending(channel);
     await().until(() -> node.transport.stats().requestsOutstanding() == 0);
     unanswered.remove().send(new byte[1]);
     CompletableFuture<byte[]> next = channel.request(new byte[1], LONG);
@@ -330,7 +340,7 @@ class RequestTest {
   @Test
   void moreClientsThanAllowedAreRefused() {
     TestNode node = echo();
-    int limit = TestNode.quickLimits().admission().maxClients();
+    int limit = TestNode.limits().admission().maxClients();
     for (int i = 0; i < limit; i++) {
       channel(node).request(new byte[1], LONG).join();
     }

@@ -13,6 +13,7 @@ import org.awaitility.Awaitility;
 /** A transport on loopback that remembers what it was told. */
 final class TestNode implements Transport.Receiver, AutoCloseable {
   static final String CLUSTER = "test";
+  static final int NEVER_MS = 3_600_000;
 
   /** A message that arrived. */
   record Received(long group, Message message) {}
@@ -34,10 +35,17 @@ final class TestNode implements Transport.Receiver, AutoCloseable {
     return TransportConfig.of(CLUSTER, "n" + id, id, "127.0.0.1", 0, new TreeMap<>());
   }
 
-  /** Limits that let a test see in a second what takes a minute in production. */
-  static TransportLimits quickLimits() {
+  /** Small limits and fast reconnects, with timeouts that never expire during a test. */
+  static TransportLimits limits() {
+    return limits(NEVER_MS, NEVER_MS);
+  }
+
+  /** The same, for a test that waits for one of these timeouts. */
+  static TransportLimits limits(int handshakeTimeoutMs, int idleTimeoutMs) {
     return TransportLimits.defaults()
-        .withAdmission(new TransportLimits.Admission(1_500, 8, 4, 1_000, 10, 100, 100, 2_000));
+        .withAdmission(
+            new TransportLimits.Admission(
+                handshakeTimeoutMs, 8, 4, NEVER_MS, 10, 100, 100, idleTimeoutMs));
   }
 
   /** A started node with no peers yet. */
@@ -46,7 +54,7 @@ final class TestNode implements Transport.Receiver, AutoCloseable {
   }
 
   static TestNode start(long id, UnaryOperator<TransportConfig> change, RequestHandler handler) {
-    TestNode node = new TestNode(change.apply(config(id).withLimits(quickLimits())));
+    TestNode node = new TestNode(change.apply(config(id).withLimits(limits())));
     node.transport.start(node, handler);
     return node;
   }
@@ -54,7 +62,9 @@ final class TestNode implements Transport.Receiver, AutoCloseable {
   /** Nodes 1 to {@code count} that know each other. */
   static List<TestNode> cluster(int count, UnaryOperator<TransportConfig> change) {
     List<TestNode> nodes =
-        java.util.stream.LongStream.rangeClosed(1, count).mapToObj(id -> start(id, change)).toList();
+        java.util.stream.LongStream.rangeClosed(1, count)
+            .mapToObj(id -> start(id, change))
+            .toList();
     SortedMap<Long, PeerAddress> peers = peers(nodes);
     nodes.forEach(node -> node.transport.updatePeers(peers));
     nodes.forEach(node -> node.awaitLinks(count - 1));

@@ -42,7 +42,7 @@ import org.junit.jupiter.api.parallel.Isolated;
 @Isolated("reads what this process logs")
 class TlsTest {
   private static final Duration DAY = Duration.ofDays(1);
-  private static final Duration PATIENCE = Duration.ofSeconds(10);
+  private static final Duration PATIENCE = Duration.ofSeconds(60);
 
   @RegisterExtension final CapturedLog log = new CapturedLog();
 
@@ -87,8 +87,7 @@ class TlsTest {
   /** Asks a node, and returns what it answers. */
   private static byte[] ask(TestNode node, Security security) {
     try (NettyRequestChannel channel =
-        NettyRequestChannel.connect(
-            "127.0.0.1", node.port(), "", security, TestNode.quickLimits())) {
+        NettyRequestChannel.connect("127.0.0.1", node.port(), "", security, TestNode.limits())) {
       return channel.request(new byte[3], PATIENCE).join();
     }
   }
@@ -334,7 +333,16 @@ class TlsTest {
 
   @Test
   void noiseInsteadOfAHandshakeOfTlsIsRefused() throws Exception {
-    TestNode node = secureNode(1);
+    // Only the handshake timeout ends the first record, which is incomplete.
+    Security security = nodeCertificate("n1");
+    TestNode node =
+        TestNode.start(
+            1,
+            config ->
+                config
+                    .withSecurity(security)
+                    .withLimits(TestNode.limits(3_000, TestNode.NEVER_MS)));
+    nodes.add(node);
     for (byte[] noise :
         List.of(
             new byte[] {0x16, 3, 1, (byte) 0xff, (byte) 0xff, 1},

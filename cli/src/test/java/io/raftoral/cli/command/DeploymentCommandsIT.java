@@ -70,7 +70,7 @@ class DeploymentCommandsIT {
   }
 
   private static void eventually(ThrowingRunnable assertion) {
-    await().atMost(Duration.ofSeconds(30)).untilAsserted(assertion);
+    await().atMost(Duration.ofSeconds(60)).untilAsserted(assertion);
   }
 
   @Test

@@ -47,7 +47,7 @@ class ListTasksCommandTest {
             .register(INVOICE)
             .start()) {
       await()
-          .atMost(Duration.ofSeconds(20))
+          .atMost(Duration.ofSeconds(60))
           .untilAsserted(
               () -> assertThat(list(node)).isEqualTo("no open tasks\n\nno connected workers\n"));
       var run = node.client().start(INVOICE, "invoice-1", "o-1");

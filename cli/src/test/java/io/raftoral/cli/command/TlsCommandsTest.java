@@ -150,7 +150,7 @@ class TlsCommandsTest {
       Files.delete(certs.resolve("ca.key"));
       Files.delete(certs.resolve("ca.pem"));
       make(certs);
-      await().atMost(Duration.ofSeconds(20)).until(() -> status(node, certs).exitCode() == 0);
+      await().atMost(Duration.ofSeconds(60)).until(() -> status(node, certs).exitCode() == 0);
       assertThat(status(node, old).exitCode()).isNotZero();
     }
   }

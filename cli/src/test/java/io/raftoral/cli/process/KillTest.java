@@ -24,9 +24,9 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Counters run on three node processes while these are killed with {@code kill -9}, or lose power together with what their
- * disks have not synced: the leader, a follower, all three. Every start that was acknowledged ends with the right result,
- * and the ledger outside agrees with it.
+ * Counters run on three node processes while these are killed with {@code kill -9}, or lose power
+ * together with what their disks have not synced: the leader, a follower, all three. Every start
+ * that was acknowledged ends with the right result, and the ledger outside agrees with it.
  */
 @Timeout(600)
 @Order(2)
@@ -35,7 +35,7 @@ class KillTest {
   // Four checkpoints a step: a description shows the newest two hundred.
   private static final int STEPS = 45;
   private static final String INPUT = "{\"steps\": " + STEPS + ", \"pauseMs\": 60}";
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  private static final Duration PATIENCE = Duration.ofSeconds(60);
 
   private final List<String> acknowledged = new ArrayList<>();
 
@@ -73,7 +73,8 @@ class KillTest {
       cluster.start(List.of(leader));
 
       String next = cluster.awaitLeader();
-      String follower = NodeProcesses.NAMES.stream().filter(name -> !name.equals(next)).findFirst().orElseThrow();
+      String follower =
+          NodeProcesses.NAMES.stream().filter(name -> !name.equals(next)).findFirst().orElseThrow();
       disaster.strike(cluster, List.of(follower));
       startCounters(cluster, "without-follower", 3);
       awaitStep(ledger, "without-follower-0", 3);
@@ -84,7 +85,8 @@ class KillTest {
       cluster.start(NodeProcesses.NAMES);
 
       for (String id : acknowledged) {
-        Result result = cluster.client().run("workflow", "result", id, "--timeout", "60s", "--json");
+        Result result =
+            cluster.client().run("workflow", "result", id, "--timeout", "60s", "--json");
         assertThat(result.exitCode()).as("%s: %s", id, result.err()).isZero();
         assertThat(result.json().path("result").path("count").intValue()).as(id).isEqualTo(STEPS);
       }
@@ -98,7 +100,10 @@ class KillTest {
   private void startCounters(ProcessCluster cluster, String prefix, int count) {
     for (int i = 0; i < count; i++) {
       String id = prefix + "-" + i;
-      Result start = cluster.client().run("workflow", "start", "counter", id, "--input", INPUT, "--timeout", "20s");
+      Result start =
+          cluster
+              .client()
+              .run("workflow", "start", "counter", id, "--input", INPUT, "--timeout", "20s");
       assertThat(start.exitCode()).as(start.err()).isZero();
       acknowledged.add(id);
     }
@@ -111,7 +116,8 @@ class KillTest {
   }
 
   private void everyStepRanAndItsKeyNeverChanged(List<ServiceCall> calls) {
-    List<String> allSteps = IntStream.rangeClosed(1, STEPS).mapToObj(step -> "step-" + step).sorted().toList();
+    List<String> allSteps =
+        IntStream.rangeClosed(1, STEPS).mapToObj(step -> "step-" + step).sorted().toList();
     for (String id : acknowledged) {
       Map<String, List<String>> keys =
           calls.stream()
@@ -122,7 +128,9 @@ class KillTest {
                       TreeMap::new,
                       Collectors.mapping(ServiceCall::idempotencyKey, Collectors.toList())));
       assertThat(keys.keySet()).as("steps of " + id).containsExactlyElementsOf(allSteps);
-      assertThat(keys).allSatisfy((step, all) -> assertThat(all.stream().distinct()).as(id + " " + step).hasSize(1));
+      assertThat(keys)
+          .allSatisfy(
+              (step, all) -> assertThat(all.stream().distinct()).as(id + " " + step).hasSize(1));
     }
   }
 

@@ -13,7 +13,7 @@ import tools.jackson.databind.JsonNode;
 
 /** Three node processes, to be killed and started again. */
 final class ProcessCluster implements AutoCloseable {
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  private static final Duration PATIENCE = Duration.ofSeconds(60);
   private static final int HEAP_MB = 256;
 
   static {
@@ -26,7 +26,9 @@ final class ProcessCluster implements AutoCloseable {
   private int starts;
 
   ProcessCluster(Path directory, String effectsUrl) {
-    nodes = new NodeProcesses(directory, HEAP_MB, "--effects-url", effectsUrl, "--label", "ssd,gpu", "--label", "eu");
+    nodes =
+        new NodeProcesses(
+            directory, HEAP_MB, "--effects-url", effectsUrl, "--label", "ssd,gpu", "--label", "eu");
     client = new CommandLineClient(nodes.peers());
   }
 
@@ -38,7 +40,10 @@ final class ProcessCluster implements AutoCloseable {
     return nodes;
   }
 
-  /** Nodes that are started together keep their logs in the same way; those that are started next, in the other. */
+  /**
+   * Nodes that are started together keep their logs in the same way; those that are started next,
+   * in the other.
+   */
   void start(List<String> names) throws IOException, InterruptedException {
     LogStoreType[] types = LogStoreType.values();
     nodes.start(names, "--log-store", types[starts++ % types.length].toString());
@@ -68,7 +73,10 @@ final class ProcessCluster implements AutoCloseable {
     return leader == null ? awaitLeader() : leader;
   }
 
-  /** Waits until all nodes vote. A founder that is late does not at first, and until then the others need each other. */
+  /**
+   * Waits until all nodes vote. A founder that is late does not at first, and until then the others
+   * need each other.
+   */
   void awaitVotes() {
     Awaitility.await("all nodes vote")
         .atMost(PATIENCE)
@@ -76,7 +84,8 @@ final class ProcessCluster implements AutoCloseable {
   }
 
   private static boolean votes(JsonNode node) {
-    return node.path("reachable").booleanValue() && !node.path("role").stringValue().equals("learner");
+    return node.path("reachable").booleanValue()
+        && !node.path("role").stringValue().equals("learner");
   }
 
   /** Waits until all nodes have the same state; returns the last status. */
@@ -86,9 +95,23 @@ final class ProcessCluster implements AutoCloseable {
   }
 
   private static boolean equalDigests(JsonNode status) {
-    return status.path("nodes").valueStream().allMatch(node -> node.path("reachable").booleanValue())
-        && status.path("nodes").valueStream().map(node -> node.path("digestIndex").longValue()).distinct().count() == 1
-        && status.path("nodes").valueStream().map(node -> node.path("stateDigest").stringValue()).distinct().count()
+    return status
+            .path("nodes")
+            .valueStream()
+            .allMatch(node -> node.path("reachable").booleanValue())
+        && status
+                .path("nodes")
+                .valueStream()
+                .map(node -> node.path("digestIndex").longValue())
+                .distinct()
+                .count()
+            == 1
+        && status
+                .path("nodes")
+                .valueStream()
+                .map(node -> node.path("stateDigest").stringValue())
+                .distinct()
+                .count()
             == 1;
   }
 

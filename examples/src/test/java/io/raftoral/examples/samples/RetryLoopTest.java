@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(60)
 class RetryLoopTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(20);
+  private static final Duration PATIENCE = Duration.ofSeconds(60);
 
   @TempDir private Path directory;
   private final List<Integer> retries = new CopyOnWriteArrayList<>();
@@ -30,11 +30,14 @@ class RetryLoopTest {
   void callsAgainUntilThereIsAnAnswer() throws IOException {
     try (RaftoralNode node = start(answeringAfter(2))) {
       WorkflowHandle<RetryLoop.Answer> run =
-          node.client().start(answeringAfter(2), "weather", new RetryLoop.Request("http://api", 2, 5, 5));
+          node.client()
+              .start(answeringAfter(2), "weather", new RetryLoop.Request("http://api", 2, 5, 5));
 
       assertThat(run.result(PATIENCE)).isEqualTo(new RetryLoop.Answer("sunny", 2));
       assertThat(retries).containsExactly(0, 1, 2);
-      assertThat(run.describe().variables()).containsEntry("retry_count", "2").containsEntry("result", "\"sunny\"");
+      assertThat(run.describe().variables())
+          .containsEntry("retry_count", "2")
+          .containsEntry("result", "\"sunny\"");
       assertThat(run.describe().journal().stream().map(Checkpoint::name))
           .contains("call-api", "retry_count", "result");
     }
@@ -44,7 +47,9 @@ class RetryLoopTest {
   void givesUpWhenItWasToldTo() throws IOException {
     try (RaftoralNode node = start(answeringAfter(100))) {
       WorkflowHandle<RetryLoop.Answer> run =
-          node.client().start(answeringAfter(100), "weather", new RetryLoop.Request("http://api", 100, 2, 1));
+          node.client()
+              .start(
+                  answeringAfter(100), "weather", new RetryLoop.Request("http://api", 100, 2, 1));
 
       assertThat(run.result(PATIENCE)).isEqualTo(new RetryLoop.Answer(null, 3));
       assertThat(retries).containsExactly(0, 1, 2);

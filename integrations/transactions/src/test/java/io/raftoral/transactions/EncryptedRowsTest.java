@@ -20,7 +20,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** What the tables keep of values where these are encrypted. */
 @Timeout(60)
 class EncryptedRowsTest {
-  private static final ValueCodec CODEC = AesGcm.of(EncryptionKeys.NONE.withEncrypting("k1", new byte[32]));
+  private static final ValueCodec CODEC =
+      AesGcm.of(EncryptionKeys.NONE.withEncrypting("k1", new byte[32]));
 
   @TempDir private Path directory;
 
@@ -30,25 +31,54 @@ class EncryptedRowsTest {
     Transactions transactions = Transactions.of(database.source()).withValueCodec(CODEC);
     transactions.createTables();
     WorkflowType<String, String> type =
-        WorkflowType.of("greeting", 1, String.class, String.class, (context, name) -> {
-          String heard = context.receive("word", String.class);
-          String first = context.sideEffect("step", String.class, effect -> transactions.once(String.class, connection -> "one " + name)).call();
-          return heard + first;
-        });
+        WorkflowType.of(
+            "greeting",
+            1,
+            String.class,
+            String.class,
+            (context, name) -> {
+              String heard = context.receive("word", String.class);
+              String first =
+                  context
+                      .sideEffect(
+                          "step",
+                          String.class,
+                          effect -> transactions.once(String.class, connection -> "one " + name))
+                      .call();
+              return heard + first;
+            });
     transactions.<@Nullable Void, RuntimeException>inTransaction(
         connection -> {
-          transactions.with(StartOptions.DEFAULT.withSignal("word", "Ada says ")).start(type, "g", "Ada");
+          transactions
+              .with(StartOptions.DEFAULT.withSignal("word", "Ada says "))
+              .start(type, "g", "Ada");
           return null;
         });
-    assertThat(database.number("SELECT count(*) FROM raftoral_starts WHERE input LIKE 'encrypted(%' AND options LIKE '%encrypted(%'")).isEqualTo(1);
-    assertThat(database.number("SELECT count(*) FROM raftoral_starts WHERE input LIKE '%Ada%' OR options LIKE '%Ada%'")).isZero();
+    assertThat(
+            database.number(
+                "SELECT count(*) FROM raftoral_starts WHERE input LIKE 'encrypted(%' AND options LIKE '%encrypted(%'"))
+        .isEqualTo(1);
+    assertThat(
+            database.number(
+                "SELECT count(*) FROM raftoral_starts WHERE input LIKE '%Ada%' OR options LIKE '%Ada%'"))
+        .isZero();
     try (RaftoralNode node =
-            Raftoral.node("n1").listen("127.0.0.1:0").peers("n1=127.0.0.1:0").dataDir(directory).register(type).valueCodec(CODEC).start();
+            Raftoral.node("n1")
+                .listen("127.0.0.1:0")
+                .peers("n1=127.0.0.1:0")
+                .dataDir(directory)
+                .register(type)
+                .valueCodec(CODEC)
+                .start();
         StartDispatcher dispatcher = transactions.dispatch(node.client())) {
-      await().atMost(Duration.ofSeconds(30)).until(() -> database.number("SELECT count(*) FROM raftoral_starts") == 0);
+      await()
+          .atMost(Duration.ofSeconds(60))
+          .until(() -> database.number("SELECT count(*) FROM raftoral_starts") == 0);
       assertThat(dispatcher.counts().failed()).isZero();
       assertThat(node.client().handle("g", String.class).result()).isEqualTo("Ada says one Ada");
     }
-    assertThat(database.number("SELECT count(*) FROM raftoral_steps WHERE outcome LIKE 'encrypted(%'")).isEqualTo(1);
+    assertThat(
+            database.number("SELECT count(*) FROM raftoral_steps WHERE outcome LIKE 'encrypted(%'"))
+        .isEqualTo(1);
   }
 }

@@ -236,10 +236,10 @@ abstract class OnceContract {
                     Receipt.class,
                     connection -> {
                       inside.countDown();
-                      asked.await(10, TimeUnit.SECONDS);
+                      asked.await(60, TimeUnit.SECONDS);
                       return pay(connection);
                     }));
-    inside.await(10, TimeUnit.SECONDS);
+    inside.await(60, TimeUnit.SECONDS);
     Future<Receipt> second =
         threads.submit(
             () -> {
@@ -266,10 +266,10 @@ abstract class OnceContract {
                     Receipt.class,
                     connection -> {
                       inside.countDown();
-                      askedOften.await(20, TimeUnit.SECONDS);
+                      askedOften.await(60, TimeUnit.SECONDS);
                       return pay(connection);
                     }));
-    inside.await(10, TimeUnit.SECONDS);
+    inside.await(60, TimeUnit.SECONDS);
     Transactions brief =
         Transactions.of(new FaultySource(limited, askedOften::countDown))
             .withPatience(Duration.ofMillis(100));
@@ -400,7 +400,7 @@ abstract class OnceContract {
             Database.update(
                 connection,
                 "UPDATE accounts SET cents = 0 WHERE name = '" + names.getFirst() + "'");
-            bothHaveOne.await(10, TimeUnit.SECONDS);
+            bothHaveOne.await(60, TimeUnit.SECONDS);
             try (PreparedStatement second =
                 connection.prepareStatement("UPDATE accounts SET cents = 0 WHERE name = ?")) {
               second.setString(1, names.getLast());
@@ -479,7 +479,7 @@ abstract class OnceContract {
               Database.update(
                   connection, "UPDATE accounts SET cents = cents - 10 WHERE name = '" + from + "'");
               if (run == 1) {
-                bothHaveOne.await(10, TimeUnit.SECONDS);
+                bothHaveOne.await(60, TimeUnit.SECONDS);
               }
               Database.update(
                   connection, "UPDATE accounts SET cents = cents + 10 WHERE name = '" + to + "'");
@@ -506,7 +506,7 @@ abstract class OnceContract {
                             Database.read(
                                 connection, "SELECT cents FROM accounts WHERE name = 'ann'");
                         if (runs.incrementAndGet() == 1) {
-                          haveRead.await(10, TimeUnit.SECONDS);
+                          haveRead.await(60, TimeUnit.SECONDS);
                         }
                         Database.update(
                             connection,

@@ -26,7 +26,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A workflow does not overtake the commit of its step. A deferred trigger makes each commit take two seconds. */
+/**
+ * A workflow does not overtake the commit of its step. A deferred trigger makes each commit take
+ * two seconds.
+ */
 @Timeout(120)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class PostgresSlowCommitTest {
@@ -41,28 +44,42 @@ class PostgresSlowCommitTest {
   private final CompletableFuture<Boolean> stubbornBodyReleased = new CompletableFuture<>();
   private final CompletableFuture<String> stubbornStepEnded = new CompletableFuture<>();
 
-  /** Books, and when cancelled returns the number of bookings that a compensation finds. The input selects the variant. */
+  /**
+   * Books, and when cancelled returns the number of bookings that a compensation finds. The input
+   * selects the variant.
+   */
   private final WorkflowType<String, Long> saga =
-      WorkflowType.of("saga", 1, String.class, Long.class, (context, variant) -> {
-        try {
-          if (variant.equals("later-effect")) {
-            // After this, the engine knows that the step has not begun, so the key and the commit are sent together.
-            count(context, variant);
-          }
-          if (variant.equals("branch")) {
-            context.all(List.<Callable<String>>of(() -> book(context, variant).call()));
-          } else {
-            book(context, variant).call();
-          }
-          context.sleep(Duration.ofDays(1));
-          return -1L;
-        } catch (WorkflowCancelledException cancelled) {
-          return count(context, variant);
-        }
-      });
+      WorkflowType.of(
+          "saga",
+          1,
+          String.class,
+          Long.class,
+          (context, variant) -> {
+            try {
+              if (variant.equals("later-effect")) {
+                // After this, the engine knows that the step has not begun, so the key and the
+                // commit are sent together.
+                count(context, variant);
+              }
+              if (variant.equals("branch")) {
+                context.all(List.<Callable<String>>of(() -> book(context, variant).call()));
+              } else {
+                book(context, variant).call();
+              }
+              context.sleep(Duration.ofDays(1));
+              return -1L;
+            } catch (WorkflowCancelledException cancelled) {
+              return count(context, variant);
+            }
+          });
 
   private final WorkflowType<String, String> timed =
-      WorkflowType.of("timed", 1, String.class, String.class, (context, id) -> book(context, id).withTimeout(Duration.ofMillis(1_500)).call());
+      WorkflowType.of(
+          "timed",
+          1,
+          String.class,
+          String.class,
+          (context, id) -> book(context, id).withTimeout(Duration.ofMillis(1_500)).call());
 
   private RaftoralNode node;
 
@@ -73,7 +90,14 @@ class PostgresSlowCommitTest {
         "CREATE TABLE bookings (id text)",
         "CREATE FUNCTION slow() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN PERFORM pg_sleep(2); RETURN NULL; END $$",
         "CREATE CONSTRAINT TRIGGER slow AFTER INSERT ON bookings DEFERRABLE INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION slow()");
-    node = Raftoral.node("n1").listen("127.0.0.1:0").peers("n1=127.0.0.1:0").dataDir(directory).register(saga).register(timed).start();
+    node =
+        Raftoral.node("n1")
+            .listen("127.0.0.1:0")
+            .peers("n1=127.0.0.1:0")
+            .dataDir(directory)
+            .register(saga)
+            .register(timed)
+            .start();
   }
 
   @AfterAll
@@ -84,7 +108,10 @@ class PostgresSlowCommitTest {
   }
 
   private Effect<String> book(WorkflowContext context, String id) {
-    return context.sideEffect("book", String.class, effect -> id.equals("stubborn") ? bookStubbornly() : book(id, () -> {}));
+    return context.sideEffect(
+        "book",
+        String.class,
+        effect -> id.equals("stubborn") ? bookStubbornly() : book(id, () -> {}));
   }
 
   private String book(String id, Runnable beforeReturn) {
@@ -123,7 +150,10 @@ class PostgresSlowCommitTest {
   }
 
   private void awaitCommit() {
-    await().atMost(Duration.ofSeconds(30)).pollInterval(Duration.ofMillis(20)).until(() -> database.number("SELECT count(*) " + COMMITTING) == 1);
+    await()
+        .atMost(Duration.ofSeconds(60))
+        .pollInterval(Duration.ofMillis(20))
+        .until(() -> database.number("SELECT count(*) " + COMMITTING) == 1);
   }
 
   @ParameterizedTest

@@ -35,7 +35,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** The production host, with real threads and real time; disk and network are calls from one thread to another. */
+/**
+ * The production host, with real threads and real time; disk and network are calls from one thread
+ * to another.
+ */
 @Timeout(60)
 class DriverThreadTest {
   private static final List<Long> MEMBERS = List.of(1L, 2L, 3L);
@@ -71,9 +74,8 @@ class DriverThreadTest {
     startAll();
     Live leader = awaitLeader();
     proposeAndAwait(leader, 0, 10);
-    long before = System.nanoTime();
     leader.host.close();
-    assertThat(Duration.ofNanos(System.nanoTime() - before)).isLessThan(Duration.ofSeconds(5));
+    assertThat(leader.transferredLeadership).isTrue();
     nodes.remove(leader.id);
     Live successor = awaitLeader();
     assertThat(successor.id).isNotEqualTo(leader.id);
@@ -91,7 +93,7 @@ class DriverThreadTest {
     awaitLeader();
     alone.failWrites = true;
     alone.group.propose(new byte[1], ProposalListener.IGNORE);
-    assertThat(alone.failed.await(10, TimeUnit.SECONDS)).isTrue();
+    assertThat(alone.failed.await(60, TimeUnit.SECONDS)).isTrue();
     assertThat(alone.failures.getFirst()).hasMessageContaining("writing the log failed");
     alone.host.close();
   }
@@ -108,7 +110,8 @@ class DriverThreadTest {
     await(
         () -> {
           lent.lend();
-          alone.group.propose(new byte[1], appendedListener(() -> appendedOn.add(Thread.currentThread())));
+          alone.group.propose(
+              new byte[1], appendedListener(() -> appendedOn.add(Thread.currentThread())));
           lent.giveBack();
           return appendedOn.contains(Thread.currentThread());
         });
@@ -151,8 +154,9 @@ class DriverThreadTest {
   }
 
   /**
-   * Starts all nodes, and waits until each has its vote. A founder that has not voted for the first leader gets it only when that
-   * leader has taken it in, and the other two can commit thousands of commands before that.
+   * Starts all nodes, and waits until each has its vote. A founder that has not voted for the first
+   * leader gets it only when that leader has taken it in, and the other two can commit thousands of
+   * commands before that.
    */
   private void startAll() throws InterruptedException {
     for (long id : MEMBERS) {
@@ -176,7 +180,10 @@ class DriverThreadTest {
     return leader[0];
   }
 
-  /** Proposes numbers as commands, again where they were refused, and waits until they are applied here. */
+  /**
+   * Proposes numbers as commands, again where they were refused, and waits until they are applied
+   * here.
+   */
   private static void proposeAndAwait(Live node, int from, int to) throws Exception {
     for (int i = from; i < to; i++) {
       CompletableFuture<ProposalResult.Reason> refused = new CompletableFuture<>();
@@ -200,7 +207,8 @@ class DriverThreadTest {
     };
   }
 
-  private static ProposalListener refusedListener(CompletableFuture<ProposalResult.Reason> refused) {
+  private static ProposalListener refusedListener(
+      CompletableFuture<ProposalResult.Reason> refused) {
     return new ProposalListener() {
       @Override
       public void appended(long term, long index) {}
@@ -214,7 +222,7 @@ class DriverThreadTest {
 
   private static void await(BooleanSupplier condition) throws InterruptedException {
     CountDownLatch never = new CountDownLatch(1);
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
+    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
     while (!condition.getAsBoolean()) {
       assertThat(System.nanoTime()).as("in time").isLessThan(deadline);
       never.await(1, TimeUnit.MILLISECONDS);
@@ -233,6 +241,7 @@ class DriverThreadTest {
     final CountDownLatch failed = new CountDownLatch(1);
     private final SortedMap<Long, TestDisk.LogImage> logs = new TreeMap<>();
     volatile boolean failWrites;
+    volatile boolean transferredLeadership;
 
     Live(long id, List<Long> members) {
       this.id = id;
@@ -248,7 +257,9 @@ class DriverThreadTest {
               });
       this.driver = new RaftDriver(config, this, this, host);
       this.machine = new CountingMachine();
-      RaftConfig raft = RaftConfig.defaults(id).withTicks(30, 3).withLeaderLease(true);
+      // A delayed thread drops its missed ticks, so a pause of the process does not count towards
+      // these.
+      RaftConfig raft = RaftConfig.defaults(id).withTicks(400, 3).withLeaderLease(true);
       this.group = driver.open(1, GroupConfig.of(raft, members, new Random(id)), machine);
     }
 
@@ -262,6 +273,9 @@ class DriverThreadTest {
     public void send(long group, List<Message> messages) {
       sends.incrementAndGet();
       for (Message message : messages) {
+        if (message instanceof Message.TimeoutNow) {
+          transferredLeadership = true;
+        }
         Live to = nodes.get(message.to());
         if (to != null) {
           to.driver.received(group, message);

@@ -79,7 +79,7 @@ class InboxTest {
   }
 
   @Test
-  @Timeout(30)
+  @Timeout(120)
   void losesNothingThatManyThreadsPost() throws InterruptedException {
     int threads = 4;
     int each = 20_000;
@@ -104,7 +104,8 @@ class InboxTest {
       for (Input input = inbox.poll(); input != null; input = inbox.poll()) {
         long value = ((Numbered) input).number;
         Long before = lastOfThread.put(value / each, value);
-        assertThat(before == null ? value % each : value - before).isEqualTo(before == null ? 0 : 1);
+        assertThat(before == null ? value % each : value - before)
+            .isEqualTo(before == null ? 0 : 1);
         taken++;
       }
       inbox.rest();

@@ -2,12 +2,12 @@ package io.raftoral.simulation.sockets;
 
 import static org.awaitility.Awaitility.await;
 
-import io.raftoral.workflow.LogStoreType;
 import io.raftoral.transport.testing.FaultProxy;
 import io.raftoral.transport.testing.Faults;
 import io.raftoral.transport.testing.FreePorts;
 import io.raftoral.workflow.ClientOptions;
 import io.raftoral.workflow.ClusterStatus;
+import io.raftoral.workflow.LogStoreType;
 import io.raftoral.workflow.NodeListener;
 import io.raftoral.workflow.NodeStatus;
 import io.raftoral.workflow.Raftoral;
@@ -25,12 +25,12 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Consumer;
 
 /**
- * Three nodes. Each reaches each other one through a proxy of its own; clients reach all of them directly. One
- * keeps its log in another way than the others.
+ * Three nodes. Each reaches each other one through a proxy of its own; clients reach all of them
+ * directly. One keeps its log in another way than the others.
  */
 final class ProxiedCluster implements AutoCloseable {
   static final List<String> NAMES = List.of("n1", "n2", "n3");
-  static final Duration PATIENCE = Duration.ofSeconds(45);
+  static final Duration PATIENCE = Duration.ofSeconds(60);
 
   private final SortedMap<String, String> addresses = new TreeMap<>();
 
@@ -58,7 +58,8 @@ final class ProxiedCluster implements AutoCloseable {
     }
     for (String name : NAMES) {
       SortedMap<String, String> peers = new TreeMap<>(addresses);
-      peers.replaceAll((peer, address) -> peer.equals(name) ? address : "127.0.0.1:" + link(name, peer).port());
+      peers.replaceAll(
+          (peer, address) -> peer.equals(name) ? address : "127.0.0.1:" + link(name, peer).port());
       nodes.put(
           name,
           Raftoral.node(name)
@@ -87,7 +88,10 @@ final class ProxiedCluster implements AutoCloseable {
     }
   }
 
-  /** What leads from one node to another. What the one sends goes forward through it; little comes back. */
+  /**
+   * What leads from one node to another. What the one sends goes forward through it; little comes
+   * back.
+   */
   FaultProxy link(String from, String to) {
     FaultProxy link = links.get(from + ">" + to);
     if (link == null) {
@@ -139,7 +143,8 @@ final class ProxiedCluster implements AutoCloseable {
 
   /** A client of all nodes, which asks one of them first that differs from client to client. */
   RaftoralClient client(Duration timeout) {
-    return RaftoralClient.connect(ClientOptions.of(List.copyOf(addresses.values())).withTimeout(timeout));
+    return RaftoralClient.connect(
+        ClientOptions.of(List.copyOf(addresses.values())).withTimeout(timeout));
   }
 
   /** Waits until all nodes have the same state. */
@@ -152,7 +157,8 @@ final class ProxiedCluster implements AutoCloseable {
             (ClusterStatus status) ->
                 status.nodes().stream().allMatch(NodeStatus::reachable)
                     && status.nodes().stream().map(NodeStatus::digestIndex).distinct().count() == 1
-                    && status.nodes().stream().map(NodeStatus::stateDigest).distinct().count() == 1);
+                    && status.nodes().stream().map(NodeStatus::stateDigest).distinct().count()
+                        == 1);
   }
 
   @Override

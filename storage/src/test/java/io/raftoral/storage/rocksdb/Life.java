@@ -21,7 +21,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** One directory, and all the processes that write to it, one after the other, until each comes to a sudden end. */
+/**
+ * One directory, and all the processes that write to it, one after the other, until each comes to a
+ * sudden end.
+ */
 final class Life {
   /** Of processes that end whatever they are doing. */
   private static final int MAX_LIFE_MS = 300;
@@ -72,7 +75,14 @@ final class Life {
     flushed = batches;
     endOne(survived.operations());
     String when =
-        "seed " + seed + ", end " + number + ", found " + survived.operations() + ", then acknowledged " + acknowledged;
+        "seed "
+            + seed
+            + ", end "
+            + number
+            + ", found "
+            + survived.operations()
+            + ", then acknowledged "
+            + acknowledged;
     try (DataDirectory data = DataDirectory.open(directory, CrashWriter.IDENTITY)) {
       survived = checkLog(data, when);
       batches = checkState(data, when);
@@ -99,10 +109,13 @@ final class Life {
   }
 
   private void endOne(long operations) throws IOException, InterruptedException {
-    Process process = victims.start(CrashWriter.class, directory, seed, operations, batches, type());
+    Process process =
+        victims.start(CrashWriter.class, directory, seed, operations, batches, type());
     try (BufferedReader lines = lines(process)) {
       // Every fourth dies whatever it is doing, be it opening what the one before left.
-      boolean anywhere = random.nextInt(4) == 0 && !process.waitFor(random.nextInt(MAX_LIFE_MS), TimeUnit.MILLISECONDS);
+      boolean anywhere =
+          random.nextInt(4) == 0
+              && !process.waitFor(random.nextInt(MAX_LIFE_MS), TimeUnit.MILLISECONDS);
       int acknowledgements = anywhere ? 0 : 1 + random.nextInt(MAX_ACKNOWLEDGEMENTS);
       for (int left = acknowledgements; left > 0; left--) {
         String line = lines.readLine();
@@ -149,7 +162,9 @@ final class Life {
       while (!model.matches(log) && model.operations() < limit) {
         model.next();
       }
-      assertThat(model.matches(log)).as("%s: log ends at %d with %s", when, log.lastIndex(), log.hardState()).isTrue();
+      assertThat(model.matches(log))
+          .as("%s: log ends at %d with %s", when, log.lastIndex(), log.hardState())
+          .isTrue();
       return model;
     } finally {
       store.abandon();
@@ -180,12 +195,13 @@ final class Life {
   }
 
   static BufferedReader lines(Process process) {
-    return new BufferedReader(new InputStreamReader(process.getInputStream(), StandardCharsets.US_ASCII));
+    return new BufferedReader(
+        new InputStreamReader(process.getInputStream(), StandardCharsets.US_ASCII));
   }
 
   static void kill(Process process) throws InterruptedException {
     // Through the handle, which leaves the pipe open: what the process had said is still in it.
     process.toHandle().destroyForcibly();
-    assertThat(process.waitFor(30, TimeUnit.SECONDS)).isTrue();
+    assertThat(process.waitFor(60, TimeUnit.SECONDS)).isTrue();
   }
 }

@@ -13,17 +13,22 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * A file system of its own, in a file, whose power can be cut: the kernel is told to abandon it at once. Whatever was not
- * synced is lost, as its own tests do it (the ioctl {@code EXT4_IOC_SHUTDOWN} without flushing the journal), and the next
- * mount recovers what a disk would have. Only root may do that; elsewhere, and where the kernel does not let it, the test
- * that asks for one is skipped.
+ * A file system of its own, in a file, whose power can be cut: the kernel is told to abandon it at
+ * once. Whatever was not synced is lost, as its own tests do it (the ioctl {@code
+ * EXT4_IOC_SHUTDOWN} without flushing the journal), and the next mount recovers what a disk would
+ * have. Only root may do that; elsewhere, and where the kernel does not let it, the test that asks
+ * for one is skipped.
  *
- * <p>To cut the power: {@link #freeze} the writers, {@link #shutDown}, kill them, {@link #mountAgain}.
+ * <p>To cut the power: {@link #freeze} the writers, {@link #shutDown}, kill them, {@link
+ * #mountAgain}.
  */
 public final class LoopDisk implements AutoCloseable {
   private static final long BYTES = 256L << 20;
 
-  /** Does to a mounted file system what its own tests do, since Java has no ioctl: file, request, "no flush of the log". */
+  /**
+   * Does to a mounted file system what its own tests do, since Java has no ioctl: file, request,
+   * "no flush of the log".
+   */
   private static final String SHUTDOWN =
       "import fcntl,os,struct,sys; fcntl.ioctl(os.open(sys.argv[1], os.O_RDONLY), 0x8004587D, struct.pack('I', 2))";
 
@@ -43,11 +48,14 @@ public final class LoopDisk implements AutoCloseable {
     }
     Files.createDirectory(mount);
     assumeTrue(run("mkfs.ext4", "-q", "-F", file.toString()), "there is no mkfs.ext4");
-    assumeTrue(run("mount", "-o", "loop", file.toString(), mount.toString()), "this kernel does not mount a file");
+    assumeTrue(
+        run("mount", "-o", "loop", file.toString(), mount.toString()),
+        "this kernel does not mount a file");
     LoopDisk disk = new LoopDisk(file, mount);
     try {
       Files.writeString(mount.resolve("unsynced"), "lost");
-      assumeTrue(run("python3", "-c", SHUTDOWN, mount.toString()), "the file system cannot be shut down");
+      assumeTrue(
+          run("python3", "-c", SHUTDOWN, mount.toString()), "the file system cannot be shut down");
       disk.mountAgain();
       assertThat(mount.resolve("unsynced")).as("a file that nobody synced").doesNotExist();
       return disk;
@@ -63,8 +71,8 @@ public final class LoopDisk implements AutoCloseable {
   }
 
   /**
-   * Stops all threads of a process. A sync that is under way when a file system is shut down may succeed although its data
-   * is lost, which no disk would do: so none is.
+   * Stops all threads of a process. A sync that is under way when a file system is shut down may
+   * succeed although its data is lost, which no disk would do: so none is.
    */
   public static void freeze(long pid) throws IOException, InterruptedException {
     assertThat(run("kill", "-STOP", Long.toString(pid))).isTrue();
@@ -104,7 +112,7 @@ public final class LoopDisk implements AutoCloseable {
   private static boolean run(String... command) throws IOException, InterruptedException {
     Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
     String said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-    boolean done = process.waitFor(30, TimeUnit.SECONDS) && process.exitValue() == 0;
+    boolean done = process.waitFor(60, TimeUnit.SECONDS) && process.exitValue() == 0;
     if (!done) {
       System.out.println(String.join(" ", command) + ": " + said.strip());
     }

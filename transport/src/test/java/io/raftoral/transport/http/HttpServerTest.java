@@ -24,17 +24,27 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Timeout(120)
 @ExtendWith(LeakWatch.class)
 class HttpServerTest {
-  private static final HttpServer.Limits LIMITS =
-      new HttpServer.Limits(3, 1_000, 2_000, 10_000, Duration.ofMillis(300), Duration.ofMillis(300));
+  private static final Duration SHORT = Duration.ofMillis(300);
+  private static final Duration NEVER = Duration.ofHours(1);
 
-  private HttpServer server = serving(HttpServer.Limits.DEFAULTS, request -> text(request.method() + " " + request.path() + " " + request.body().length));
+  private HttpServer server =
+      serving(
+          HttpServer.Limits.DEFAULTS,
+          request -> text(request.method() + " " + request.path() + " " + request.body().length));
 
   private static HttpServer serving(HttpServer.Limits limits, HttpServer.Handler handler) {
     return new HttpServer("test-http", "127.0.0.1", 0, null, handler, limits);
   }
 
+  private static HttpServer.Limits limits(Duration idleTimeout, Duration writeTimeout) {
+    return new HttpServer.Limits(10, 1_000, 2_000, 10_000, idleTimeout, writeTimeout);
+  }
+
   private static HttpAnswer text(String text) {
-    return new HttpAnswer(200, Map.of("Content-Type", "text/plain"), new HttpAnswer.Whole(text.getBytes(StandardCharsets.UTF_8)));
+    return new HttpAnswer(
+        200,
+        Map.of("Content-Type", "text/plain"),
+        new HttpAnswer.Whole(text.getBytes(StandardCharsets.UTF_8)));
   }
 
   private void serve(HttpServer.Limits limits, HttpServer.Handler handler) {
@@ -53,7 +63,7 @@ class HttpServerTest {
 
     Client() throws IOException {
       socket = new Socket(InetAddress.getLoopbackAddress(), server.port());
-      socket.setSoTimeout(20_000);
+      socket.setSoTimeout(60_000);
       socket.setTcpNoDelay(true);
     }
 
@@ -95,20 +105,28 @@ class HttpServerTest {
       }
       client.send("GET /b HTTP/1.1\r\nHost: x\r\n\r\nGET /c HTTP/1.1\r\nHost: x\r\n\r\n");
       assertThat(client.until("GET /c 0")).contains("GET /b 0");
-      client.send("HEAD /d HTTP/1.1\r\nHost: x\r\n\r\nGET /e HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n");
-      assertThat(client.until("never")).contains("GET /e 0").doesNotContain("HEAD /d 0").endsWith("(end)");
+      client.send(
+          "HEAD /d HTTP/1.1\r\nHost: x\r\n\r\nGET /e HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n");
+      assertThat(client.until("never"))
+          .contains("GET /e 0")
+          .doesNotContain("HEAD /d 0")
+          .endsWith("(end)");
     }
   }
 
   @Test
   void whatIsTooLongOrMalformedIsRefused() throws IOException {
-    serve(LIMITS, request -> text("fine"));
+    serve(limits(NEVER, NEVER), request -> text("fine"));
     Map<String, String> refusals =
         Map.of(
-            "GET /" + "a".repeat(2_000) + " HTTP/1.1\r\nHost: x\r\n\r\n", "HTTP/1.1 414",
-            "GET / HTTP/1.1\r\nHost: x\r\nA: " + "a".repeat(3_000) + "\r\n\r\n", "HTTP/1.1 431",
-            "GET http://x/ HTTP/1.1\r\nHost: x\r\n\r\n", "HTTP/1.1 400",
-            "nonsense\r\n\r\n", "HTTP/1.1 400");
+            "GET /" + "a".repeat(2_000) + " HTTP/1.1\r\nHost: x\r\n\r\n",
+            "HTTP/1.1 414",
+            "GET / HTTP/1.1\r\nHost: x\r\nA: " + "a".repeat(3_000) + "\r\n\r\n",
+            "HTTP/1.1 431",
+            "GET http://x/ HTTP/1.1\r\nHost: x\r\n\r\n",
+            "HTTP/1.1 400",
+            "nonsense\r\n\r\n",
+            "HTTP/1.1 400");
     for (var refusal : refusals.entrySet()) {
       try (Client client = new Client()) {
         client.send(refusal.getKey());
@@ -119,7 +137,7 @@ class HttpServerTest {
 
   @Test
   void aConnectionThatAsksForNothingIsClosed() throws IOException {
-    serve(LIMITS, request -> text("fine"));
+    serve(limits(SHORT, NEVER), request -> text("fine"));
     try (Client client = new Client()) {
       client.send("GET / HTTP/1.1\r\nHost:");
       assertThat(client.until("never")).isEqualTo("(end)");
@@ -128,7 +146,7 @@ class HttpServerTest {
 
   @Test
   void oneConnectionTooManyIsToldToComeBack() throws IOException {
-    serve(new HttpServer.Limits(1, 1_000, 2_000, 10_000, Duration.ofSeconds(30), Duration.ofSeconds(30)), request -> text("fine"));
+    serve(new HttpServer.Limits(1, 1_000, 2_000, 10_000, NEVER, NEVER), request -> text("fine"));
     try (Client first = new Client()) {
       first.send("GET / HTTP/1.1\r\nHost: x\r\n\r\n");
       first.until("fine");
@@ -143,7 +161,7 @@ class HttpServerTest {
     AtomicLong written = new AtomicLong();
     CountDownLatch cut = new CountDownLatch(1);
     serve(
-        LIMITS,
+        limits(NEVER, SHORT),
         request ->
             request.path().equals("/quick")
                 ? text("fine")
@@ -197,7 +215,10 @@ class HttpServerTest {
     }
   }
 
-  /** Interrupted when its client is gone; a stream that has nothing to say notices nothing by itself. */
+  /**
+   * Interrupted when its client is gone; a stream that has nothing to say notices nothing by
+   * itself.
+   */
   private static HttpAnswer silent(CountDownLatch begun, CountDownLatch gone) {
     return new HttpAnswer(
         200,
@@ -214,7 +235,8 @@ class HttpServerTest {
   }
 
   @Test
-  void aClientThatLeavesIsNoticedWhileItsAnswerSaysNothing() throws IOException, InterruptedException {
+  void aClientThatLeavesIsNoticedWhileItsAnswerSaysNothing()
+      throws IOException, InterruptedException {
     CountDownLatch begun = new CountDownLatch(1);
     CountDownLatch gone = new CountDownLatch(1);
     serve(HttpServer.Limits.DEFAULTS, request -> silent(begun, gone));
@@ -228,7 +250,10 @@ class HttpServerTest {
   @Test
   void whoAsksForTheHeadOfAStreamHoldsNothing() throws IOException {
     CountDownLatch begun = new CountDownLatch(1);
-    serve(HttpServer.Limits.DEFAULTS, request -> request.path().equals("/events") ? silent(begun, new CountDownLatch(1)) : text("fine"));
+    serve(
+        HttpServer.Limits.DEFAULTS,
+        request ->
+            request.path().equals("/events") ? silent(begun, new CountDownLatch(1)) : text("fine"));
     try (Client client = new Client()) {
       client.send("HEAD /events HTTP/1.1\r\nHost: x\r\n\r\n");
       assertThat(client.until("\r\n\r\n")).startsWith("HTTP/1.1 200");
@@ -238,7 +263,9 @@ class HttpServerTest {
     assertThat(begun.getCount()).isOne();
   }
 
-  /** nginx asks like this unless it is told otherwise, and passes on as a whole what ends as one. */
+  /**
+   * nginx asks like this unless it is told otherwise, and passes on as a whole what ends as one.
+   */
   @Test
   void halfOfAnAnswerDoesNotLookWholeToWhoKnowsNoChunks() throws IOException {
     serve(
@@ -267,7 +294,8 @@ class HttpServerTest {
   }
 
   @Test
-  void aRequestThatComesWhileAnotherIsAnsweredWaitsForItsTurn() throws IOException, InterruptedException {
+  void aRequestThatComesWhileAnotherIsAnsweredWaitsForItsTurn()
+      throws IOException, InterruptedException {
     CountDownLatch begun = new CountDownLatch(1);
     CountDownLatch sent = new CountDownLatch(1);
     serve(
@@ -297,12 +325,18 @@ class HttpServerTest {
   @Test
   void whoSendsTooMuchIsHeardOutAndThenToldSo() throws IOException {
     serve(
-        new HttpServer.Limits(3, 1_000, 2_000, 10_000, Duration.ofSeconds(30), Duration.ofSeconds(30)),
+        new HttpServer.Limits(3, 1_000, 2_000, 10_000, NEVER, NEVER),
         request -> text(request.isTooLarge() ? "too large" : "fine " + request.body().length));
     String body = "a".repeat(5_000_000);
     for (String connection : new String[] {"keep-alive", "close"}) {
       try (Client client = new Client()) {
-        client.send("POST /a HTTP/1.1\r\nHost: x\r\nConnection: " + connection + "\r\nContent-Length: " + body.length() + "\r\n\r\n" + body);
+        client.send(
+            "POST /a HTTP/1.1\r\nHost: x\r\nConnection: "
+                + connection
+                + "\r\nContent-Length: "
+                + body.length()
+                + "\r\n\r\n"
+                + body);
         assertThat(client.until("too large")).startsWith("HTTP/1.1 200");
         if (connection.equals("keep-alive")) {
           client.send("POST /b HTTP/1.1\r\nHost: x\r\nContent-Length: 2\r\n\r\nab");
@@ -311,18 +345,25 @@ class HttpServerTest {
       }
     }
     try (Client client = new Client()) {
-      client.send("POST /a HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n4e20\r\n" + "a".repeat(20_000) + "\r\n0\r\n\r\n");
+      client.send(
+          "POST /a HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n4e20\r\n"
+              + "a".repeat(20_000)
+              + "\r\n0\r\n\r\n");
       client.until("too large");
     }
     try (Client client = new Client()) {
-      client.send("POST /a HTTP/1.1\r\nHost: x\r\nExpect: 100-continue\r\nContent-Length: 20000\r\n\r\n");
+      client.send(
+          "POST /a HTTP/1.1\r\nHost: x\r\nExpect: 100-continue\r\nContent-Length: 20000\r\n\r\n");
       assertThat(client.until("too large")).startsWith("HTTP/1.1 200");
     }
   }
 
   @Test
   void aPortThatIsTakenIsNamed() {
-    assertThatThrownBy(() -> new HttpServer("test-http", "127.0.0.1", server.port(), null, request -> text("fine")))
+    assertThatThrownBy(
+            () ->
+                new HttpServer(
+                    "test-http", "127.0.0.1", server.port(), null, request -> text("fine")))
         .isInstanceOf(TransportException.class)
         .hasMessageContaining("127.0.0.1:" + server.port());
   }

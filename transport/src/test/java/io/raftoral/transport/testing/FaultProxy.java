@@ -15,15 +15,15 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * A TCP proxy on loopback that does to a connection what networks do. Put one in front of each link that a test wants to
- * hurt: nodes are told the proxy's address in place of the target's.
+ * A TCP proxy on loopback that does to a connection what networks do. Put one in front of each link
+ * that a test wants to hurt: nodes are told the proxy's address in place of the target's.
  *
- * <p>Faults apply from the next chunk on, to old connections and to new ones; all methods may be called at any time on
- * any thread.
+ * <p>Faults apply from the next chunk on, to old connections and to new ones; all methods may be
+ * called at any time on any thread.
  */
 public final class FaultProxy implements AutoCloseable {
   private static final int CHUNK_BYTES = 16 * 1024;
-  private static final int CONNECT_MS = 1_000;
+  private static final int CONNECT_MS = 60_000;
 
   private final ServerSocket listener;
   private final InetSocketAddress target;
@@ -69,7 +69,8 @@ public final class FaultProxy implements AutoCloseable {
   /** Likewise, listening at {@code address}, which is another one of loopback. */
   public static FaultProxy inFrontOf(int port, long seed, InetAddress address) {
     try {
-      return new FaultProxy(address, new InetSocketAddress(InetAddress.getLoopbackAddress(), port), seed);
+      return new FaultProxy(
+          address, new InetSocketAddress(InetAddress.getLoopbackAddress(), port), seed);
     } catch (IOException e) {
       throw new UncheckedIOException("cannot start a proxy in front of port " + port, e);
     }

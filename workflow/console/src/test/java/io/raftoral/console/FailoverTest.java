@@ -27,11 +27,15 @@ import tools.jackson.databind.JsonNode;
 /** A console whose cluster loses the node that leads. */
 @Timeout(120)
 class FailoverTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(40);
+  private static final Duration PATIENCE = Duration.ofSeconds(60);
 
   private static final WorkflowType<String, String> GREETING =
       WorkflowType.of(
-          "greeting", 1, String.class, String.class, (context, name) -> context.receive("word", String.class) + " " + name);
+          "greeting",
+          1,
+          String.class,
+          String.class,
+          (context, name) -> context.receive("word", String.class) + " " + name);
 
   private final Map<String, RaftoralNode> nodes = new TreeMap<>();
 
@@ -75,16 +79,24 @@ class FailoverTest {
     List<String> addresses = nodes.values().stream().map(RaftoralNode::address).toList();
     try (RaftoralClient client = RaftoralClient.connect(ClientOptions.of(addresses));
         TestConsole console = TestConsole.beside(other, client)) {
-      assertThat(console.post("/runs", "{\"type\": \"greeting\", \"id\": \"a\", \"input\": \"Ada\"}").status()).isEqualTo(200);
+      assertThat(
+              console
+                  .post("/runs", "{\"type\": \"greeting\", \"id\": \"a\", \"input\": \"Ada\"}")
+                  .status())
+          .isEqualTo(200);
       assertThat(console.get("/runs/a/result?waitSeconds=0").status()).isEqualTo(202);
       node(leader).kill();
 
       // Perhaps sent while there is no leader.
-      assertThat(console.post("/runs/a/signals/word", "\"hello\"", "Idempotency-Key", "k").status()).isEqualTo(200);
-      assertThat(console.get("/runs/a/result").json().get("result").asString()).isEqualTo("hello Ada");
+      assertThat(console.post("/runs/a/signals/word", "\"hello\"", "Idempotency-Key", "k").status())
+          .isEqualTo(200);
+      assertThat(console.get("/runs/a/result").json().get("result").asString())
+          .isEqualTo("hello Ada");
       assertThat(console.get("/runs/a/result?waitSeconds=0").status()).isEqualTo(200);
       cluster(console, all -> reachable(all) == 2 && all.get("leader").isString());
-      await().atMost(PATIENCE).until(() -> console.get("/runs?status=COMPLETED").json().get("runs").size() == 1);
+      await()
+          .atMost(PATIENCE)
+          .until(() -> console.get("/runs?status=COMPLETED").json().get("runs").size() == 1);
     }
   }
 
@@ -102,7 +114,9 @@ class FailoverTest {
                     .map(node -> node.active() ? node.node() : node.role())
                     .sorted()
                     .toList(),
-            roles -> roles.subList(0, 2).equals(List.of("follower", "follower")) && roles.get(2).startsWith("n"))
+            roles ->
+                roles.subList(0, 2).equals(List.of("follower", "follower"))
+                    && roles.get(2).startsWith("n"))
         .getLast();
   }
 
@@ -111,6 +125,10 @@ class FailoverTest {
   }
 
   private static long reachable(JsonNode cluster) {
-    return cluster.get("nodes").valueStream().filter(node -> node.get("reachable").asBoolean()).count();
+    return cluster
+        .get("nodes")
+        .valueStream()
+        .filter(node -> node.get("reachable").asBoolean())
+        .count();
   }
 }

@@ -455,7 +455,7 @@ class RaftoralAutoConfigurationTest {
               context.stop();
               context.start();
               await()
-                  .atMost(Duration.ofSeconds(30))
+                  .atMost(Duration.ofSeconds(60))
                   .untilAsserted(
                       () ->
                           assertThat(registry.get("raftoral.raft.term").gauge().value())

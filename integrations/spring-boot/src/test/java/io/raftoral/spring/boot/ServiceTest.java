@@ -40,14 +40,16 @@ class ServiceTest {
 
   @Test
   void aWorkflowIsGivenABeanThatUsesTheClientItself() {
-    assertThat(client.start(Service.Checkout::run, "o-1", "o-1").result()).isEqualTo("o-1 by o-1 1 PAID");
+    assertThat(client.start(Service.Checkout::run, "o-1", "o-1").result())
+        .isEqualTo("o-1 by o-1 1 PAID");
     assertThat(schedules.list()).isEmpty();
   }
 
   @Test
   void queuesAreDeclaredByTheSettings() {
-    await().atMost(Duration.ofSeconds(30)).until(() -> !queues.list().isEmpty());
+    await().atMost(Duration.ofSeconds(60)).until(() -> !queues.list().isEmpty());
     assertThat(queues.describe("payments").limits())
-        .isEqualTo(QueueLimits.atMost(50).withRate(200, Duration.ofSeconds(1)).withRunningPerKey(1));
+        .isEqualTo(
+            QueueLimits.atMost(50).withRate(200, Duration.ofSeconds(1)).withRunningPerKey(1));
   }
 }

@@ -3,13 +3,16 @@ package io.raftoral.workflow.client;
 import java.time.Duration;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 
 /**
- * A moment by which something has to be over, on the monotonic clock, and how long to wait before trying again until then.
+ * A moment by which something has to be over, on the monotonic clock, and how long to wait before
+ * trying again until then.
  *
- * @param atNanos on the scale of {@link System#nanoTime()}
+ * @param atNanos on the scale of the clock
+ * @param clock {@link System#nanoTime()}, unless a test controls the time
  */
-public record Deadline(long atNanos) {
+public record Deadline(long atNanos, LongSupplier clock) {
   /** Longer waits are cut to this: about a hundred years, so that sums do not overflow. */
   private static final Duration FOREVER = Duration.ofDays(36_500);
 
@@ -24,7 +27,7 @@ public record Deadline(long atNanos) {
   /** A deadline that is {@code timeout} from now. */
   public static Deadline after(Duration timeout) {
     Duration bounded = timeout.compareTo(FOREVER) < 0 ? timeout : FOREVER;
-    return new Deadline(System.nanoTime() + bounded.toNanos());
+    return new Deadline(System.nanoTime() + bounded.toNanos(), System::nanoTime);
   }
 
   /** A deadline that is so many milliseconds from now. */
@@ -34,13 +37,13 @@ public record Deadline(long atNanos) {
 
   /** How long there is, rounded up; 0 if it is over. */
   public long leftMs() {
-    long nanos = atNanos - System.nanoTime();
+    long nanos = atNanos - clock.getAsLong();
     return nanos <= 0 ? 0 : TimeUnit.NANOSECONDS.toMillis(nanos + 999_999);
   }
 
   /** Whether it is over. */
   public boolean isOver() {
-    return atNanos - System.nanoTime() <= 0;
+    return atNanos - clock.getAsLong() <= 0;
   }
 
   /** The pause after so many {@linkplain #pauseMs pauses}, cut to what is left of the time. */
@@ -49,8 +52,9 @@ public record Deadline(long atNanos) {
   }
 
   /**
-   * How long to wait before trying again: doubles from {@value #FIRST_PAUSE_MS} ms to {@value #MAX_PAUSE_MS} ms, and is spread at
-   * random over the upper half of that, so that callers which were refused together do not come back together.
+   * How long to wait before trying again: doubles from {@value #FIRST_PAUSE_MS} ms to {@value
+   * #MAX_PAUSE_MS} ms, and is spread at random over the upper half of that, so that callers which
+   * were refused together do not come back together.
    *
    * @param pauses how many there were before this one
    */

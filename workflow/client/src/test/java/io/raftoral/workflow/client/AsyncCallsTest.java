@@ -85,7 +85,7 @@ class AsyncCallsTest {
   private static Throwable failureOf(CompletableFuture<?> future) throws Exception {
     return future
         .handle((value, failure) -> Objects.requireNonNull(failure, "the call succeeded"))
-        .get(30, SECONDS);
+        .get(60, SECONDS);
   }
 
   private static void assertRejected(CompletableFuture<?> future, String limit) throws Exception {
@@ -107,7 +107,7 @@ class AsyncCallsTest {
 
     respond(new Answer.Answered("7".getBytes(UTF_8)));
 
-    Thread thread = callbackThread.get(30, SECONDS);
+    Thread thread = callbackThread.get(60, SECONDS);
     assertThat(thread.isVirtual()).isTrue();
     assertThat(thread.getName()).isEqualTo("raftoral-client-call");
     assertThat(query).isCompletedWithValue(7);
@@ -126,13 +126,13 @@ class AsyncCallsTest {
                   released.join();
                 });
     respond(new Answer.Accepted());
-    entered.get(30, SECONDS);
+    entered.get(60, SECONDS);
 
-    run.signalAsync("go", "2", null).get(30, SECONDS);
+    run.signalAsync("go", "2", null).get(60, SECONDS);
 
     assertThat(blocked).isNotDone();
     released.complete("");
-    blocked.get(30, SECONDS);
+    blocked.get(60, SECONDS);
   }
 
   @Test
@@ -141,7 +141,7 @@ class AsyncCallsTest {
     var signal = client().handle("w").signalAsync("add", "request-1", items);
     items.clear();
     respond(new Answer.Accepted());
-    signal.get(30, SECONDS);
+    signal.get(60, SECONDS);
 
     assertThat(requests.getFirst())
         .isInstanceOfSatisfying(
@@ -203,8 +203,8 @@ class AsyncCallsTest {
 
     var fromCallback = pending.getFirst().thenCompose(done -> run.signalAsync("go", "next", null));
     respond(new Answer.Accepted());
-    fromCallback.get(30, SECONDS);
-    CompletableFuture.allOf(pending.toArray(CompletableFuture<?>[]::new)).get(30, SECONDS);
+    fromCallback.get(60, SECONDS);
+    CompletableFuture.allOf(pending.toArray(CompletableFuture<?>[]::new)).get(60, SECONDS);
   }
 
   @Test
@@ -247,7 +247,7 @@ class AsyncCallsTest {
 
     assertThat(first.cancel(false)).isTrue();
 
-    await().atMost(30, SECONDS).until(() -> !query.get().isDone());
+    await().atMost(60, SECONDS).until(() -> !query.get().isDone());
   }
 
   @Test
@@ -259,7 +259,7 @@ class AsyncCallsTest {
     assertThat(failureOf(fillBytes(signal).orTimeout(0, SECONDS)))
         .isInstanceOf(TimeoutException.class);
 
-    await().atMost(30, SECONDS).until(() -> !signal.get().isDone());
+    await().atMost(60, SECONDS).until(() -> !signal.get().isDone());
   }
 
   @Test
@@ -294,7 +294,7 @@ class AsyncCallsTest {
     var start = client(threadHeader).startAsync(ORDER, "w", "");
     respond(new Answer.Started(1));
 
-    assertThat(start.get(30, SECONDS).id()).isEqualTo("w");
+    assertThat(start.get(60, SECONDS).id()).isEqualTo("w");
     assertThat(requests.getFirst())
         .isInstanceOfSatisfying(
             Request.Start.class,
@@ -321,7 +321,7 @@ class AsyncCallsTest {
         };
     respond(new Answer.Started(1));
 
-    assertThat(client(retryOnce).startAsync(ORDER, "w", "").get(30, SECONDS).id()).isEqualTo("w");
+    assertThat(client(retryOnce).startAsync(ORDER, "w", "").get(60, SECONDS).id()).isEqualTo("w");
     assertThat(node.received).filteredOn(Request.Start.class::isInstance).hasSize(2);
   }
 

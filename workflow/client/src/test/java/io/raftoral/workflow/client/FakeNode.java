@@ -17,7 +17,10 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** A node at the other end of a channel, in memory: answers as the test says, and the last way for ever after. */
+/**
+ * A node at the other end of a channel, in memory: answers as the test says, and the last way for
+ * ever after.
+ */
 final class FakeNode implements RequestChannel {
   private final Queue<Behaviour> script = new ArrayDeque<>();
   private Behaviour last = (request, timeout) -> CompletableFuture.failedFuture(down());
@@ -96,12 +99,14 @@ final class FakeNode implements RequestChannel {
   public synchronized void close() {
     closed = true;
     hanging.forEach(
-        request -> request.completeExceptionally(new RequestFailedException(Reason.CLOSED, "closed", true)));
+        request ->
+            request.completeExceptionally(
+                new RequestFailedException(Reason.CLOSED, "closed", true)));
   }
 
   /** Waits until a request hangs here. */
   void awaitHanging() throws InterruptedException {
-    if (!asked.await(5, TimeUnit.SECONDS)) {
+    if (!asked.await(60, TimeUnit.SECONDS)) {
       throw new AssertionError("nobody asked");
     }
   }

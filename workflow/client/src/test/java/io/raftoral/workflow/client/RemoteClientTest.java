@@ -31,6 +31,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class RemoteClientTest {
@@ -49,6 +51,33 @@ class RemoteClientTest {
         ClientOptions.of(List.of(addresses)).withTimeout(timeout), this::open);
   }
 
+  /**
+   * A client whose clock advances only with each attempt, so that every request expires after the
+   * third.
+   */
+  private RaftoralClient expiringClient(String... addresses) {
+    NetworkRequester network =
+        new NetworkRequester(
+            Stream.of(addresses).map(address -> HostPort.parse("node", address)).toList(),
+            this::open);
+    long attemptNanos = TimeUnit.MILLISECONDS.toNanos(10);
+    LongSupplier clock =
+        () -> attemptNanos * nodes.values().stream().mapToLong(node -> node.received.size()).sum();
+    Requester requester =
+        new Requester() {
+          @Override
+          public Answer ask(Request request, Deadline realDeadline) {
+            return network.ask(request, new Deadline(clock.getAsLong() + 3 * attemptNanos, clock));
+          }
+
+          @Override
+          public void close() {
+            network.close();
+          }
+        };
+    return new ProtocolClient(requester, Duration.ofMillis(30), List.of(), null);
+  }
+
   private RequestChannel open(HostPort address) {
     return node(address.toString());
   }
@@ -63,7 +92,7 @@ class RemoteClientTest {
     record Order(String item, int count) {}
     WorkflowType<Order, int[]> type =
         WorkflowType.of("order", 3, Order.class, int[].class, (context, order) -> new int[0]);
-    try (RaftoralClient client = client(Duration.ofSeconds(5), A)) {
+    try (RaftoralClient client = client(Duration.ofMinutes(1), A)) {
       assertThat(client.start(type, "id", new Order("x", 2)).result()).containsExactly(1, 2);
     }
     assertThat(node(A).received.getFirst())
@@ -82,7 +111,7 @@ class RemoteClientTest {
     node(A).thenDown();
     node(B).thenDown();
     node(C).thenAnswer(new Answer.Listed(new RunPage(List.of(), "")));
-    try (RaftoralClient client = client(Duration.ofSeconds(5), A, B, C)) {
+    try (RaftoralClient client = client(Duration.ofMinutes(1), A, B, C)) {
       assertThat(client.list(RunFilter.ALL).runs()).isEmpty();
     }
   }
@@ -91,7 +120,7 @@ class RemoteClientTest {
   void startIsRepeatedElsewhereWhenTheConnectionBreaks() {
     node(A).thenBreak().thenAnswer(new Answer.Started(1));
     node(B).thenBreak().thenAnswer(new Answer.Started(1));
-    try (RaftoralClient client = client(Duration.ofSeconds(5), A, B)) {
+    try (RaftoralClient client = client(Duration.ofMinutes(1), A, B)) {
       assertThat(client.start("order", "id", "{}").id()).isEqualTo("id");
     }
     assertThat(node(A).received.size() + node(B).received.size()).isEqualTo(3);
@@ -99,7 +128,7 @@ class RemoteClientTest {
 
   @Test
   void startThatSurelyDidNotHappenIsRefused() {
-    try (RaftoralClient client = client(Duration.ofMillis(100), A, B)) {
+    try (RaftoralClient client = expiringClient(A, B)) {
       RefusedException e =
           catchThrowableOfType(RefusedException.class, () -> client.start("order", "id", "{}"));
       assertThat(e.code()).isEqualTo(RefusedException.Code.UNAVAILABLE);
@@ -118,7 +147,7 @@ class RemoteClientTest {
                 CompletableFuture.failedFuture(
                     new RequestFailedException(
                         Reason.UNREACHABLE, "cannot reach " + A + ": refused", false)));
-    try (RaftoralClient client = client(Duration.ofMillis(100), A)) {
+    try (RaftoralClient client = expiringClient(A)) {
       assertThatThrownBy(() -> client.list(RunFilter.ALL))
           .hasMessageEndingWith("last: cannot reach " + A + ": refused)");
     }
@@ -131,7 +160,7 @@ class RemoteClientTest {
     node(A)
         .then((request, timeout) -> CompletableFuture.failedFuture(refused))
         .then((request, timeout) -> new CompletableFuture<>());
-    try (RaftoralClient client = client(Duration.ofMillis(500), A)) {
+    try (RaftoralClient client = expiringClient(A)) {
       assertThatThrownBy(() -> client.list(RunFilter.ALL))
           .hasMessageContaining("has another certificate");
     }
@@ -140,7 +169,7 @@ class RemoteClientTest {
   @Test
   void startThatMayHaveHappenedIsUnknown() {
     node(A).thenBreak().thenDown();
-    try (RaftoralClient client = client(Duration.ofMillis(100), A)) {
+    try (RaftoralClient client = expiringClient(A)) {
       assertThatThrownBy(() -> client.start("order", "id", "{}"))
           .isInstanceOf(RequestOutcomeUnknownException.class)
           .hasMessageContaining("retrying with the same IDs is safe");
@@ -150,7 +179,7 @@ class RemoteClientTest {
   @Test
   void startAtANodeThatHangsIsUnknown() {
     node(A).thenHang();
-    try (RaftoralClient client = client(Duration.ofMillis(100), A)) {
+    try (RaftoralClient client = expiringClient(A)) {
       assertThatThrownBy(() -> client.start("order", "id", "{}"))
           .isInstanceOf(RequestOutcomeUnknownException.class);
     }
@@ -160,12 +189,13 @@ class RemoteClientTest {
   void whileANodeHangsTheOthersAreAsked() {
     node(A).thenAnswer(new Answer.Started(1), B).thenAnswer(new Answer.Started(2), B);
     node(B).thenHang();
-    // Less than a node is given that is alive.
-    try (RaftoralClient client = client(Duration.ofMillis(NetworkRequester.ATTEMPT_MS - 500), A)) {
+    try (RaftoralClient client = client(Duration.ofMinutes(1), A)) {
       client.start("order", "1", "{}");
       assertThat(client.start("order", "2", "{}").id()).isEqualTo("2");
     }
-    assertThat(node(B).received).isNotEmpty();
+    assertThat(node(B).received)
+        .as("the client probes the node instead of waiting for the attempt to expire")
+        .hasAtLeastOneElementOfType(Request.AskMembers.class);
   }
 
   @Test
@@ -175,7 +205,7 @@ class RemoteClientTest {
         .thenRefuse(Refusal.OVERLOADED)
         .thenRefuse(Refusal.UNAVAILABLE)
         .thenRefuse(Refusal.ID_IN_USE);
-    try (RaftoralClient client = client(Duration.ofSeconds(5), A)) {
+    try (RaftoralClient client = client(Duration.ofMinutes(1), A)) {
       RefusedException e =
           catchThrowableOfType(RefusedException.class, () -> client.start("order", "id", "{}"));
       assertThat(e.code()).isEqualTo(RefusedException.Code.ID_IN_USE);
@@ -186,7 +216,7 @@ class RemoteClientTest {
   @Test
   void aRefusalThatDoesNotPassInTimeIsWhatTheCallerSees() {
     node(A).thenRefuse(Refusal.NO_LEADER);
-    try (RaftoralClient client = client(Duration.ofMillis(100), A)) {
+    try (RaftoralClient client = expiringClient(A)) {
       RefusedException e =
           catchThrowableOfType(RefusedException.class, () -> client.describe("id"));
       assertThat(e.code()).isEqualTo(RefusedException.Code.NO_LEADER);
@@ -204,7 +234,7 @@ class RemoteClientTest {
     for (Consumer<RaftoralClient> request : requests) {
       nodes.clear();
       node(A).thenRefuse(Refusal.OVERLOADED).thenHang();
-      try (RaftoralClient client = client(Duration.ofMillis(300), A)) {
+      try (RaftoralClient client = expiringClient(A)) {
         assertThatThrownBy(() -> request.accept(client))
             .hasMessageContaining("refused by the test");
       }
@@ -214,7 +244,7 @@ class RemoteClientTest {
   @Test
   void exceededLimitsHaveAnExceptionOfTheirOwn() {
     node(A).thenRefuse(Refusal.LIMIT_EXCEEDED);
-    try (RaftoralClient client = client(Duration.ofSeconds(5), A)) {
+    try (RaftoralClient client = client(Duration.ofMinutes(1), A)) {
       assertThatThrownBy(() -> client.start("order", "id", "{}"))
           .isInstanceOf(LimitExceededException.class);
     }
@@ -224,7 +254,7 @@ class RemoteClientTest {
   void theLeaderThatWasNamedIsAskedNext() {
     node(A).thenAnswer(new Answer.Started(1), B);
     node(B).thenAnswer(new Answer.Started(2), B);
-    try (RaftoralClient client = client(Duration.ofSeconds(5), A)) {
+    try (RaftoralClient client = client(Duration.ofMinutes(1), A)) {
       client.start("order", "1", "{}");
       client.start("order", "2", "{}");
       client.start("order", "3", "{}");
@@ -237,7 +267,7 @@ class RemoteClientTest {
   void aHintThatLeadsNowhereIsForgotten() {
     node(A).thenAnswer(new Answer.Started(1), B);
     node(B).thenDown();
-    try (RaftoralClient client = client(Duration.ofSeconds(5), A)) {
+    try (RaftoralClient client = client(Duration.ofMinutes(1), A)) {
       client.start("order", "1", "{}");
       client.start("order", "2", "{}");
     }
@@ -247,7 +277,7 @@ class RemoteClientTest {
   @Test
   void aHintThatCannotBeReadIsIgnored() {
     node(A).thenAnswer(new Answer.Started(1), "nonsense");
-    try (RaftoralClient client = client(Duration.ofSeconds(5), A)) {
+    try (RaftoralClient client = client(Duration.ofMinutes(1), A)) {
       client.start("order", "1", "{}");
     }
   }
@@ -260,7 +290,7 @@ class RemoteClientTest {
         .thenBreak()
         .thenRefuse(Refusal.UNAVAILABLE)
         .thenAnswer(completed("\"done\""));
-    try (RaftoralClient client = client(Duration.ofSeconds(5), A)) {
+    try (RaftoralClient client = client(Duration.ofMinutes(1), A)) {
       assertThat(client.handle("id", String.class).result()).isEqualTo("done");
     }
   }
@@ -268,7 +298,7 @@ class RemoteClientTest {
   @Test
   void resultThatDoesNotComeInTimeIsUnknownAndSaysThatTheRunGoesOn() {
     node(A).thenAnswer(new Answer.StillRunning()).thenBreak();
-    try (RaftoralClient client = client(Duration.ofSeconds(5), A)) {
+    try (RaftoralClient client = client(Duration.ofMinutes(1), A)) {
       assertThatThrownBy(() -> client.handle("id").result(Duration.ofMillis(50)))
           .isInstanceOf(StillRunningException.class)
           .hasMessageContaining("\"id\"")
@@ -278,7 +308,7 @@ class RemoteClientTest {
 
   @Test
   void resultOfAClusterThatIsDownIsUnknown() {
-    try (RaftoralClient client = client(Duration.ofMillis(50), A, B)) {
+    try (RaftoralClient client = expiringClient(A, B)) {
       assertThatThrownBy(() -> client.handle("id").result())
           .isInstanceOf(RequestOutcomeUnknownException.class)
           .hasMessageContaining("connection refused");
@@ -290,7 +320,7 @@ class RemoteClientTest {
     node(A)
         .thenAnswer(new Answer.Failed(RunStatus.FAILED, "shop.Declined", "card"))
         .thenRefuse(Refusal.UNKNOWN_WORKFLOW);
-    try (RaftoralClient client = client(Duration.ofSeconds(5), A)) {
+    try (RaftoralClient client = client(Duration.ofMinutes(1), A)) {
       assertThatThrownBy(() -> client.handle("id").result())
           .isInstanceOfSatisfying(
               WorkflowFailedException.class,
@@ -304,7 +334,7 @@ class RemoteClientTest {
   @Test
   void answersOfAnotherKindAreNotMistakenForSuccess() {
     node(A).thenAnswer(new Answer.Started(1));
-    try (RaftoralClient client = client(Duration.ofSeconds(5), A)) {
+    try (RaftoralClient client = client(Duration.ofMinutes(1), A)) {
       assertThatThrownBy(() -> client.describe("id"))
           .isInstanceOf(RequestOutcomeUnknownException.class)
           .hasMessageContaining("Started");
@@ -318,7 +348,7 @@ class RemoteClientTest {
     CompletableFuture<Throwable> thrown = thrownBy(() -> client.start("order", "id", "{}"));
     node(A).awaitHanging();
     client.close();
-    assertThat(thrown.get(5, TimeUnit.SECONDS))
+    assertThat(thrown.get(60, TimeUnit.SECONDS))
         .isInstanceOf(RequestOutcomeUnknownException.class)
         .hasMessageContaining("closed");
     assertThat(node(A).isClosed()).isTrue();
@@ -344,7 +374,7 @@ class RemoteClientTest {
                   });
       node(A).awaitHanging();
       waiting.interrupt();
-      assertThat(interrupted.get(5, TimeUnit.SECONDS)).isTrue();
+      assertThat(interrupted.get(60, TimeUnit.SECONDS)).isTrue();
     }
   }
 

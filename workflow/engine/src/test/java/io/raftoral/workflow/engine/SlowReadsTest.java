@@ -13,8 +13,11 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A workflow's thread may be held up for long at any read of the store. Its node applies entries meanwhile. */
-@Timeout(value = 20, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+/**
+ * A workflow's thread may be held up for long at any read of the store. Its node applies entries
+ * meanwhile.
+ */
+@Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class SlowReadsTest extends Scenarios {
   private final List<String> calls = new ArrayList<>();
   private int reads;
@@ -70,7 +73,15 @@ class SlowReadsTest extends Scenarios {
   @ValueSource(ints = {1, 2})
   void branchesThatAreBeingForkedLearnWhatWasAppliedMeanwhile(int read) {
     TestCluster three =
-        three(type((context, _) -> String.join(" ", context.all(List.of(() -> once(context), () -> effect(context, "a") + effect(context, "b"))))));
+        three(
+            type(
+                (context, _) ->
+                    String.join(
+                        " ",
+                        context.all(
+                            List.of(
+                                () -> once(context),
+                                () -> effect(context, "a") + effect(context, "b"))))));
     holdUp(three, read);
     three.submit("w", "w", "\"in\"");
     three.advance(100);

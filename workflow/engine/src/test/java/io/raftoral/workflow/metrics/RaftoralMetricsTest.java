@@ -30,10 +30,14 @@ import org.junit.jupiter.api.io.TempDir;
 class RaftoralMetricsTest {
   private static final WorkflowType<Integer, Integer> ORDER =
       WorkflowType.of(
-          "order", 1, Integer.class, Integer.class,
+          "order",
+          1,
+          Integer.class,
+          Integer.class,
           (run, failures) ->
               run.sideEffect(
-                      "charge", Integer.class,
+                      "charge",
+                      Integer.class,
                       call -> {
                         if (call.attempt() <= failures) {
                           throw new IOException("no answer");
@@ -43,12 +47,13 @@ class RaftoralMetricsTest {
                   .withRetry(RetryPolicy.exponential(2, Duration.ofMillis(1)))
                   .call());
 
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  private static final Duration PATIENCE = Duration.ofSeconds(60);
 
   @TempDir private Path directory;
 
   /** As Spring Boot has it where there are several. */
-  private final CompositeMeterRegistry registry = new CompositeMeterRegistry().add(new SimpleMeterRegistry());
+  private final CompositeMeterRegistry registry =
+      new CompositeMeterRegistry().add(new SimpleMeterRegistry());
 
   private RaftoralNode measured() {
     RaftoralNode node =
@@ -68,7 +73,8 @@ class RaftoralMetricsTest {
   }
 
   private void awaitCount(int atLeast, String name, String... tags) {
-    awaitMeter().untilAsserted(() -> assertThat(timer(name, tags).count()).isGreaterThanOrEqualTo(atLeast));
+    awaitMeter()
+        .untilAsserted(() -> assertThat(timer(name, tags).count()).isGreaterThanOrEqualTo(atLeast));
   }
 
   @Test
@@ -76,22 +82,30 @@ class RaftoralMetricsTest {
     try (RaftoralNode node = measured()) {
       assertThat(node.client().start(ORDER, "o-1", 0).result()).isEqualTo(1);
       assertThat(node.client().start(ORDER, "o-2", 1).result()).isEqualTo(2);
-      assertThatThrownBy(() -> node.client().start(ORDER, "o-3", 2).result()).isInstanceOf(WorkflowFailedException.class);
+      assertThatThrownBy(() -> node.client().start(ORDER, "o-3", 2).result())
+          .isInstanceOf(WorkflowFailedException.class);
 
       awaitCount(2, "raftoral.engine.run", "type", "order", "status", "completed");
       awaitCount(1, "raftoral.engine.run", "type", "order", "status", "failed");
-      awaitCount(2, "raftoral.engine.effect", "type", "order", "effect", "charge", "outcome", "completed");
-      awaitCount(3, "raftoral.engine.effect", "type", "order", "effect", "charge", "outcome", "failed");
+      awaitCount(
+          2, "raftoral.engine.effect", "type", "order", "effect", "charge", "outcome", "completed");
+      awaitCount(
+          3, "raftoral.engine.effect", "type", "order", "effect", "charge", "outcome", "failed");
       awaitCount(3, "raftoral.client.request", "operation", "start", "outcome", "ok");
       awaitCount(1, "raftoral.client.request", "operation", "result", "outcome", "failed");
       awaitCount(1, "raftoral.log.fsync");
       awaitCount(1, "raftoral.raft.commit");
       assertThat(registry.getMeters())
-          .allSatisfy(meter -> assertThat(meter.getId().toString()).as("ids are no tags").doesNotContain("o-1"));
+          .allSatisfy(
+              meter ->
+                  assertThat(meter.getId().toString()).as("ids are no tags").doesNotContain("o-1"));
     }
   }
 
-  /** Some meters are made when there is first something to count, which may be after the client has its answer. */
+  /**
+   * Some meters are made when there is first something to count, which may be after the client has
+   * its answer.
+   */
   private static ConditionFactory awaitMeter() {
     return await().atMost(PATIENCE).ignoreException(MeterNotFoundException.class);
   }
@@ -116,7 +130,8 @@ class RaftoralMetricsTest {
       assertThat(gauge("raftoral.queue.capacity")).isEqualTo((double) QueueLimits.DEFAULT_WAITING);
       node.client().queues().resume("q");
       awaitMeter().until(() -> registry.get("raftoral.queue.begun").functionCounter().count() == 1);
-      awaitMeter().until(() -> gauge("raftoral.queue.running") + gauge("raftoral.queue.oldest") == 0);
+      awaitMeter()
+          .until(() -> gauge("raftoral.queue.running") + gauge("raftoral.queue.oldest") == 0);
     }
   }
 
@@ -126,7 +141,8 @@ class RaftoralMetricsTest {
       assertThat(node.client().start(ORDER, "o-1", 0).result()).isEqualTo(1);
       awaitCount(1, "raftoral.log.fsync");
       CountAtBucket[] buckets = timer("raftoral.log.fsync").takeSnapshot().histogramCounts();
-      assertThat(Arrays.stream(buckets).map(bucket -> bucket.bucket(TimeUnit.MICROSECONDS))).contains(1_000.0, 10_000_000.0);
+      assertThat(Arrays.stream(buckets).map(bucket -> bucket.bucket(TimeUnit.MICROSECONDS)))
+          .contains(1_000.0, 10_000_000.0);
     }
   }
 

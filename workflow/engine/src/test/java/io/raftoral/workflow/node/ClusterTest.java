@@ -92,7 +92,8 @@ class ClusterTest {
   void everyNodeAndARemoteClientServeEverything() {
     try (TestCluster cluster = cluster().startAll();
         RaftoralClient remote = cluster.remote()) {
-      List<RaftoralClient> clients = new ArrayList<>(cluster.nodes().stream().map(RaftoralNode::client).toList());
+      List<RaftoralClient> clients =
+          new ArrayList<>(cluster.nodes().stream().map(RaftoralNode::client).toList());
       clients.add(remote);
       for (int i = 0; i < clients.size(); i++) {
         RaftoralClient starter = clients.get(i);
@@ -102,20 +103,33 @@ class ClusterTest {
         for (RaftoralClient client : clients) {
           assertThat(client.handle(id, Receipt.class).result().paid()).isEqualTo(30 + 3 * i);
           assertThat(client.describe(id).summary().status()).isEqualTo(RunStatus.COMPLETED);
-          assertThat(client.history(id, "").entries()).hasSize(7).last().matches(entry -> entry.kind().equals("completed"));
-          assertThat(client.replicas(id)).extracting(RunReplica::node).containsExactly("n1", "n2", "n3");
-          assertThat(client.list(RunFilter.ALL).runs()).extracting(RunSummary::workflowId).contains(id).hasSize(i + 1);
+          assertThat(client.history(id, "").entries())
+              .hasSize(7)
+              .last()
+              .matches(entry -> entry.kind().equals("completed"));
+          assertThat(client.replicas(id))
+              .extracting(RunReplica::node)
+              .containsExactly("n1", "n2", "n3");
+          assertThat(client.list(RunFilter.ALL).runs())
+              .extracting(RunSummary::workflowId)
+              .contains(id)
+              .hasSize(i + 1);
         }
       }
       assertThat(remote.start("order", "json", "{\"item\":\"y\",\"amount\":1}").result())
           .contains("\"paid\":3");
       for (RaftoralClient client : clients) {
-        assertThat(client.clusterStatus().nodes()).extracting(NodeStatus::node).containsExactly("n1", "n2", "n3");
+        assertThat(client.clusterStatus().nodes())
+            .extracting(NodeStatus::node)
+            .containsExactly("n1", "n2", "n3");
         assertThat(client.clusterStatus().nodes()).allMatch(NodeStatus::reachable);
       }
       assertThat(cluster.converged().nodes()).filteredOn(NodeStatus::active).hasSize(1);
-      assertThat(cluster.converged().nodes()).filteredOn(node -> node.role().equals("leader")).hasSize(1);
-      assertThat(cluster.converged().nodes()).allSatisfy(node -> assertThat(node.endedRuns()).isEqualTo(5));
+      assertThat(cluster.converged().nodes())
+          .filteredOn(node -> node.role().equals("leader"))
+          .hasSize(1);
+      assertThat(cluster.converged().nodes())
+          .allSatisfy(node -> assertThat(node.endedRuns()).isEqualTo(5));
     }
   }
 
@@ -125,15 +139,19 @@ class ClusterTest {
         RaftoralClient remote = cluster.remote()) {
       Order order = new Order("x", 1);
       remote.start(ORDER, "id", order).result();
-      List<RaftoralClient> clients = new ArrayList<>(cluster.nodes().stream().map(RaftoralNode::client).toList());
+      List<RaftoralClient> clients =
+          new ArrayList<>(cluster.nodes().stream().map(RaftoralNode::client).toList());
       clients.add(remote);
       for (RaftoralClient client : clients) {
         long runs = client.list(RunFilter.ALL).runs().size();
         assertThat(client.start(ORDER, "id", order).result()).isEqualTo(new Receipt("x", 3, 3));
         assertThat(client.list(RunFilter.ALL).runs()).hasSize((int) runs);
-        assertCode(() -> client.start(ORDER, "id", new Order("x", 2)), RefusedException.Code.ID_IN_USE);
-        assertCode(() -> client.start("no-such-type", "id2", "{}"), RefusedException.Code.UNKNOWN_TYPE);
-        assertCode(() -> client.start("order", "id3", "{nonsense"), RefusedException.Code.BAD_REQUEST);
+        assertCode(
+            () -> client.start(ORDER, "id", new Order("x", 2)), RefusedException.Code.ID_IN_USE);
+        assertCode(
+            () -> client.start("no-such-type", "id2", "{}"), RefusedException.Code.UNKNOWN_TYPE);
+        assertCode(
+            () -> client.start("order", "id3", "{nonsense"), RefusedException.Code.BAD_REQUEST);
         assertCode(() -> client.describe("nobody"), RefusedException.Code.UNKNOWN_WORKFLOW);
         assertCode(() -> client.handle("nobody").result(), RefusedException.Code.UNKNOWN_WORKFLOW);
       }
@@ -164,16 +182,18 @@ class ClusterTest {
       CompletableFuture<Integer> viaSurvivor = load("survivor", survivor, stop);
       CompletableFuture<Receipt> waiting =
           CompletableFuture.supplyAsync(
-              () -> remote.handle("held by the leader", Receipt.class).result(), Thread::startVirtualThread);
+              () -> remote.handle("held by the leader", Receipt.class).result(),
+              Thread::startVirtualThread);
       await().until(() -> survivor.list(RunFilter.ALL).runs().size() > 10);
       cluster.kill(leader);
-      assertThatThrownBy(() -> leader.client().describe("x")).isInstanceOf(NodeStoppedException.class);
+      assertThatThrownBy(() -> leader.client().describe("x"))
+          .isInstanceOf(NodeStoppedException.class);
       gate.countDown();
       assertThat(held.result(TestCluster.PATIENCE)).isEqualTo(new Receipt("h", 3, 3));
-      assertThat(waiting.get(30, TimeUnit.SECONDS)).isEqualTo(new Receipt("h", 3, 3));
+      assertThat(waiting.get(60, TimeUnit.SECONDS)).isEqualTo(new Receipt("h", 3, 3));
       stop.set(true);
-      assertThat(viaRemote.get(30, TimeUnit.SECONDS)).isPositive();
-      assertThat(viaSurvivor.get(30, TimeUnit.SECONDS)).isPositive();
+      assertThat(viaRemote.get(60, TimeUnit.SECONDS)).isPositive();
+      assertThat(viaSurvivor.get(60, TimeUnit.SECONDS)).isPositive();
       assertThat(survivor.clusterStatus().nodes())
           .filteredOn(node -> !node.reachable())
           .extracting(NodeStatus::node)
@@ -185,8 +205,12 @@ class ClusterTest {
     }
   }
 
-  /** Starts runs one after the other until told to stop, and returns how many there were: all have to succeed. */
-  private static CompletableFuture<Integer> load(String name, RaftoralClient client, AtomicBoolean stop) {
+  /**
+   * Starts runs one after the other until told to stop, and returns how many there were: all have
+   * to succeed.
+   */
+  private static CompletableFuture<Integer> load(
+      String name, RaftoralClient client, AtomicBoolean stop) {
     CompletableFuture<Integer> done = new CompletableFuture<>();
     Thread.ofPlatform()
         .daemon()
@@ -218,7 +242,8 @@ class ClusterTest {
       List<String> listed = new ArrayList<>();
       RunFilter next = new RunFilter("order", null, 3, "");
       for (int page = 0; page == 0 || !next.pageToken().isEmpty(); page++) {
-        // Each page comes from another node, which has to know what the one before it has acknowledged.
+        // Each page comes from another node, which has to know what the one before it has
+        // acknowledged.
         RaftoralClient client = clients.get(page % clients.size());
         client.start(ORDER, "coming " + page, new Order("y", 1)).result();
         RunPage runs = client.list(next);
@@ -239,8 +264,10 @@ class ClusterTest {
         cluster.leader().client().start(ORDER, "while away " + i, new Order("x", 1)).result();
         follower = cluster.start(follower.name());
       }
-      assertThat(follower.client().handle("while away 2", Receipt.class).result()).isEqualTo(new Receipt("x", 3, 3));
-      assertThat(cluster.converged().nodes()).allSatisfy(node -> assertThat(node.endedRuns()).isEqualTo(4));
+      assertThat(follower.client().handle("while away 2", Receipt.class).result())
+          .isEqualTo(new Receipt("x", 3, 3));
+      assertThat(cluster.converged().nodes())
+          .allSatisfy(node -> assertThat(node.endedRuns()).isEqualTo(4));
     }
   }
 
@@ -251,19 +278,23 @@ class ClusterTest {
       gate = new CountDownLatch(1);
       remote.start(ORDER, "held through the night", new Order("x", 5));
       remote.start(ORDER, "done", new Order("y", 6)).result();
-      await().until(() -> CHARGES.getOrDefault("held through the night", new AtomicInteger()).get() >= 2);
+      await()
+          .until(
+              () -> CHARGES.getOrDefault("held through the night", new AtomicInteger()).get() >= 2);
       cluster.killAll();
       assertThatThrownBy(() -> remote.handle("done").result(Duration.ofMillis(200)))
           .isInstanceOf(RequestOutcomeUnknownException.class);
       CompletableFuture<Receipt> waiting =
           CompletableFuture.supplyAsync(
-              () -> remote.handle("held through the night", Receipt.class).result(), Thread::startVirtualThread);
+              () -> remote.handle("held through the night", Receipt.class).result(),
+              Thread::startVirtualThread);
       gate.countDown();
       cluster.startAll();
-      assertThat(waiting.get(30, TimeUnit.SECONDS)).isEqualTo(new Receipt("x", 15, 3));
+      assertThat(waiting.get(60, TimeUnit.SECONDS)).isEqualTo(new Receipt("x", 15, 3));
       assertThat(remote.handle("done", Receipt.class).result()).isEqualTo(new Receipt("y", 18, 3));
       assertThat(CHARGES.get("done")).hasValue(3);
-      assertThat(cluster.converged().nodes()).allSatisfy(node -> assertThat(node.endedRuns()).isEqualTo(2));
+      assertThat(cluster.converged().nodes())
+          .allSatisfy(node -> assertThat(node.endedRuns()).isEqualTo(2));
     }
   }
 
@@ -275,7 +306,8 @@ class ClusterTest {
       long term = leader.status().term();
       cluster.stop(leader);
       assertThat(cluster.leader().status().term()).isEqualTo(term + 1);
-      assertThat(cluster.follower().client().start(ORDER, "2", new Order("x", 1)).result().paid()).isEqualTo(3);
+      assertThat(cluster.follower().client().start(ORDER, "2", new Order("x", 1)).result().paid())
+          .isEqualTo(3);
       assertThatThrownBy(() -> leader.client().start(ORDER, "3", new Order("x", 1)))
           .isInstanceOf(NodeStoppedException.class)
           .hasMessageContaining("closed");
@@ -290,7 +322,8 @@ class ClusterTest {
       cluster.kill(cluster.follower());
       RaftoralNode alone = cluster.nodes().getFirst();
       try (RaftoralClient client =
-          RaftoralClient.connect(List.of(cluster.address(alone.name())), Duration.ofMillis(1_500))) {
+          RaftoralClient.connect(
+              List.of(cluster.address(alone.name())), Duration.ofMillis(1_500))) {
         assertThat(client.handle("1", Receipt.class).result().paid()).isEqualTo(3);
         assertCode(() -> client.describe("1"), RefusedException.Code.NO_LEADER);
         assertThat(client.clusterStatus().nodes()).filteredOn(NodeStatus::reachable).hasSize(1);

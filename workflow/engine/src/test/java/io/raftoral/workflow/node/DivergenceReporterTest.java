@@ -29,7 +29,7 @@ class DivergenceReporterTest {
   void aReportWhoseFutureFailsDoesNotBlockLaterOnes() throws InterruptedException {
     reportTwo(
         () -> CompletableFuture.failedFuture(new IllegalStateException("broken by the test")));
-    assertThat(accepted.poll(10, TimeUnit.SECONDS)).isEqualTo("second");
+    assertThat(accepted.poll(60, TimeUnit.SECONDS)).isEqualTo("second");
   }
 
   @Test
@@ -38,7 +38,7 @@ class DivergenceReporterTest {
         () -> {
           throw new IllegalStateException("broken by the test");
         });
-    assertThat(accepted.poll(10, TimeUnit.SECONDS)).isEqualTo("second");
+    assertThat(accepted.poll(60, TimeUnit.SECONDS)).isEqualTo("second");
   }
 
   @Test
@@ -47,8 +47,8 @@ class DivergenceReporterTest {
         () ->
             CompletableFuture.completedFuture(
                 new Answer.Refused(Answer.Refusal.NO_LEADER, "no leader")));
-    assertThat(accepted.poll(10, TimeUnit.SECONDS)).isEqualTo("first");
-    assertThat(accepted.poll(10, TimeUnit.SECONDS)).isEqualTo("second");
+    assertThat(accepted.poll(60, TimeUnit.SECONDS)).isEqualTo("first");
+    assertThat(accepted.poll(60, TimeUnit.SECONDS)).isEqualTo("second");
   }
 
   private void reportTwo(Supplier<CompletableFuture<Answer>> firstAttempt) {

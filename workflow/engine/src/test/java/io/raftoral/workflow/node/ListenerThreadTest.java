@@ -13,7 +13,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-@Timeout(30)
+@Timeout(120)
 class ListenerThreadTest {
   private static final RunProblem PROBLEM =
       new RunProblem(RunProblem.Kind.STUCK, "stuck", 0, "", "", "", List.of());

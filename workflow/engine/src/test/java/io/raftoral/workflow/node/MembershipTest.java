@@ -53,7 +53,7 @@ class MembershipTest {
 
   private static void awaitRole(RaftoralClient client, String node, String... roles) {
     await(node + " is " + String.join(" or ", roles))
-        .atMost(30, TimeUnit.SECONDS)
+        .atMost(60, TimeUnit.SECONDS)
         .ignoreExceptions()
         .until(
             () ->

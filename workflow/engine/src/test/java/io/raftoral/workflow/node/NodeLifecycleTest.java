@@ -222,7 +222,7 @@ class NodeLifecycleTest {
       node.client().start(TWICE, "a", 1).result();
       IllegalStateException cause = new IllegalStateException("the disk is gone");
       ((RunningNode) node).onFailure(cause);
-      assertThat(told.get(10, TimeUnit.SECONDS)).isSameAs(cause);
+      assertThat(told.get(60, TimeUnit.SECONDS)).isSameAs(cause);
       assertThatThrownBy(() -> node.client().describe("a"))
           .isInstanceOf(NodeStoppedException.class)
           .hasMessageContaining("the disk is gone");

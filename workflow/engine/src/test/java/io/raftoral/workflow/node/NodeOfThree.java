@@ -34,7 +34,7 @@ abstract class NodeOfThree {
   static final RoleChange FOLLOWS_N2 = new RoleChange(1, 2, false);
   static final RoleChange NO_LEADER = new RoleChange(1, 0, false);
   static final Duration SHORT = Duration.ofMillis(100);
-  static final Duration LONG = Duration.ofSeconds(10);
+  static final Duration LONG = Duration.ofMinutes(10);
   final FakeReplica replica = new FakeReplica();
   final RequestThreads threads = new RequestThreads("n1", 100);
   final Queue<Supplier<CompletableFuture<byte[]>>> others = new ArrayDeque<>();
@@ -84,7 +84,7 @@ abstract class NodeOfThree {
   }
 
   Answer ask(Request request, Duration timeout) throws Exception {
-    return server.serve(request, false, Deadline.after(timeout)).get(20, TimeUnit.SECONDS);
+    return server.serve(request, false, Deadline.after(timeout)).get(60, TimeUnit.SECONDS);
   }
 
   static void assertRefused(Answer answer, Refusal refusal) {

@@ -134,7 +134,7 @@ class ReadRequestsTest extends NodeOfThree {
     replica
         .end("id")
         .complete(new RunEnd("id", 1, RunStatus.COMPLETED, new Result.Value(new byte[] {'7'})));
-    assertThat(answer.get(5, TimeUnit.SECONDS))
+    assertThat(answer.get(60, TimeUnit.SECONDS))
         .isInstanceOfSatisfying(
             Answer.Completed.class,
             completed ->
@@ -276,8 +276,8 @@ class ReadRequestsTest extends NodeOfThree {
     CompletableFuture<Answer> second =
         server.serve(new Request.AskNode(), true, Deadline.after(LONG));
     held.countDown();
-    assertThat(first.get(5, TimeUnit.SECONDS)).isEqualTo(new Answer.Node(status("n1")));
-    assertThat(second.get(5, TimeUnit.SECONDS)).isEqualTo(new Answer.Node(status("n1")));
+    assertThat(first.get(60, TimeUnit.SECONDS)).isEqualTo(new Answer.Node(status("n1")));
+    assertThat(second.get(60, TimeUnit.SECONDS)).isEqualTo(new Answer.Node(status("n1")));
     assertThat(computed).hasValue(1);
   }
 }

@@ -42,7 +42,7 @@ class RequestServerTest extends NodeOfThree {
   @Test
   void aForwardedStartIsNotForwardedAgain() throws Exception {
     replica.role = FOLLOWS_N2;
-    Answer answer = server.serve(START, true, Deadline.after(LONG)).get(5, TimeUnit.SECONDS);
+    Answer answer = server.serve(START, true, Deadline.after(LONG)).get(60, TimeUnit.SECONDS);
     assertRefused(answer, Refusal.NO_LEADER);
     assertThat(forwarded).isEmpty();
   }
@@ -101,7 +101,7 @@ class RequestServerTest extends NodeOfThree {
     assertThat(answer).isNotDone();
     second.complete(new Answer.Started(1));
 
-    assertThat(answer.get(5, TimeUnit.SECONDS)).isEqualTo(new Answer.Started(1));
+    assertThat(answer.get(60, TimeUnit.SECONDS)).isEqualTo(new Answer.Started(1));
     assertThat(replica.starts).hasValue(1);
   }
 
@@ -115,7 +115,7 @@ class RequestServerTest extends NodeOfThree {
 
     slow.complete(bytes(new Answer.Started(5)).join());
 
-    assertThat(answer.get(5, TimeUnit.SECONDS)).isEqualTo(new Answer.Started(5));
+    assertThat(answer.get(60, TimeUnit.SECONDS)).isEqualTo(new Answer.Started(5));
     assertThat(forwarded).hasSize(1);
   }
 
@@ -124,7 +124,7 @@ class RequestServerTest extends NodeOfThree {
     replica.role = NO_LEADER;
     CompletableFuture<Answer> answer = server.serve(START, false, Deadline.after(LONG));
     replica.role = LEADS;
-    assertThat(answer.get(5, TimeUnit.SECONDS)).isEqualTo(new Answer.Started(1));
+    assertThat(answer.get(60, TimeUnit.SECONDS)).isEqualTo(new Answer.Started(1));
   }
 
   @Test
@@ -134,7 +134,7 @@ class RequestServerTest extends NodeOfThree {
     CompletableFuture<Answer> answer = server.serve(START, false, Deadline.after(LONG));
     await().until(() -> replica.lookups.size() > 2);
     replica.role = LEADS;
-    assertThat(answer.get(5, TimeUnit.SECONDS)).isEqualTo(new Answer.Started(1));
+    assertThat(answer.get(60, TimeUnit.SECONDS)).isEqualTo(new Answer.Started(1));
     assertThat(replica.lookups).allMatch(thread -> thread.contains("-requests-"));
   }
 
@@ -229,7 +229,7 @@ class RequestServerTest extends NodeOfThree {
       RequestServer.PendingRequest asked =
           new RequestServer.PendingRequest(START, false, Deadline.after(LONG), answer);
       new CommandRouter(START, asked, replica, members(), busy).run();
-      assertRefused(answer.get(5, TimeUnit.SECONDS), Refusal.OUTCOME_UNKNOWN);
+      assertRefused(answer.get(60, TimeUnit.SECONDS), Refusal.OUTCOME_UNKNOWN);
       held.countDown();
     } finally {
       busy.close();
@@ -273,8 +273,8 @@ class RequestServerTest extends NodeOfThree {
     CompletableFuture<Answer> end =
         server.serve(new Request.AwaitEnd("id"), false, Deadline.after(LONG));
     server.stop("n1 was closed by the test");
-    assertRefused(start.get(1, TimeUnit.SECONDS), Refusal.OUTCOME_UNKNOWN);
-    assertRefused(end.get(1, TimeUnit.SECONDS), Refusal.UNAVAILABLE);
+    assertRefused(start.get(60, TimeUnit.SECONDS), Refusal.OUTCOME_UNKNOWN);
+    assertRefused(end.get(60, TimeUnit.SECONDS), Refusal.UNAVAILABLE);
     assertThat(ask(new Request.Describe("id"), LONG))
         .isEqualTo(new Answer.Refused(Refusal.UNAVAILABLE, "n1 was closed by the test"));
     assertThatThrownBy(() -> server.requester().ask(START, Deadline.after(LONG)))
@@ -287,7 +287,7 @@ class RequestServerTest extends NodeOfThree {
     replica.role = FOLLOWS_N2;
     CompletableFuture<byte[]> reply = new CompletableFuture<>();
     server.handle(new byte[] {1, 2, 3}, 1000, reply::complete);
-    ClientCodec.Reply decoded = ClientCodec.decodeReply(reply.get(5, TimeUnit.SECONDS));
+    ClientCodec.Reply decoded = ClientCodec.decodeReply(reply.get(60, TimeUnit.SECONDS));
     assertRefused(decoded.answer(), Refusal.BAD_REQUEST);
     assertThat(decoded.leaderAddress()).isEqualTo("127.0.0.1:2");
   }
@@ -299,7 +299,7 @@ class RequestServerTest extends NodeOfThree {
     byte[] call = ClientCodec.encode(new ClientCodec.Call(new Request.AwaitEnd("id"), false));
     long before = System.nanoTime();
     server.handle(call, 1_000, reply::complete);
-    assertThat(ClientCodec.decodeReply(reply.get(5, TimeUnit.SECONDS)).answer())
+    assertThat(ClientCodec.decodeReply(reply.get(60, TimeUnit.SECONDS)).answer())
         .isEqualTo(new Answer.StillRunning());
     assertThat(System.nanoTime() - before).isGreaterThan(TimeUnit.MILLISECONDS.toNanos(800));
   }

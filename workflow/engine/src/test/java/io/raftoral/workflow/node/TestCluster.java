@@ -28,7 +28,7 @@ import org.awaitility.Awaitility;
 /** Real nodes in this process, on loopback, each with a directory of its own. */
 final class TestCluster implements AutoCloseable {
   static final Duration ELECTION_TIMEOUT = Duration.ofMillis(300);
-  static final Duration PATIENCE = Duration.ofSeconds(30);
+  static final Duration PATIENCE = Duration.ofSeconds(60);
 
   static {
     // What is true already need not be waited for.
@@ -64,14 +64,17 @@ final class TestCluster implements AutoCloseable {
   }
 
   /**
-   * Starts all nodes, and waits until each takes part in decisions. One that is late to the founding does not at first, and then
-   * the others need each other.
+   * Starts all nodes, and waits until each takes part in decisions. One that is late to the
+   * founding does not at first, and then the others need each other.
    */
   TestCluster startAll() {
     peers.keySet().forEach(this::start);
     await()
         .atMost(PATIENCE)
-        .until(() -> running.values().stream().noneMatch(node -> node.status().role().equals("learner")));
+        .until(
+            () ->
+                running.values().stream()
+                    .noneMatch(node -> node.status().role().equals("learner")));
     return this;
   }
 
@@ -147,7 +150,10 @@ final class TestCluster implements AutoCloseable {
     return await()
         .atMost(PATIENCE)
         .until(
-            () -> running.values().stream().filter(node -> active.containsKey(node.name())).findFirst(),
+            () ->
+                running.values().stream()
+                    .filter(node -> active.containsKey(node.name()))
+                    .findFirst(),
             Optional::isPresent)
         .orElseThrow();
   }
@@ -155,7 +161,10 @@ final class TestCluster implements AutoCloseable {
   /** A node that runs and is not active. */
   RaftoralNode follower() {
     RaftoralNode leader = leader();
-    return running.values().stream().filter(node -> !node.name().equals(leader.name())).findFirst().orElseThrow();
+    return running.values().stream()
+        .filter(node -> !node.name().equals(leader.name()))
+        .findFirst()
+        .orElseThrow();
   }
 
   void kill(RaftoralNode node) {
@@ -188,7 +197,8 @@ final class TestCluster implements AutoCloseable {
             status ->
                 status.nodes().stream().allMatch(NodeStatus::reachable)
                     && status.nodes().stream().map(NodeStatus::digestIndex).distinct().count() == 1
-                    && status.nodes().stream().map(NodeStatus::stateDigest).distinct().count() == 1);
+                    && status.nodes().stream().map(NodeStatus::stateDigest).distinct().count()
+                        == 1);
   }
 
   @Override

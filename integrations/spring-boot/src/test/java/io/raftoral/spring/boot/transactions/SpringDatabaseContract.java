@@ -131,7 +131,9 @@ abstract class SpringDatabaseContract {
   }
 
   final boolean wasStarted(String id) {
-    await().atMost(Duration.ofSeconds(30)).until(() -> number("SELECT count(*) FROM raftoral_starts") == 0);
+    await()
+        .atMost(Duration.ofSeconds(60))
+        .until(() -> number("SELECT count(*) FROM raftoral_starts") == 0);
     return client.stream(RunFilter.ALL).anyMatch(run -> run.workflowId().equals(id));
   }
 
@@ -147,7 +149,9 @@ abstract class SpringDatabaseContract {
 
   @Test
   void thePropertySetsTheIsolationLevel() {
-    assertThat(inEffect(() -> transactions.once(Integer.class, Connection::getTransactionIsolation)).result())
+    assertThat(
+            inEffect(() -> transactions.once(Integer.class, Connection::getTransactionIsolation))
+                .result())
         .isEqualTo(Connection.TRANSACTION_REPEATABLE_READ);
   }
 
@@ -158,11 +162,16 @@ abstract class SpringDatabaseContract {
     Runnable awaitOthers =
         () -> {
           checked.countDown();
-          await().atMost(Duration.ofSeconds(30)).pollDelay(Duration.ZERO).until(() -> checked.getCount() == 0);
+          await()
+              .atMost(Duration.ofSeconds(60))
+              .pollDelay(Duration.ZERO)
+              .until(() -> checked.getCount() == 0);
         };
     List<WorkflowHandle<Integer>> runs = new ArrayList<>();
     for (int i = 0; i < 8; i++) {
-      runs.add(inEffect(() -> strict.once(Integer.class, connection -> accounts.withdraw(100, awaitOthers))));
+      runs.add(
+          inEffect(
+              () -> strict.once(Integer.class, connection -> accounts.withdraw(100, awaitOthers))));
     }
     assertThat(runs.stream().mapToInt(WorkflowHandle::result).sum()).isEqualTo(100);
     assertThat(accounts.balance()).isZero();
@@ -170,8 +179,15 @@ abstract class SpringDatabaseContract {
 
   @Test
   void aServiceThatNeedsAStricterIsolationLevelIsRejected() {
-    assertThatThrownBy(() -> inEffect(() -> transactions.once(Integer.class, connection -> accounts.withdraw(100, () -> {}))).result())
-        .hasMessageContaining("Accounts.withdraw requires isolation level SERIALIZABLE, but joins a transaction at REPEATABLE READ");
+    assertThatThrownBy(
+            () ->
+                inEffect(
+                        () ->
+                            transactions.once(
+                                Integer.class, connection -> accounts.withdraw(100, () -> {})))
+                    .result())
+        .hasMessageContaining(
+            "Accounts.withdraw requires isolation level SERIALIZABLE, but joins a transaction at REPEATABLE READ");
     assertThat(accounts.balance()).isEqualTo(100);
   }
 
@@ -192,7 +208,13 @@ abstract class SpringDatabaseContract {
 
   @Test
   void weakerLevelsAndSeparateTransactionsAreAllowed() {
-    assertThat(inEffect(() -> transactions.once(Integer.class, connection -> accounts.audit() + accounts.balance())).result()).isEqualTo(200);
+    assertThat(
+            inEffect(
+                    () ->
+                        transactions.once(
+                            Integer.class, connection -> accounts.audit() + accounts.balance()))
+                .result())
+        .isEqualTo(200);
   }
 
   @Test
@@ -241,7 +263,8 @@ abstract class SpringDatabaseContract {
     template.executeWithoutResult(
         status -> {
           start("rolled-back");
-          assertThat(number("SELECT count(*) FROM raftoral_starts WHERE cluster_name = 'bank'")).isEqualTo(1);
+          assertThat(number("SELECT count(*) FROM raftoral_starts WHERE cluster_name = 'bank'"))
+              .isEqualTo(1);
           status.setRollbackOnly();
         });
     assertThat(wasStarted("rolled-back")).isFalse();

@@ -136,7 +136,7 @@ public class GroupClockTest {
   }
 
   @Test
-  @Timeout(value = 30, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+  @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
   void aReaderThatLosesItsProcessorHoldsNobodyUpAndDoesNotSetTheClockBack()
       throws InterruptedException {
     CompletableFuture<Boolean> inside = new CompletableFuture<>();

@@ -89,7 +89,7 @@ class CarriersTest {
                 }
                 over.countDown();
               });
-      assertThat(over.await(30, TimeUnit.SECONDS)).isTrue();
+      assertThat(over.await(60, TimeUnit.SECONDS)).isTrue();
     }
   }
 

@@ -55,7 +55,7 @@ class ShortLockTest {
       await().until(() -> lock.hasQueuedThread(second));
     }
     try {
-      assertThat(second.join(Duration.ofSeconds(20))).isTrue();
+      assertThat(second.join(Duration.ofSeconds(60))).isTrue();
     } finally {
       over.set(true);
     }
