@@ -19,8 +19,9 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Membership changes and leadership transfers. The server that receives one sends it to the current leader until it succeeds,
- * is rejected as invalid, or times out. All of them are idempotent. Thread-safe.
+ * Membership changes and leadership transfers. The server that receives one sends it to the current
+ * leader until it succeeds, is rejected as invalid, or times out. All of them are idempotent.
+ * Thread-safe.
  */
 final class AdminRequests {
   private static final int MAX_PENDING = 64;
@@ -38,7 +39,12 @@ final class AdminRequests {
   private @Nullable String stopReason;
 
   AdminRequests(
-      ReplicatedMembership state, MemberTable members, Group group, ReadQueue reads, ReplicaHost host, Duration timeout) {
+      ReplicatedMembership state,
+      MemberTable members,
+      Group group,
+      ReadQueue reads,
+      ReplicaHost host,
+      Duration timeout) {
     this.state = state;
     this.members = members;
     this.changes = new MemberChanges(state, group, members, members.roster(), host);
@@ -48,15 +54,20 @@ final class AdminRequests {
     this.timeout = timeout;
   }
 
-  CompletableFuture<@Nullable Void> submit(ServerProto.Admin.Kind kind, String name, String address) {
-    PendingChange change = new PendingChange(ServerProto.Admin.newBuilder().setKind(kind).setName(name).setAddress(address).build());
+  CompletableFuture<@Nullable Void> submit(
+      ServerProto.Admin.Kind kind, String name, String address) {
+    PendingChange change =
+        new PendingChange(
+            ServerProto.Admin.newBuilder().setKind(kind).setName(name).setAddress(address).build());
     synchronized (this) {
       if (stopReason != null) {
         return CompletableFuture.failedFuture(new NotAppliedException(Reason.STOPPED, stopReason));
       }
       if (pending.size() >= MAX_PENDING) {
         return CompletableFuture.failedFuture(
-            new NotAppliedException(Reason.OVERLOADED, MAX_PENDING + " membership changes are pending; retry after some have completed"));
+            new NotAppliedException(
+                Reason.OVERLOADED,
+                MAX_PENDING + " membership changes are pending; retry after some have completed"));
       }
       pending.add(change);
     }
@@ -68,7 +79,9 @@ final class AdminRequests {
   void sweep() {
     for (PendingChange change : pending()) {
       if (host.nanoTime() - change.submittedNanos >= timeout.toNanos()) {
-        change.giveUp(Reason.UNAVAILABLE, "timed out after " + timeout.toMillis() + " ms: " + change.lastProblem);
+        change.giveUp(
+            Reason.UNAVAILABLE,
+            "timed out after " + timeout.toMillis() + " ms: " + change.lastProblem);
       }
     }
   }
@@ -88,7 +101,10 @@ final class AdminRequests {
     return pending.remove(change);
   }
 
-  /** Attempts and their responses are handled on the timer, so the application's callbacks never run on an I/O thread. */
+  /**
+   * Attempts and their responses are handled on the timer, so the application's callbacks never run
+   * on an I/O thread.
+   */
   private final class PendingChange {
     final CompletableFuture<@Nullable Void> future = new CompletableFuture<>();
     final long submittedNanos = host.nanoTime();
@@ -119,7 +135,11 @@ final class AdminRequests {
       CompletableFuture<ServerProto.PeerResponse> sent =
           leader == members.self().id()
               ? execute(request)
-              : new PeerClient(host).send(leader, ServerProto.PeerRequest.newBuilder().setAdmin(request), ATTEMPT_TIMEOUT_MS);
+              : new PeerClient(host)
+                  .send(
+                      leader,
+                      ServerProto.PeerRequest.newBuilder().setAdmin(request),
+                      ATTEMPT_TIMEOUT_MS);
       var ignored =
           sent.exceptionally(failure -> failed(failure, PeerClient.maybeExecuted(failure)))
               .thenAccept(response -> host.schedule(0, () -> responded(response, executedBefore)));
@@ -134,12 +154,15 @@ final class AdminRequests {
         }
         case CODE_INVALID -> {
           if (remove(this)) {
-            future.completeExceptionally(new NotAppliedException(Reason.INVALID_REQUEST, response.getMessage()));
+            future.completeExceptionally(
+                new NotAppliedException(Reason.INVALID_REQUEST, response.getMessage()));
           }
         }
         default -> {
           synchronized (AdminRequests.this) {
-            maybeExecuted = executedBefore || response.getCode() == ServerProto.PeerResponse.Code.CODE_IN_PROGRESS;
+            maybeExecuted =
+                executedBefore
+                    || response.getCode() == ServerProto.PeerResponse.Code.CODE_IN_PROGRESS;
           }
           lastProblem = response.getMessage();
           host.schedule(RETRY_MS, this::attempt);
@@ -155,8 +178,15 @@ final class AdminRequests {
         }
         unknown = maybeExecuted;
       }
-      String message = "the request concerning " + request.getName() + " is incomplete and may be retried: " + problem;
-      future.completeExceptionally(unknown ? new UnknownOutcomeException(message) : new NotAppliedException(reason, message));
+      String message =
+          "the request concerning "
+              + request.getName()
+              + " is incomplete and may be retried: "
+              + problem;
+      future.completeExceptionally(
+          unknown
+              ? new UnknownOutcomeException(message)
+              : new NotAppliedException(reason, message));
     }
   }
 
@@ -166,10 +196,27 @@ final class AdminRequests {
   CompletableFuture<ServerProto.PeerResponse> execute(ServerProto.Admin request) {
     if (state.leader() != members.self().id()) {
       return CompletableFuture.completedFuture(
-          PeerClient.response(ServerProto.PeerResponse.Code.CODE_NO_LEADER, members.self().name() + " is not the leader"));
+          PeerClient.response(
+              ServerProto.PeerResponse.Code.CODE_NO_LEADER,
+              members.self().name() + " is not the leader"));
+    }
+    // A transfer must not wait for the state machine, because it is the remedy for one that hangs.
+    if (request.getKind() == ServerProto.Admin.Kind.KIND_TRANSFER_LEADERSHIP
+        && members
+            .roster()
+            .member(request.getName())
+            .filter(
+                node ->
+                    node.id() != members.self().id()
+                        && state.configuration().voters().contains(node.id()))
+            .isPresent()) {
+      return transferLeadership(request.getName());
     }
     // A new leader may still be replaying its log, and must not decide from an old roster.
-    return reads.barrier().thenCompose(caughtUp -> dispatch(request)).exceptionally(failure -> failed(failure, true));
+    return reads
+        .barrier()
+        .thenCompose(caughtUp -> dispatch(request))
+        .exceptionally(failure -> failed(failure, true));
   }
 
   private CompletableFuture<ServerProto.PeerResponse> dispatch(ServerProto.Admin request) {
@@ -180,7 +227,8 @@ final class AdminRequests {
       case KIND_PROMOTE -> ok(changes.promote(name));
       case KIND_REMOVE -> ok(changes.remove(name));
       case KIND_TRANSFER_LEADERSHIP -> transferLeadership(name);
-      case KIND_UNSPECIFIED, UNRECOGNIZED -> invalid("the leader's release does not support this request");
+      case KIND_UNSPECIFIED, UNRECOGNIZED ->
+          invalid("the leader's release does not support this request");
     };
   }
 
@@ -196,29 +244,38 @@ final class AdminRequests {
           if (raft.leader() == target) {
             return PeerClient.response(ServerProto.PeerResponse.Code.CODE_OK, "");
           }
-          // The leader rejects commands during a transfer, so it does not start one that cannot finish.
+          // The leader rejects commands during a transfer, so it does not start one that cannot
+          // finish.
           if (MemberChanges.successors(raft).noneMatch(peer -> peer.node() == target)) {
-            return PeerClient.response(ServerProto.PeerResponse.Code.CODE_NO_LEADER, name + " is unresponsive or has not caught up");
+            return PeerClient.response(
+                ServerProto.PeerResponse.Code.CODE_NO_LEADER,
+                name + " is unresponsive or has not caught up");
           }
           state.transferLeadership(target);
-          return PeerClient.response(ServerProto.PeerResponse.Code.CODE_IN_PROGRESS, name + " has not been elected yet");
+          return PeerClient.response(
+              ServerProto.PeerResponse.Code.CODE_IN_PROGRESS, name + " has not been elected yet");
         });
   }
 
-  private static CompletableFuture<ServerProto.PeerResponse> ok(CompletableFuture<@Nullable Void> change) {
+  private static CompletableFuture<ServerProto.PeerResponse> ok(
+      CompletableFuture<@Nullable Void> change) {
     return change.thenApply(done -> PeerClient.response(ServerProto.PeerResponse.Code.CODE_OK, ""));
   }
 
   private static CompletableFuture<ServerProto.PeerResponse> invalid(String message) {
-    return CompletableFuture.completedFuture(PeerClient.response(ServerProto.PeerResponse.Code.CODE_INVALID, message));
+    return CompletableFuture.completedFuture(
+        PeerClient.response(ServerProto.PeerResponse.Code.CODE_INVALID, message));
   }
 
   private static ServerProto.PeerResponse failed(Throwable failure, boolean maybeExecuted) {
     Throwable cause = PeerClient.unwrap(failure);
     ServerProto.PeerResponse.Code code =
-        cause instanceof MemberChangeException rejected && rejected.kind() == MemberChangeException.Kind.BAD_REQUEST
+        cause instanceof MemberChangeException rejected
+                && rejected.kind() == MemberChangeException.Kind.BAD_REQUEST
             ? ServerProto.PeerResponse.Code.CODE_INVALID
-            : maybeExecuted ? ServerProto.PeerResponse.Code.CODE_IN_PROGRESS : ServerProto.PeerResponse.Code.CODE_NO_LEADER;
+            : maybeExecuted
+                ? ServerProto.PeerResponse.Code.CODE_IN_PROGRESS
+                : ServerProto.PeerResponse.Code.CODE_NO_LEADER;
     return PeerClient.response(code, String.valueOf(cause.getMessage()));
   }
 }

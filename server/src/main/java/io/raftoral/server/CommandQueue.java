@@ -8,7 +8,9 @@ import io.raftoral.raft.driver.StateMachine.RoleChange;
 import io.raftoral.raft.message.Message;
 import io.raftoral.server.NotAppliedException.Reason;
 import io.raftoral.server.internal.ReplicaHost;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -18,14 +20,20 @@ import org.jspecify.annotations.Nullable;
 /**
  * The commands that were submitted to this server and have no result yet, in submission order.
  *
- * <p>On the leader, commands are proposed directly. A follower forwards them in batches, one batch in flight at a time. Either
- * way a command completes when <em>this</em> server applies it, so results never cross the network.
+ * <p>On the leader, commands are proposed directly. A follower forwards them in batches, one batch
+ * in flight at a time. Either way a command completes when <em>this</em> server applies it, so
+ * results never cross the network.
  *
- * <p>Retries are go-back-N: after a rejection, a failed request or a leader change, the queue resends from the first affected
- * command. {@link Deduplication} skips the duplicates, and any command that overtook an earlier one. All commands have the same
- * timeout, so they expire in queue order too.
+ * <p>Commands beyond the {@link SendWindow} wait in a backlog. They have no sequence number yet, so
+ * they can be rejected without leaving a gap.
  *
- * <p>Thread-safe. Futures are completed outside the monitor, because they run the application's callbacks.
+ * <p>Retries are go-back-N: after a rejection, a failed request or a leader change, the queue
+ * resends from the first affected command. {@link Deduplication} skips the duplicates, and any
+ * command that overtook an earlier one. All commands have the same timeout, so they expire in queue
+ * order too.
+ *
+ * <p>Thread-safe. Futures are completed outside the monitor, because they run the application's
+ * callbacks.
  */
 final class CommandQueue {
   private static final int MAX_BATCH_COMMANDS = 4_096;
@@ -35,12 +43,16 @@ final class CommandQueue {
 
   private final long node;
   private final long session;
-  private final Group group;
+  private final FormatNegotiation format;
+  private final StateMachineAdapter state;
+  private final SendWindow window;
+  private final Deque<Pending> backlog = new ArrayDeque<>();
   private final ReplicaHost host;
   private final RequestLimits limits;
   private final long forwardTimeoutMs;
 
-  // A linked list. "unsent" is the next command to send, and null if all have been sent.
+  // The commands in the window, as a linked list. "unsent" is the next command to send, and null if
+  // all have been sent.
   private @Nullable Pending head;
   private @Nullable Pending tail;
   private @Nullable Pending unsent;
@@ -50,7 +62,10 @@ final class CommandQueue {
 
   private RoleChange role = new RoleChange(0, Message.NOBODY, false);
 
-  /** Counts leader changes, so that a late response from a former leader does not affect the current batch. */
+  /**
+   * Counts leader changes, so that a late response from a former leader does not affect the current
+   * batch.
+   */
   private long epoch;
 
   private boolean forwarding;
@@ -68,10 +83,11 @@ final class CommandQueue {
     long sequence;
     long submittedNanos;
     @Nullable Pending next;
-    boolean sent;
     boolean removed;
 
-    /** Attempts that were not definitely rejected. Zero means that no log can contain the command. */
+    /**
+     * Attempts that were not definitely rejected. Zero means that no log can contain the command.
+     */
     int possiblyAppended;
 
     Pending(byte[] encoded, int payloadBytes) {
@@ -91,10 +107,23 @@ final class CommandQueue {
     }
   }
 
-  CommandQueue(long node, long session, Group group, ReplicaHost host, RequestLimits limits, long forwardTimeoutMs) {
+  CommandQueue(
+      long node,
+      long session,
+      FormatNegotiation format,
+      StateMachineAdapter state,
+      ReplicaHost host,
+      RequestLimits limits,
+      long forwardTimeoutMs) {
     this.node = node;
     this.session = session;
-    this.group = group;
+    this.format = format;
+    this.state = state;
+    // A period must span several round trips, or the window could not grow.
+    window =
+        new SendWindow(
+            Math.clamp(limits.timeout().toNanos() / 20, 100_000_000, 1_000_000_000),
+            host.nanoTime());
     this.host = host;
     this.limits = limits;
     this.forwardTimeoutMs = forwardTimeoutMs;
@@ -106,7 +135,8 @@ final class CommandQueue {
     if (rejection != null) {
       return counters.reject(rejection);
     }
-    Pending command = new Pending(LogCommand.encode(node, session, requestId, payload), payload.length);
+    Pending command =
+        new Pending(LogCommand.encode(node, session, requestId, payload), payload.length);
     rejection = enqueue(command);
     return rejection == null ? command.future : counters.reject(rejection);
   }
@@ -115,12 +145,28 @@ final class CommandQueue {
     NotAppliedException rejection =
         stopReason != null
             ? new NotAppliedException(Reason.STOPPED, stopReason)
-            : limits.checkCapacity("commands", size, bytes, command.payloadBytes);
+            : limits.checkCapacity("commands", size(), bytes, command.payloadBytes);
     if (rejection != null) {
       return rejection;
     }
-    command.sequence = ++lastSequence;
     command.submittedNanos = host.nanoTime();
+    if (size >= window.limit() && isBacklogTooLong(size() + 1, command.submittedNanos)) {
+      return limits.backlogRejection("commands");
+    }
+    backlog.add(command);
+    bytes += command.payloadBytes;
+    send();
+    return null;
+  }
+
+  private boolean isBacklogTooLong(int commands, long nowNanos) {
+    return head != null
+        && limits.isBacklogTooLong(
+            commands, state.nanosPerOwnCommand(), nowNanos - head.submittedNanos);
+  }
+
+  private void addToWindow(Pending command) {
+    command.sequence = ++lastSequence;
     if (tail == null) {
       head = command;
     } else {
@@ -131,46 +177,55 @@ final class CommandQueue {
       unsent = command;
     }
     size++;
-    bytes += command.payloadBytes;
-    send();
-    return null;
   }
 
   synchronized int size() {
-    return size;
+    return size + backlog.size();
   }
 
   // Sending. The private methods require the monitor.
 
   private void send() {
-    if (stopReason != null || role.leader() == Message.NOBODY) {
+    while (!backlog.isEmpty() && size < window.limit()) {
+      addToWindow(backlog.remove());
+    }
+    if (stopReason != null || role.leader() == Message.NOBODY || waitsForTime()) {
       return;
     }
     if (role.leads()) {
       for (Pending command = unsent; command != null && !backingOff; command = unsent) {
-        group.propose(prepare(command), command);
+        format.propose(List.of(prepare(command)), role.term(), command);
       }
     } else if (unsent != null && !forwarding && !backingOff) {
       forward();
     }
   }
 
-  /** Marks the next unsent command as sent, and returns the bytes for this attempt. */
+  /** A state machine that uses the time must not receive new commands without one. */
+  private boolean waitsForTime() {
+    return state.usesContext && state.settings().isLegacy();
+  }
+
+  /**
+   * Marks the next unsent command as sent, and returns its bytes, which the next attempt
+   * overwrites.
+   */
   private byte[] prepare(Pending command) {
-    // The driver may still hold the array of an earlier attempt.
-    byte[] encoded = command.sent ? command.encoded.clone() : command.encoded;
-    LogCommand.setSequence(encoded, command.sequence, Objects.requireNonNull(head).sequence);
-    command.sent = true;
+    LogCommand.setSequence(
+        command.encoded, command.sequence, Objects.requireNonNull(head).sequence);
     command.possiblyAppended++;
     unsent = command.next;
-    return encoded;
+    return command.encoded;
   }
 
   private void forward() {
     List<Pending> batch = new ArrayList<>();
-    ServerProto.Propose.Builder request = ServerProto.Propose.newBuilder().setOrigin(node).setTerm(role.term());
+    ServerProto.Propose.Builder request =
+        ServerProto.Propose.newBuilder().setOrigin(node).setTerm(role.term());
     int batchBytes = 0;
-    for (Pending command = unsent; command != null && batch.size() < MAX_BATCH_COMMANDS; command = unsent) {
+    for (Pending command = unsent;
+        command != null && batch.size() < MAX_BATCH_COMMANDS;
+        command = unsent) {
       batchBytes += command.encoded.length;
       if (batchBytes > MAX_BATCH_BYTES && !batch.isEmpty()) {
         break;
@@ -182,12 +237,18 @@ final class CommandQueue {
     long sentInEpoch = epoch;
     var ignored =
         new PeerClient(host)
-            .send(role.leader(), ServerProto.PeerRequest.newBuilder().setPropose(request), forwardTimeoutMs)
+            .send(
+                role.leader(),
+                ServerProto.PeerRequest.newBuilder().setPropose(request),
+                forwardTimeoutMs)
             .whenComplete((response, failure) -> forwarded(batch, sentInEpoch, response, failure));
   }
 
   private synchronized void forwarded(
-      List<Pending> batch, long sentInEpoch, ServerProto.@Nullable PeerResponse response, @Nullable Throwable failure) {
+      List<Pending> batch,
+      long sentInEpoch,
+      ServerProto.@Nullable PeerResponse response,
+      @Nullable Throwable failure) {
     int appended = response == null ? 0 : Math.clamp(response.getAppended(), 0, batch.size());
     if (failure == null || !PeerClient.maybeExecuted(failure)) {
       batch.subList(appended, batch.size()).forEach(command -> command.possiblyAppended--);
@@ -195,7 +256,10 @@ final class CommandQueue {
     if (sentInEpoch == epoch) {
       forwarding = false;
       if (appended < batch.size()) {
-        retryFrom(batch.get(appended), response != null && response.getCode() == ServerProto.PeerResponse.Code.CODE_OVERLOADED);
+        retryFrom(
+            batch.get(appended),
+            response != null
+                && response.getCode() == ServerProto.PeerResponse.Code.CODE_OVERLOADED);
       }
       send();
     }
@@ -205,7 +269,8 @@ final class CommandQueue {
     backingOff = true;
     leaderOverloaded = overloaded;
     if (command.removed) {
-      // Its successors were sent behind a gap, and are skipped until they are resent with a higher oldestPending.
+      // Its successors were sent behind a gap, and are skipped until they are resent with a higher
+      // oldestPending.
       unsent = head;
     } else if (unsent == null || command.sequence < unsent.sequence) {
       unsent = command;
@@ -245,67 +310,103 @@ final class CommandQueue {
   }
 
   /** Completes commands that this server has applied. Some of them may have timed out already. */
-  void applied(List<StateMachineAdapter.AppliedCommand> results) {
+  void applied(List<CommandApplier.AppliedCommand> results) {
     long last = results.getLast().sequence();
     long nowNanos = host.nanoTime();
     int next = 0;
-    for (Pending command : removeWhile(each -> each.sequence <= last)) {
+    for (Pending command : removeApplied(last)) {
       while (results.get(next).sequence() < command.sequence) {
         next++;
       }
       if (results.get(next).sequence() != command.sequence) {
         throw new IllegalStateException("pending command " + command.sequence + " was skipped");
       }
-      complete(command, results.get(next).result(), nowNanos);
+      complete(command, results.get(next).outcome(), nowNanos);
     }
   }
 
-  private void complete(Pending command, byte @Nullable [] result, long nowNanos) {
-    if (result != null) {
-      counters.succeed(command.future, result, nowNanos - command.submittedNanos);
-    } else {
-      String requestId = LogCommand.decode(command.encoded, 0).requestId();
-      counters.fail(
-          command.future,
-          new NotAppliedException(
-              Reason.INVALID_REQUEST, "request ID \"" + requestId + "\" was used for a different command; use a new ID"));
+  private synchronized List<Pending> removeApplied(long last) {
+    List<Pending> removed = removeWhile(each -> each.sequence <= last);
+    window.completed(removed.size());
+    send();
+    return removed;
+  }
+
+  private synchronized List<Pending> removeFromBacklog(
+      Deque<Pending> end, Predicate<Pending> condition) {
+    List<Pending> removed = new ArrayList<>();
+    while (!end.isEmpty() && condition.test(end.getFirst())) {
+      removed.add(end.removeFirst());
+      bytes -= removed.getLast().payloadBytes;
+    }
+    return removed;
+  }
+
+  private void complete(Pending command, CommandOutcome outcome, long nowNanos) {
+    switch (outcome) {
+      case CommandOutcome.Returned(byte[] result) ->
+          counters.succeed(command.future, result, nowNanos - command.submittedNanos);
+      case CommandOutcome.NoResult reason ->
+          counters.fail(
+              command.future,
+              reason.toException(LogCommand.decode(command.encoded, 0).requestId()));
     }
   }
 
-  /** Completes commands whose effect arrived in a snapshot. Only those with a request ID have a stored result. */
-  void restored(long last, Deduplication tables) {
-    for (Pending command : removeWhile(each -> each.sequence <= last)) {
+  /**
+   * Completes commands whose effect arrived in a snapshot. Only those with a request ID have a
+   * stored result.
+   */
+  void restored(long last, RequestIdTable requests) {
+    for (Pending command : removeApplied(last)) {
       LogCommand header = LogCommand.decode(command.encoded, 0);
-      Deduplication.StoredResult stored = header.requestId() == null ? null : tables.result(header.requestId());
-      if (stored == null) {
-        counters.fail(
-            command.future,
-            new UnknownOutcomeException(
-                "the command was committed, but its result is unavailable because this server caught up from a snapshot"));
-      } else {
-        int crc = Deduplication.checksum(command.encoded, header.payloadOffset(), command.payloadBytes);
-        complete(command, crc == stored.commandCrc() ? stored.result().clone() : null, host.nanoTime());
-      }
+      RequestIdTable.StoredRequest stored =
+          header.requestId() == null ? null : requests.get(header.requestId());
+      CommandOutcome outcome =
+          stored == null
+              ? CommandOutcome.NoResult.IN_SNAPSHOT
+              : stored.outcomeOfRetry(
+                  RequestIdTable.checksum(
+                      command.encoded, header.payloadOffset(), command.payloadBytes));
+      complete(command, outcome.copy(), host.nanoTime());
     }
   }
 
-  /** Fails the commands that have timed out, and resumes sending after a backoff. */
+  /**
+   * Fails the commands that have timed out or would wait too long, and resumes sending after a
+   * backoff.
+   */
   void sweep() {
-    long expiredBeforeNanos = host.nanoTime() - limits.timeout().toNanos();
+    long nowNanos = host.nanoTime();
+    Predicate<Pending> timedOut =
+        each -> nowNanos - each.submittedNanos >= limits.timeout().toNanos();
     List<Pending> expired;
+    List<Pending> shed;
     boolean overloaded;
+    boolean noTime;
     synchronized (this) {
-      expired = removeWhile(each -> each.submittedNanos - expiredBeforeNanos <= 0);
+      expired = removeWhile(timedOut);
+      expired.addAll(removeFromBacklog(backlog, timedOut));
+      shed = removeFromBacklog(backlog.reversed(), each -> isBacklogTooLong(size(), nowNanos));
       overloaded = leaderOverloaded;
+      noTime = waitsForTime() && role.leader() != Message.NOBODY;
       backingOff = false;
+      window.advance(nowNanos);
       send();
     }
+    shed.forEach(command -> counters.fail(command.future, limits.backlogRejection("commands")));
     if (!expired.isEmpty()) {
       String within = " within " + limits.timeout().toMillis() + " ms";
       fail(
           expired,
           overloaded ? Reason.OVERLOADED : Reason.UNAVAILABLE,
-          (overloaded ? "the leader was overloaded and did not accept the command" : "no leader accepted the command") + within,
+          noTime
+              ? "the state machine uses CommandContext, which is unavailable because "
+                  + format.describeObstacle()
+              : (overloaded
+                      ? "the leader was overloaded and did not accept the command"
+                      : "no leader accepted the command")
+                  + within,
           "no result arrived" + within);
     }
   }
@@ -317,6 +418,7 @@ final class CommandQueue {
 
   void stop(String reason) {
     rejectNew(reason);
+    fail(removeFromBacklog(backlog, each -> true), Reason.STOPPED, reason, reason);
     fail(removeWhile(each -> true), Reason.STOPPED, reason, reason);
   }
 

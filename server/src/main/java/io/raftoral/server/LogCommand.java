@@ -13,13 +13,25 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  * APPLICATION  node:4 session:8 sequence:8 oldestPending:8 requestIdLength:1 requestId payload
  * ROSTER       the roster as a protocol buffer
+ * TIMED        wallMs:8 monotonicMs:8 and another command (format 2)
+ * SETTINGS     the replicated settings as a protocol buffer (format 2)
  * </pre>
  *
- * @param oldestPending the lowest sequence number that the session had not completed or given up when it sent the command
+ * @param oldestPending the lowest sequence number that the session had not completed or given up
+ *     when it sent the command
  */
-record LogCommand(int node, long session, long sequence, long oldestPending, @Nullable String requestId, int payloadOffset) {
+record LogCommand(
+    int node,
+    long session,
+    long sequence,
+    long oldestPending,
+    @Nullable String requestId,
+    int payloadOffset) {
   static final byte APPLICATION = 1;
   static final byte ROSTER = 2;
+  static final byte TIMED = 3;
+  static final byte SETTINGS = 4;
+  static final int TIME_BYTES = 1 + 2 * Long.BYTES;
   static final int MAX_REQUEST_ID_BYTES = 255;
 
   private static final int SEQUENCE_OFFSET = 13;
@@ -43,12 +55,38 @@ record LogCommand(int node, long session, long sequence, long oldestPending, @Nu
   }
 
   static void setSequence(byte[] encoded, long sequence, long oldestPending) {
-    ByteBuffer.wrap(encoded).putLong(SEQUENCE_OFFSET, sequence).putLong(OLDEST_PENDING_OFFSET, oldestPending);
+    ByteBuffer.wrap(encoded)
+        .putLong(SEQUENCE_OFFSET, sequence)
+        .putLong(OLDEST_PENDING_OFFSET, oldestPending);
   }
 
   static byte[] encode(Roster roster) {
     byte[] body = roster.encode().toByteArray();
     return ByteBuffer.allocate(1 + body.length).put(ROSTER).put(body).array();
+  }
+
+  static byte[] encode(ReplicatedSettings settings) {
+    byte[] body = settings.encode().toByteArray();
+    return ByteBuffer.allocate(1 + body.length).put(SETTINGS).put(body).array();
+  }
+
+  static byte[] withTime(ClusterClock.ClockReading time, byte[] command) {
+    return ByteBuffer.allocate(TIME_BYTES + command.length)
+        .put(TIMED)
+        .putLong(time.wallMs())
+        .putLong(time.monotonicMs())
+        .put(command)
+        .array();
+  }
+
+  static boolean isTimed(byte[] bytes, int offset, int length) {
+    return length > TIME_BYTES && bytes[offset] == TIMED;
+  }
+
+  static ClusterClock.ClockReading decodeTime(byte[] bytes, int offset) {
+    ByteBuffer in = ByteBuffer.wrap(bytes);
+    return new ClusterClock.ClockReading(
+        in.getLong(offset + 1), in.getLong(offset + 1 + Long.BYTES));
   }
 
   static boolean isApplicationCommand(byte[] bytes, int offset, int length) {
@@ -75,6 +113,7 @@ record LogCommand(int node, long session, long sequence, long oldestPending, @Nu
   }
 
   static RuntimeException unsupported(String what) {
-    return new RaftServerException(what + " is unknown to this release; run the release that wrote it, or a later one", null);
+    return new RaftServerException(
+        what + " is unknown to this release; run the release that wrote it, or a later one", null);
   }
 }

@@ -13,8 +13,16 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Serves the requests of other servers, on an I/O thread. With TLS, only members may propose commands or change the cluster. */
-record PeerRequestHandler(Identity identity, MemberTable members, Group group, ReadQueue reads, AdminRequests admin)
+/**
+ * Serves the requests of other servers, on an I/O thread. With TLS, only members may propose
+ * commands or change the cluster.
+ */
+record PeerRequestHandler(
+    Identity identity,
+    MemberTable members,
+    ServerReplica replica,
+    ReadQueue reads,
+    AdminRequests admin)
     implements RequestHandler {
 
   @Override
@@ -28,18 +36,28 @@ record PeerRequestHandler(Identity identity, MemberTable members, Group group, R
     var ignored = response.thenAccept(done -> reply.send(done.toByteArray()));
   }
 
-  private CompletableFuture<ServerProto.PeerResponse> serve(ServerProto.PeerRequest request, @Nullable CertificateIdentity sender) {
+  private CompletableFuture<ServerProto.PeerResponse> serve(
+      ServerProto.PeerRequest request, @Nullable CertificateIdentity sender) {
     return switch (request.getBodyCase()) {
       case GET_MEMBERS -> getMembers(request.getGetMembers().getLinearizable());
+      case PROBE ->
+          CompletableFuture.completedFuture(
+              ServerProto.PeerResponse.newBuilder()
+                  .setCode(ServerProto.PeerResponse.Code.CODE_OK)
+                  .setProbe(replica.probeResult())
+                  .build());
       case PROPOSE ->
-          sender == null || members.isMember(sender, members.nameOf(request.getPropose().getOrigin()))
+          sender == null
+                  || members.isMember(sender, members.nameOf(request.getPropose().getOrigin()))
               ? propose(request.getPropose())
               : invalid(sender + " is not the member that the commands name");
       case ADMIN ->
           sender == null || members.isMember(sender, sender.name())
               ? admin.execute(request.getAdmin())
               : invalid(sender + " is not a member");
-      case BODY_NOT_SET -> invalid(identity.node() + " is a Raft server whose release does not support this request");
+      case BODY_NOT_SET ->
+          invalid(
+              identity.node() + " is a Raft server whose release does not support this request");
     };
   }
 
@@ -48,7 +66,9 @@ record PeerRequestHandler(Identity identity, MemberTable members, Group group, R
         .handle(
             (caughtUp, failure) ->
                 failure != null
-                    ? PeerClient.response(ServerProto.PeerResponse.Code.CODE_NO_LEADER, String.valueOf(failure.getMessage()))
+                    ? PeerClient.response(
+                        ServerProto.PeerResponse.Code.CODE_NO_LEADER,
+                        String.valueOf(failure.getMessage()))
                     : ServerProto.PeerResponse.newBuilder()
                         .setCode(ServerProto.PeerResponse.Code.CODE_OK)
                         .setRoster(members.roster().encode())
@@ -57,13 +77,15 @@ record PeerRequestHandler(Identity identity, MemberTable members, Group group, R
   }
 
   private CompletableFuture<ServerProto.PeerResponse> propose(ServerProto.Propose request) {
-    List<byte[]> commands = request.getCommandsList().stream().map(ByteString::toByteArray).toList();
+    List<byte[]> commands =
+        request.getCommandsList().stream().map(ByteString::toByteArray).toList();
     // A malformed command in the log would stop every server.
-    if (commands.isEmpty() || !commands.stream().allMatch(command -> isValid(command, request.getOrigin()))) {
+    if (commands.isEmpty()
+        || !commands.stream().allMatch(command -> isValid(command, request.getOrigin()))) {
       return invalid("the forwarded commands are malformed");
     }
     ForwardedBatch batch = new ForwardedBatch(request.getOrigin(), commands.size());
-    group.propose(commands, request.getTerm(), batch);
+    replica.format.propose(commands, request.getTerm(), batch);
     return batch.response;
   }
 
@@ -74,7 +96,8 @@ record PeerRequestHandler(Identity identity, MemberTable members, Group group, R
   }
 
   private static CompletableFuture<ServerProto.PeerResponse> invalid(String message) {
-    return CompletableFuture.completedFuture(PeerClient.response(ServerProto.PeerResponse.Code.CODE_INVALID, message));
+    return CompletableFuture.completedFuture(
+        PeerClient.response(ServerProto.PeerResponse.Code.CODE_INVALID, message));
   }
 
   /** The driver reports the commands in order, and rejects all that follow a rejected one. */
@@ -112,7 +135,8 @@ record PeerRequestHandler(Identity identity, MemberTable members, Group group, R
     }
 
     private void respond(ServerProto.PeerResponse.Code code) {
-      response.complete(ServerProto.PeerResponse.newBuilder().setCode(code).setAppended(appended).build());
+      response.complete(
+          ServerProto.PeerResponse.newBuilder().setCode(code).setAppended(appended).build());
     }
   }
 }

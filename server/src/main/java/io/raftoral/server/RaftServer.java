@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.raftoral.proto.v1.ServerProto;
 import io.raftoral.transport.NetworkAddress;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -21,12 +22,13 @@ import org.jspecify.annotations.Nullable;
  * }
  * }</pre>
  *
- * <p>Every request may be made on any server. It is retried across leader changes until the {@linkplain
- * RaftServerBuilder#requestTimeout request timeout}. A future fails with {@link NotAppliedException} if the request had no effect,
- * and with {@link UnknownOutcomeException} if it may have had one. Cancelling a future does not withdraw its request.
+ * <p>Every request may be made on any server. It is retried across leader changes until the
+ * {@linkplain RaftServerBuilder#requestTimeout request timeout}. A future fails with {@link
+ * NotAppliedException} if the request had no effect, and with {@link UnknownOutcomeException} if it
+ * may have had one. Cancelling a future does not withdraw its request.
  *
- * <p>Futures complete on the server's own threads. Use the {@code …Async} methods of {@code CompletableFuture} for callbacks
- * that block.
+ * <p>Futures complete on the server's own threads. Use the {@code …Async} methods of {@code
+ * CompletableFuture} for callbacks that block.
  */
 public final class RaftServer implements AutoCloseable {
   final ServerProcess process;
@@ -45,46 +47,97 @@ public final class RaftServer implements AutoCloseable {
   }
 
   /**
-   * Replicates a command and returns the result of {@link RaftStateMachine#apply}. The future completes when a majority has
-   * stored the command durably and this server has applied it.
+   * Replicates a command and returns the result of {@link RaftStateMachine#apply}. The future
+   * completes when a majority has stored the command durably and this server has applied it.
    *
-   * <p>Each call is applied at most once. The commands submitted to one server are applied in submission order.
+   * <p>Each call is applied at most once. The commands submitted to one server are applied in
+   * submission order.
    */
   public CompletableFuture<byte[]> submit(byte[] command) {
     return process.replica.submit(command);
   }
 
   /**
-   * Replicates a command unless one with the same request ID has been applied, in which case it returns that command's result.
-   * This makes it safe to retry after an {@link UnknownOutcomeException}, on any server.
+   * Replicates a command unless one with the same request ID has been applied, in which case it
+   * returns that command's result. This makes it safe to retry after an {@link
+   * UnknownOutcomeException}, on any server.
    *
-   * <p>The cluster remembers the last 100,000 request IDs, or fewer if they and their results exceed 32 MiB. A retry after
-   * that is applied again.
+   * <p>The cluster remembers an ID for at least the {@linkplain
+   * RaftServerBuilder#requestIdRetention retention time}. It may drop a large result earlier; a
+   * retry then fails with {@link UnknownOutcomeException#isResultLost()}, and is not applied.
    *
    * @param requestId unique for each command: 1 to 255 bytes in UTF-8
    * @throws IllegalArgumentException if the request ID is empty, too long or not valid Unicode
    */
   public CompletableFuture<byte[]> submit(String requestId, byte[] command) {
     byte[] id = requestId.getBytes(UTF_8);
-    if (id.length == 0 || id.length > LogCommand.MAX_REQUEST_ID_BYTES || !new String(id, UTF_8).equals(requestId)) {
+    if (id.length == 0
+        || id.length > LogCommand.MAX_REQUEST_ID_BYTES
+        || !new String(id, UTF_8).equals(requestId)) {
       throw new IllegalArgumentException(
-          "a request ID must be valid Unicode of 1 to " + LogCommand.MAX_REQUEST_ID_BYTES + " bytes in UTF-8; this one has "
+          "a request ID must be valid Unicode of 1 to "
+              + LogCommand.MAX_REQUEST_ID_BYTES
+              + " bytes in UTF-8; this one has "
               + id.length);
     }
-    return process.replica.commands.submit(id, command);
+    return process.replica.submit(id, command);
   }
 
   /**
-   * Returns the result of {@link RaftStateMachine#query} on this server. The read is linearizable: it sees every command that
-   * completed before this call, on any server. It writes nothing to the log and does not depend on clocks.
+   * Returns the result of {@link RaftStateMachine#query} on this server. The read is linearizable:
+   * it sees every command that completed before this call, on any server. It writes nothing to the
+   * log and does not depend on clocks.
    */
   public CompletableFuture<byte[]> read(byte[] query) {
     return process.replica.read(query);
   }
 
   /**
-   * Adds a member. When the future has completed, start the new server with {@link RaftServerBuilder#join}. It is a learner until
-   * it has caught up, and then becomes a voter automatically.
+   * Queries this server's state without contacting the leader, so it works without a quorum and may
+   * return stale data.
+   *
+   * @param minSequence the read waits, up to the request timeout, until this server has applied the
+   *     command with this {@linkplain CommandContext#sequence sequence number}; 0 accepts any state
+   * @throws IllegalArgumentException if {@code minSequence} cannot be a sequence number
+   */
+  public CompletableFuture<byte[]> readLocal(byte[] query, long minSequence) {
+    if (minSequence != 0 && CommandApplier.indexOf(minSequence) <= 0) {
+      throw new IllegalArgumentException(
+          minSequence
+              + " is not a sequence number; pass 0, appliedSequence() or CommandContext.sequence()");
+    }
+    return process.replica.readLocal(query, minSequence);
+  }
+
+  /**
+   * Returns the sequence number up to which this server has applied commands; 0 if it has applied
+   * none. Pass it to {@link #readLocal} on any server to see the effects of all requests that have
+   * completed on this one.
+   */
+  public long appliedSequence() {
+    return process.replica.appliedSequence();
+  }
+
+  /**
+   * Stores a snapshot on this server now. Once the future has completed, a restart replays no
+   * command that the server had applied before this call. The future fails with a {@link
+   * RaftServerException} if the snapshot cannot be written.
+   */
+  public CompletableFuture<@Nullable Void> snapshot() {
+    return process.replica.snapshot();
+  }
+
+  /**
+   * Returns the lag and the last contact of every member, including this server, without blocking.
+   */
+  public List<RaftMemberStatus> members() {
+    return process.replica.members();
+  }
+
+  /**
+   * Adds a member. When the future has completed, start the new server with {@link
+   * RaftServerBuilder#join}. It is a learner until it has caught up, and then becomes a voter
+   * automatically.
    *
    * @param address the {@code host:port} at which the other servers reach it
    * @throws IllegalArgumentException if the name or the address is invalid
@@ -93,13 +146,18 @@ public final class RaftServer implements AutoCloseable {
     return add(ServerProto.Admin.Kind.KIND_ADD_VOTER, name, address);
   }
 
-  /** Adds a member as {@link #addVoter} does, except that it does not vote until it is {@linkplain #promote promoted}. */
+  /**
+   * Adds a member as {@link #addVoter} does, except that it does not vote until it is {@linkplain
+   * #promote promoted}.
+   */
   public CompletableFuture<@Nullable Void> addLearner(String name, String address) {
     return add(ServerProto.Admin.Kind.KIND_ADD_LEARNER, name, address);
   }
 
-  private CompletableFuture<@Nullable Void> add(ServerProto.Admin.Kind kind, String name, String address) {
-    NetworkAddress parsed = ServerSettings.parseAddress(ServerSettings.checkName("server name", name), address);
+  private CompletableFuture<@Nullable Void> add(
+      ServerProto.Admin.Kind kind, String name, String address) {
+    NetworkAddress parsed =
+        ServerSettings.parseAddress(ServerSettings.checkName("server name", name), address);
     process.settings.checkPrivacy(parsed);
     return process.replica.admin.submit(kind, name, parsed.toString());
   }
@@ -110,8 +168,9 @@ public final class RaftServer implements AutoCloseable {
   }
 
   /**
-   * Removes a member, which may be the leader or this server. The request is rejected if the remaining voters would have no
-   * responsive majority. A removed server closes itself, and its name cannot be reused.
+   * Removes a member, which may be the leader or this server. The request is rejected if the
+   * remaining voters would have no responsive majority. A removed server closes itself, and its
+   * name cannot be reused.
    */
   public CompletableFuture<@Nullable Void> removeMember(String name) {
     return process.replica.admin.submit(ServerProto.Admin.Kind.KIND_REMOVE, name, "");
@@ -128,8 +187,9 @@ public final class RaftServer implements AutoCloseable {
   }
 
   /**
-   * Stops the server, and releases its port and its data directory. A leader first transfers its leadership. Requests that are
-   * still pending fail. Idempotent; blocks, so do not call it from a future's callback.
+   * Stops the server, and releases its port and its data directory. A leader first transfers its
+   * leadership. Requests that are still pending fail. Idempotent; blocks, so do not call it from a
+   * future's callback.
    */
   @Override
   public void close() {

@@ -1,6 +1,7 @@
 package io.raftoral.server;
 
 import io.raftoral.node.MemberChanges;
+import io.raftoral.server.internal.ReplicaOptions;
 import io.raftoral.storage.LogLayout;
 import io.raftoral.transport.NetworkAddress;
 import io.raftoral.transport.Security;
@@ -10,6 +11,7 @@ import io.raftoral.transport.tls.TlsFiles;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -18,8 +20,9 @@ import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Configures and starts a {@link RaftServer}. Required are {@link #dataDir}, {@link #stateMachine}, and either {@link #peers} or
- * {@link #join}. The methods throw {@link IllegalArgumentException} for invalid values. Not thread-safe.
+ * Configures and starts a {@link RaftServer}. Required are {@link #dataDir}, {@link #stateMachine},
+ * and either {@link #peers} or {@link #join}. The methods throw {@link IllegalArgumentException}
+ * for invalid values. Not thread-safe.
  */
 public final class RaftServerBuilder {
   private final String name;
@@ -38,9 +41,15 @@ public final class RaftServerBuilder {
   private int maxPending = RequestLimits.DEFAULTS.maxPending();
   private long maxPendingBytes = RequestLimits.DEFAULTS.maxPendingBytes();
   private long snapshotThresholdBytes = 64L << 20;
+  private Duration snapshotOnClose = Duration.ZERO;
+  private @Nullable Duration requestIdRetention;
+  private long maxRequestIdBytes = ReplicaOptions.MAX_REQUEST_ID_BYTES;
   private RaftServerListener listener = new RaftServerListener() {};
 
-  /** How the Raft log is stored. Both types are equally durable, and either opens a directory that the other wrote. */
+  /**
+   * How the Raft log is stored. Both types are equally durable, and either opens a directory that
+   * the other wrote.
+   */
   public enum LogStorageType {
     /** In RocksDB. */
     ROCKSDB,
@@ -57,7 +66,10 @@ public final class RaftServerBuilder {
     this.name = ServerSettings.checkName("server name", name);
   }
 
-  /** Sets the cluster name; the default is {@code raft}. A server rejects connections and data directories of other clusters. */
+  /**
+   * Sets the cluster name; the default is {@code raft}. A server rejects connections and data
+   * directories of other clusters.
+   */
   public RaftServerBuilder cluster(String clusterName) {
     cluster = ServerSettings.checkName("cluster name", clusterName);
     return this;
@@ -70,36 +82,46 @@ public final class RaftServerBuilder {
   }
 
   /**
-   * Sets the cluster's initial members, including this server, as {@code n1=host:port,n2=host:port,…}. Every initial member
-   * needs the same names on every start, even after the membership has changed.
+   * Sets the cluster's initial members, including this server, as {@code
+   * n1=host:port,n2=host:port,…}. Every initial member needs the same names on every start, even
+   * after the membership has changed.
    */
   public RaftServerBuilder peers(String members) {
     Map<String, NetworkAddress> parsed = new TreeMap<>();
     for (String member : members.split(",", -1)) {
       String[] parts = member.split("=", 2);
       if (parts.length != 2) {
-        throw new IllegalArgumentException("peers: \"" + member + "\" must have the form name=host:port");
+        throw new IllegalArgumentException(
+            "peers: \"" + member + "\" must have the form name=host:port");
       }
       NetworkAddress address = ServerSettings.parseAddress("peers", parts[1]);
-      if (parsed.containsValue(address) || parsed.put(ServerSettings.checkName("peer name", parts[0].strip()), address) != null) {
-        throw new IllegalArgumentException("peers: \"" + member + "\" repeats a name or an address");
+      if (parsed.containsValue(address)
+          || parsed.put(ServerSettings.checkName("peer name", parts[0].strip()), address) != null) {
+        throw new IllegalArgumentException(
+            "peers: \"" + member + "\" repeats a name or an address");
       }
     }
     checkRange("the number of peers", parsed.size(), 1, MemberChanges.MAX_MEMBERS);
     if (!parsed.containsKey(name)) {
-      throw new IllegalArgumentException("peers " + parsed.keySet() + " must include this server, " + name);
+      throw new IllegalArgumentException(
+          "peers " + parsed.keySet() + " must include this server, " + name);
     }
     peers = parsed;
     return this;
   }
 
   /**
-   * Joins a running cluster to which this server {@linkplain RaftServer#addVoter has been added}. Requires {@link #listen}.
+   * Joins a running cluster to which this server {@linkplain RaftServer#addVoter has been added}.
+   * Requires {@link #listen}.
    *
-   * @param addresses the {@code host:port} of one or more members; contacted only on the first start
+   * @param addresses the {@code host:port} of one or more members; contacted only on the first
+   *     start
    */
   public RaftServerBuilder join(String... addresses) {
-    join = Arrays.stream(addresses).map(address -> ServerSettings.parseAddress("join", address)).toList();
+    join =
+        Arrays.stream(addresses)
+            .map(address -> ServerSettings.parseAddress("join", address))
+            .toList();
     return this;
   }
 
@@ -109,7 +131,10 @@ public final class RaftServerBuilder {
     return this;
   }
 
-  /** Sets the state machine, which must be in its initial state and must not be shared with another server. */
+  /**
+   * Sets the state machine, which must be in its initial state unless it {@linkplain
+   * RaftStateMachine#flush keeps its state on disk}, and must not be shared with another server.
+   */
   public RaftServerBuilder stateMachine(RaftStateMachine machine) {
     stateMachine = machine;
     return this;
@@ -122,7 +147,8 @@ public final class RaftServerBuilder {
   }
 
   /**
-   * Enables mutual TLS with PEM files, which are reloaded when they change. The certificate must name this cluster and server.
+   * Enables mutual TLS with PEM files, which are reloaded when they change. The certificate must
+   * name this cluster and server.
    *
    * @param authority the certificates of the trusted authorities
    * @param key an unencrypted PKCS#8 key
@@ -133,20 +159,28 @@ public final class RaftServerBuilder {
     return this;
   }
 
-  /** Enables mutual TLS with the application's own context. Its certificate must name this cluster and server. */
+  /**
+   * Enables mutual TLS with the application's own context. Its certificate must name this cluster
+   * and server.
+   */
   public RaftServerBuilder tls(SSLContext context) {
     Objects.requireNonNull(context);
     tls = () -> TlsContext.of(() -> context);
     return this;
   }
 
-  /** Allows plaintext connections to other machines. Anyone who can reach the port can then read and change the state. */
+  /**
+   * Allows plaintext connections to other machines. Anyone who can reach the port can then read and
+   * change the state.
+   */
   public RaftServerBuilder insecure() {
     insecure = true;
     return this;
   }
 
-  /** Sets the election timeout: 100 ms to 60 s, 1 s by default. It must be the same on all servers. */
+  /**
+   * Sets the election timeout: 100 ms to 60 s, 1 s by default. It must be the same on all servers.
+   */
   public RaftServerBuilder electionTimeout(Duration timeout) {
     checkRange("electionTimeout in ms", timeout.toMillis(), 100, 60_000);
     electionTimeout = timeout;
@@ -168,8 +202,9 @@ public final class RaftServerBuilder {
   }
 
   /**
-   * Limits the commands that may be pending on this server, and separately the reads. Further ones fail at once with {@link
-   * NotAppliedException.Reason#OVERLOADED}. The defaults are 16,384 requests and 64 MiB.
+   * Limits the commands that may be pending on this server, and separately the reads. Further ones
+   * fail at once with {@link NotAppliedException.Reason#OVERLOADED}. The defaults are 16,384
+   * requests and 64 MiB.
    */
   public RaftServerBuilder maxPending(int requests, long bytes) {
     checkRange("maxPending requests", requests, 1, 1_000_000);
@@ -180,12 +215,49 @@ public final class RaftServerBuilder {
   }
 
   /**
-   * Sets how many bytes of log trigger a snapshot and a compaction: at least 1 KiB, 64 MiB by default. 100,000 log entries trigger
-   * one too. If the last snapshot is larger than the threshold, the log grows to that snapshot's size first.
+   * Sets how many bytes of log trigger a snapshot and a compaction: at least 1 KiB, 64 MiB by
+   * default. 100,000 log entries trigger one too. If the last snapshot is larger than the
+   * threshold, the log grows to that snapshot's size first.
    */
   public RaftServerBuilder snapshotThresholdBytes(long bytes) {
     checkRange("snapshotThresholdBytes", bytes, 1 << 10, 1L << 40);
     snapshotThresholdBytes = bytes;
+    return this;
+  }
+
+  /**
+   * Makes {@link RaftServer#close} store a snapshot, so that the next start replays no command that
+   * this process has applied. If that takes longer than {@code timeLimit}, the server logs a
+   * warning and closes without it. The default is zero: no snapshot.
+   */
+  public RaftServerBuilder snapshotOnClose(Duration timeLimit) {
+    checkRange("snapshotOnClose in ms", timeLimit.toMillis(), 0, Duration.ofDays(1).toMillis());
+    snapshotOnClose = timeLimit;
+    return this;
+  }
+
+  /**
+   * Sets the minimum time for which a {@linkplain RaftServer#submit(String, byte[]) request ID} is
+   * remembered after its last use: from three request timeouts to 365 days. The default is five
+   * minutes or ten request timeouts, whichever is longer. The leader's setting applies to the whole
+   * cluster.
+   */
+  public RaftServerBuilder requestIdRetention(Duration retention) {
+    checkRange(
+        "requestIdRetention in ms", retention.toMillis(), 1, Duration.ofDays(365).toMillis());
+    requestIdRetention = retention;
+    return this;
+  }
+
+  /**
+   * Limits the memory for request IDs: at least 1 KiB, 128 MiB by default. An ID counts as its
+   * length plus 192 bytes. While the table is full of unexpired IDs, commands with new ones fail
+   * with {@link NotAppliedException.Reason#OVERLOADED}. Results of more than 32 bytes share another
+   * quarter of this size. The leader's setting applies to the whole cluster.
+   */
+  public RaftServerBuilder maxRequestIdBytes(long bytes) {
+    checkRange("maxRequestIdBytes", bytes, 1 << 10, 1L << 37);
+    maxRequestIdBytes = bytes;
     return this;
   }
 
@@ -199,31 +271,60 @@ public final class RaftServerBuilder {
    * Restores the latest snapshot and starts the server. Does not wait for a leader; requests do.
    *
    * @throws IllegalArgumentException if the settings are incomplete or contradict each other
-   * @throws RaftServerException if the port, the directory, the snapshot or the certificates cannot be used, or the cluster cannot
-   *     be joined
+   * @throws RaftServerException if the port, the directory, the snapshot or the certificates cannot
+   *     be used, or the cluster cannot be joined
    */
   public RaftServer start() {
     if (dataDir == null || stateMachine == null) {
-      throw new IllegalArgumentException((dataDir == null ? "dataDir" : "stateMachine") + " is required");
+      throw new IllegalArgumentException(
+          (dataDir == null ? "dataDir" : "stateMachine") + " is required");
     }
     if (peers.isEmpty() == join.isEmpty()) {
-      throw new IllegalArgumentException("set either peers, for an initial member, or join, for a server that was added later");
+      throw new IllegalArgumentException(
+          "set either peers, for an initial member, or join, for a server that was added later");
     }
     NetworkAddress bind = listen != null ? listen : peers.get(name);
     if (bind == null) {
       throw new IllegalArgumentException("listen is required together with join");
     }
     if (maxPendingBytes < maxCommandBytes) {
-      throw new IllegalArgumentException("maxPending bytes must be at least maxCommandBytes, which is " + maxCommandBytes);
+      throw new IllegalArgumentException(
+          "maxPending bytes must be at least maxCommandBytes, which is " + maxCommandBytes);
     }
     ServerSettings settings =
         new ServerSettings(
-            cluster, name, bind, peers, join, dataDir, LogLayout.valueOf(logStore.name()), security(), electionTimeout,
-            snapshotThresholdBytes, new RequestLimits(requestTimeout, maxCommandBytes, maxPending, maxPendingBytes));
+            cluster,
+            name,
+            bind,
+            peers,
+            join,
+            dataDir,
+            LogLayout.valueOf(logStore.name()),
+            security(),
+            electionTimeout,
+            snapshotThresholdBytes,
+            new RequestLimits(requestTimeout, maxCommandBytes, maxPending, maxPendingBytes),
+            replicaOptions(),
+            snapshotOnClose);
     settings.checkPrivacy(bind);
     peers.values().forEach(settings::checkPrivacy);
     join.forEach(settings::checkPrivacy);
     return new RaftServer(new ServerProcess(settings, stateMachine, listener));
+  }
+
+  private ReplicaOptions replicaOptions() {
+    Duration retention =
+        requestIdRetention != null
+            ? requestIdRetention
+            : Collections.max(
+                List.of(ReplicaOptions.REQUEST_ID_RETENTION, requestTimeout.multipliedBy(10)));
+    if (retention.compareTo(requestTimeout.multipliedBy(3)) < 0) {
+      throw new IllegalArgumentException(
+          "requestIdRetention must be at least three times the requestTimeout of "
+              + requestTimeout.toMillis()
+              + " ms, or a retry after a timeout could be applied twice");
+    }
+    return new ReplicaOptions(electionTimeout, retention, maxRequestIdBytes, true);
   }
 
   private Security security() {
@@ -242,7 +343,8 @@ public final class RaftServerBuilder {
 
   private static void checkRange(String what, long value, long min, long max) {
     if (value < min || value > max) {
-      throw new IllegalArgumentException(what + " must be " + min + " to " + max + ", but is " + value);
+      throw new IllegalArgumentException(
+          what + " must be " + min + " to " + max + ", but is " + value);
     }
   }
 }

@@ -9,14 +9,23 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Linearizable reads by read index (Raft thesis, 6.4), on any server: the leader confirms its commit index, this server waits
- * until it has applied that index, and the read then runs on the apply thread. Thread-safe.
+ * Linearizable reads by read index (Raft thesis, 6.4), on any server: the leader confirms its
+ * commit index, this server waits until it has applied that index, and the read then runs on the
+ * apply thread. A local read names the index itself. Thread-safe.
  */
 final class ReadQueue {
+  /**
+   * The minimum time for which reads may occupy the apply thread before committed commands get a
+   * turn.
+   */
+  private static final long SLICE_NANOS = 1_000_000;
+
   final RequestCounters counters = new RequestCounters();
 
   private final Group group;
@@ -27,6 +36,14 @@ final class ReadQueue {
 
   /** Oldest first. Removing a read confers the right to complete it. */
   private final Set<PendingRead> pending = new LinkedHashSet<>();
+
+  /** The pending reads that wait only for the apply thread, in execution order. */
+  private final LinkedHashSet<PendingRead> runnable = new LinkedHashSet<>();
+
+  private long runnableSinceNanos;
+
+  /** Whether the apply thread has a task that will execute {@code runnable}. */
+  private boolean draining;
 
   /** Reads that no leader confirmed; retried at the next {@link #sweep}. */
   private List<PendingRead> unconfirmed = new ArrayList<>();
@@ -51,8 +68,7 @@ final class ReadQueue {
       if (!future.isDone()) {
         CompletableFuture<@Nullable Void> reached = state.whenApplied(index);
         applied = reached;
-        // If the driver has stopped and rejects the task, stop() fails the read.
-        var ignored = reached.thenRun(() -> driver.runApply(group.id(), this::execute));
+        var ignored = reached.thenRun(() -> makeRunnable(this));
       }
     }
 
@@ -77,7 +93,12 @@ final class ReadQueue {
     }
   }
 
-  ReadQueue(Group group, DriverHost driver, StateMachineAdapter state, NodeTimer timer, RequestLimits limits) {
+  ReadQueue(
+      Group group,
+      DriverHost driver,
+      StateMachineAdapter state,
+      NodeTimer timer,
+      RequestLimits limits) {
     this.group = group;
     this.driver = driver;
     this.state = state;
@@ -86,25 +107,37 @@ final class ReadQueue {
   }
 
   CompletableFuture<byte[]> read(byte[] query) {
+    return query(query, group::read);
+  }
+
+  CompletableFuture<byte[]> readLocal(byte[] query, long minSequence) {
+    return query(
+        query,
+        read ->
+            read.confirmed(
+                minSequence <= state.appliedSequence() ? 0 : CommandApplier.indexOf(minSequence)));
+  }
+
+  private CompletableFuture<byte[]> query(byte[] query, Consumer<PendingRead> confirm) {
     NotAppliedException rejection = limits.checkSize("query", query.length);
     if (rejection != null) {
       return counters.reject(rejection);
     }
     byte[] copy = query.clone();
-    return start(new PendingRead(() -> state.query(copy), copy.length));
+    return start(new PendingRead(() -> state.query(copy), copy.length), confirm);
   }
 
   /** Completes when this server has applied everything that was committed before the call. */
   CompletableFuture<byte[]> barrier() {
-    return start(new PendingRead(() -> new byte[0], 0));
+    return start(new PendingRead(() -> new byte[0], 0), group::read);
   }
 
-  private CompletableFuture<byte[]> start(PendingRead read) {
+  private CompletableFuture<byte[]> start(PendingRead read, Consumer<PendingRead> confirm) {
     NotAppliedException rejection = add(read);
     if (rejection != null) {
       return counters.reject(rejection);
     }
-    group.read(read);
+    confirm.accept(read);
     return read.future;
   }
 
@@ -113,6 +146,9 @@ final class ReadQueue {
         stopReason != null
             ? new NotAppliedException(Reason.STOPPED, stopReason)
             : limits.checkCapacity("reads", pending.size(), bytes, read.queryBytes);
+    if (rejection == null && isBacklogTooLong(runnable.size() + 1)) {
+      rejection = limits.backlogRejection("reads");
+    }
     if (rejection == null) {
       pending.add(read);
       bytes += read.queryBytes;
@@ -122,26 +158,91 @@ final class ReadQueue {
 
   private synchronized boolean remove(PendingRead read) {
     boolean removed = pending.remove(read);
+    runnable.remove(read);
     bytes -= removed ? read.queryBytes : 0;
     return removed;
+  }
+
+  private synchronized boolean isBacklogTooLong(int reads) {
+    return limits.isBacklogTooLong(
+        reads, state.queryTime.nanos(), timer.nanoTime() - runnableSinceNanos);
+  }
+
+  private void makeRunnable(PendingRead read) {
+    synchronized (this) {
+      if (!pending.contains(read)) {
+        return;
+      }
+      runnable.add(read);
+      if (draining) {
+        return;
+      }
+      draining = true;
+      runnableSinceNanos = timer.nanoTime();
+    }
+    scheduleDrain();
+  }
+
+  private void scheduleDrain() {
+    long nowNanos = timer.nanoTime();
+    try {
+      driver.runApply(group.id(), () -> drain(nowNanos));
+    } catch (RejectedExecutionException expected) {
+      // The driver has stopped, and stop() fails the reads.
+    }
+  }
+
+  private void drain(long scheduledNanos) {
+    long startNanos = timer.nanoTime();
+    // Reads get as much time as the commands before them took, so that neither starves.
+    long sliceNanos = Math.max(SLICE_NANOS, startNanos - scheduledNanos);
+    for (PendingRead read = nextRunnable(); read != null; read = nextRunnable()) {
+      read.execute();
+      if (timer.nanoTime() - startNanos >= sliceNanos) {
+        scheduleDrain();
+        return;
+      }
+    }
+  }
+
+  private synchronized @Nullable PendingRead nextRunnable() {
+    draining = !runnable.isEmpty();
+    return draining ? runnable.removeFirst() : null;
   }
 
   synchronized int size() {
     return pending.size();
   }
 
-  /** Fails the reads that have timed out, and retries the unconfirmed ones. */
+  /**
+   * Fails the reads that have timed out or would wait too long, and retries the unconfirmed ones.
+   */
   void sweep() {
     long expiredBeforeNanos = timer.nanoTime() - limits.timeout().toNanos();
     List<PendingRead> expired;
     List<PendingRead> retries;
+    List<PendingRead> shed = new ArrayList<>();
     synchronized (this) {
-      expired = pending.stream().takeWhile(read -> read.submittedNanos - expiredBeforeNanos <= 0).toList();
+      while (isBacklogTooLong(runnable.size())) {
+        shed.add(runnable.removeLast());
+      }
+      expired =
+          pending.stream()
+              .takeWhile(read -> read.submittedNanos - expiredBeforeNanos <= 0)
+              .toList();
       retries = unconfirmed;
       unconfirmed = new ArrayList<>();
     }
+    for (PendingRead read : shed) {
+      if (remove(read)) {
+        counters.fail(read.future, limits.backlogRejection("reads"));
+      }
+    }
     for (PendingRead read : expired) {
-      String problem = read.applied == null ? "no leader confirmed the read" : "this server did not catch up with the leader";
+      String problem =
+          read.applied == null
+              ? "no leader confirmed the read"
+              : "this server did not apply the preceding commands and run the query";
       fail(read, Reason.UNAVAILABLE, problem + " within " + limits.timeout().toMillis() + " ms");
     }
     if (!expired.isEmpty()) {

@@ -17,8 +17,13 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.security.SecureRandom;
 import java.time.Duration;
+import java.util.List;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -34,6 +39,8 @@ final class ServerProcess implements ReplicaHost {
   /** Events that the listener has not received yet. Further ones are dropped, with a warning. */
   private static final int MAX_QUEUED_EVENTS = 10_000;
 
+  private static final long SNAPSHOT_ABORT_MS = 2_000;
+
   final ServerSettings settings;
   final ServerReplica replica;
 
@@ -44,46 +51,87 @@ final class ServerProcess implements ReplicaHost {
   private final ServerFiles files;
   private final ScheduledThreadPoolExecutor timer;
   private final Workers events;
+  private final ExecutorService snapshotThread;
   private final AtomicBoolean closing = new AtomicBoolean();
   private final CompletableFuture<Boolean> started = new CompletableFuture<>();
   private final CompletableFuture<Boolean> closed = new CompletableFuture<>();
   private volatile @Nullable Thread closer;
+  private volatile boolean closeRequested;
+
+  /** Runs when the members have changed. */
+  final List<Runnable> memberObservers = new CopyOnWriteArrayList<>();
 
   /** Opens all components and starts them. If that fails, nothing stays open. */
-  ServerProcess(ServerSettings settings, RaftStateMachine application, RaftServerListener listener) {
+  ServerProcess(
+      ServerSettings settings, RaftStateMachine application, RaftServerListener listener) {
     this.settings = settings;
     this.listener = listener;
     String threadPrefix = "raftoral-" + settings.name();
-    events = Workers.occasional(MAX_QUEUED_EVENTS, Thread.ofPlatform().daemon().name(threadPrefix + "-listener").factory());
-    timer = new ScheduledThreadPoolExecutor(1, Thread.ofPlatform().daemon().name(threadPrefix + "-timer").factory());
+    events =
+        Workers.occasional(
+            MAX_QUEUED_EVENTS,
+            Thread.ofPlatform().daemon().name(threadPrefix + "-listener").factory());
+    snapshotThread =
+        Executors.newSingleThreadExecutor(
+            Thread.ofPlatform().daemon().name(threadPrefix + "-snapshot").factory());
+    timer =
+        new ScheduledThreadPoolExecutor(
+            1, Thread.ofPlatform().daemon().name(threadPrefix + "-timer").factory());
     timer.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     try {
       NodeIdentity self =
           settings.join().isEmpty()
               ? NodeIdentity.ofInitialMember(settings.cluster(), settings.name(), settings.peers())
-              : NodeIdentity.ofJoiningNode(settings.cluster(), settings.name(), settings.dataDir(), new ClusterDiscovery(settings));
+              : NodeIdentity.ofJoiningNode(
+                  settings.cluster(),
+                  settings.name(),
+                  settings.dataDir(),
+                  new ClusterDiscovery(settings));
       storage = assembly.openStorage(settings.dataDir(), self.identity(), settings.logLayout());
       Identity identity = storage.directory().identity();
-      files = assembly.open("snapshot files", new ServerFiles(storage.directory()), ServerFiles::close);
+      files =
+          assembly.open("snapshot files", new ServerFiles(storage.directory()), ServerFiles::close);
+      // Closed after the driver, so that the last snapshot contains every applied command.
+      assembly.open("snapshot thread", this, ServerProcess::finishSnapshots);
       long session = new SecureRandom().nextLong();
       StateMachineAdapter state =
-          new StateMachineAdapter(application, files, identity.nodeId(), session, settings.snapshotThresholdBytes());
+          new StateMachineAdapter(
+              application, files, this, identity, session, settings.snapshotThresholdBytes());
       MemberTable members =
-          new MemberTable(settings.cluster(), "", identity.nodeId(), settings.peers(), newestRoster(files, state.roster(), self));
+          new MemberTable(
+              settings.cluster(),
+              "",
+              identity.nodeId(),
+              settings.peers(),
+              newestRoster(files, state.roster(), self));
       NodeAssembly.Options options =
           new NodeAssembly.Options(
-              settings.listen(), settings.security(), TransportLimits.defaults(), settings.electionTimeout(),
+              settings.listen(),
+              settings.security(),
+              TransportLimits.defaults(),
+              settings.electionTimeout(),
               settings.snapshotThresholdBytes());
       replication = assembly.openReplication(storage, options, members, state, this::failed);
-      ServerReplica.OpenGroup group = new ServerReplica.OpenGroup(replication.group(), replication.host());
-      replica = new ServerReplica(identity, members, session, state, group, this, settings.limits(), settings.electionTimeout());
+      ServerReplica.OpenGroup group =
+          new ServerReplica.OpenGroup(replication.group(), replication.host());
+      replica =
+          new ServerReplica(
+              identity,
+              members,
+              session,
+              state,
+              group,
+              this,
+              settings.limits(),
+              settings.replica());
       replication.transport().start(replication.driver(), replica.requestHandler());
       replication.transport().connectAhead();
       replication.host().start(replication.driver());
       replica.start();
       started.complete(true);
     } catch (IOException | RuntimeException e) {
-      throw new RaftServerException("server " + settings.name() + " cannot start: " + e.getMessage(), e);
+      throw new RaftServerException(
+          "server " + settings.name() + " cannot start: " + e.getMessage(), e);
     } finally {
       if (started.complete(false)) {
         timer.shutdown();
@@ -92,7 +140,8 @@ final class ServerProcess implements ReplicaHost {
     }
   }
 
-  private static Roster newestRoster(ServerFiles files, Roster inSnapshot, NodeIdentity self) throws IOException {
+  private static Roster newestRoster(ServerFiles files, Roster inSnapshot, NodeIdentity self)
+      throws IOException {
     Roster stored = files.readRoster();
     Roster newest = stored.revision() > inSnapshot.revision() ? stored : inSnapshot;
     if (newest.revision() == 0) {
@@ -116,13 +165,58 @@ final class ServerProcess implements ReplicaHost {
   @Override
   public void schedule(long delayMs, Runnable task) {
     try {
-      var ignored = timer.schedule(() -> runTimerTask(task), delayMs, TimeUnit.MILLISECONDS);
+      var ignored = timer.schedule(() -> runOrFail(task), delayMs, TimeUnit.MILLISECONDS);
     } catch (RejectedExecutionException e) {
       log.debug("Server {} is closed and drops a timer", settings.name());
     }
   }
 
-  private void runTimerTask(Runnable task) {
+  @Override
+  public void runSnapshotTask(Runnable task) {
+    try {
+      snapshotThread.execute(() -> runOrFail(task));
+    } catch (RejectedExecutionException e) {
+      log.debug("Server {} is closed and drops a snapshot", settings.name());
+    }
+  }
+
+  private void finishSnapshots() {
+    if (!started.getNow(false)) {
+      snapshotThread.shutdown();
+      return;
+    }
+    if (closeRequested
+        && settings.snapshotOnClose().isPositive()
+        && replica.state.applied().index() > replica.state.durableIndex()) {
+      try {
+        replica
+            .snapshot()
+            .orTimeout(settings.snapshotOnClose().toMillis(), TimeUnit.MILLISECONDS)
+            .join();
+      } catch (CompletionException e) {
+        log.warn(
+            "Server {} stored no snapshot within {} ms of closing, and will replay its log after entry {}: {}",
+            settings.name(),
+            settings.snapshotOnClose().toMillis(),
+            replica.state.durableIndex(),
+            e.getMessage());
+      }
+    }
+    replica.snapshots.stop("server " + settings.name() + " is closed");
+    snapshotThread.shutdown();
+    try {
+      // The application may release its resources next, so give an aborted snapshot time to return.
+      if (!snapshotThread.awaitTermination(SNAPSHOT_ABORT_MS, TimeUnit.MILLISECONDS)) {
+        log.warn(
+            "Server {} closes while its state machine is still writing a snapshot, which is discarded",
+            settings.name());
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private void runOrFail(Runnable task) {
     try {
       task.run();
     } catch (RuntimeException | Error e) {
@@ -132,7 +226,8 @@ final class ServerProcess implements ReplicaHost {
 
   @Override
   public CompletableFuture<byte[]> request(long node, byte[] body, long timeoutMs) {
-    return NodeAssembly.requestChannel(replication.transport(), node).request(body, Duration.ofMillis(timeoutMs));
+    return NodeAssembly.requestChannel(replication.transport(), node)
+        .request(body, Duration.ofMillis(timeoutMs));
   }
 
   @Override
@@ -146,6 +241,7 @@ final class ServerProcess implements ReplicaHost {
       throw new UncheckedIOException("cannot store the roster", e);
     }
     replication.transport().updatePeers(peers);
+    memberObservers.forEach(this::notifyListener);
   }
 
   @Override
@@ -158,14 +254,22 @@ final class ServerProcess implements ReplicaHost {
   public void removed() {
     String reason = "server " + settings.name() + " was removed from cluster " + settings.cluster();
     if (beginClose(reason, listener::removed)) {
-      log.warn("The {} and closes. Its name cannot be reused, and {} may be deleted", reason, settings.dataDir());
+      log.warn(
+          "The {} and closes. Its name cannot be reused, and {} may be deleted",
+          reason,
+          settings.dataDir());
     }
   }
 
   private void failed(Throwable cause) {
     String reason =
-        "server " + settings.name() + " has stopped: " + cause.getMessage() + ". Its log and latest snapshot in "
-            + settings.dataDir() + " are kept; fix the cause and start it again";
+        "server "
+            + settings.name()
+            + " has stopped: "
+            + cause.getMessage()
+            + ". Its log and latest snapshot in "
+            + settings.dataDir()
+            + " are kept; fix the cause and start it again";
     if (beginClose(reason, () -> listener.failed(new RaftServerException(reason, cause)))) {
       log.error("The {}", reason, cause);
     }
@@ -173,6 +277,7 @@ final class ServerProcess implements ReplicaHost {
 
   /** Closes the server and waits until it has released its port and its directory. */
   void close() {
+    closeRequested = true;
     beginClose("server " + settings.name() + " is closed", () -> {});
     // The callback of a future that fails during the shutdown may call close().
     if (!Thread.currentThread().equals(closer)) {
@@ -180,12 +285,18 @@ final class ServerProcess implements ReplicaHost {
     }
   }
 
-  /** Closes on a separate thread, because the components wait for their own threads and the caller may be one of those. */
+  /**
+   * Closes on a separate thread, because the components wait for their own threads and the caller
+   * may be one of those.
+   */
   private boolean beginClose(String reason, Runnable lastEvent) {
     if (!closing.compareAndSet(false, true)) {
       return false;
     }
-    Thread.ofPlatform().daemon(false).name("raftoral-" + settings.name() + "-close").start(() -> shutDown(reason, lastEvent));
+    Thread.ofPlatform()
+        .daemon(false)
+        .name("raftoral-" + settings.name() + "-close")
+        .start(() -> shutDown(reason, lastEvent));
     return true;
   }
 
@@ -197,7 +308,7 @@ final class ServerProcess implements ReplicaHost {
         timer.shutdown();
         assembly.close();
         replica.stop(reason);
-        if (replica.state.role().leader() != Message.NOBODY) {
+        if (replica.role().leader() != Message.NOBODY) {
           leadershipChanged();
         }
         QueuedLog.awaitWritten();

@@ -5,7 +5,10 @@ import io.raftoral.node.MemberTable;
 import io.raftoral.node.MembershipRefresher;
 import io.raftoral.node.ReplicatedMembership;
 import io.raftoral.proto.Roster;
+import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.proto.v1.ServerProto;
+import io.raftoral.raft.RoleName;
+import io.raftoral.raft.Status;
 import io.raftoral.raft.driver.DriverHost;
 import io.raftoral.raft.driver.Group;
 import io.raftoral.raft.driver.StateMachine;
@@ -14,6 +17,7 @@ import io.raftoral.raft.membership.ConfState;
 import io.raftoral.raft.message.Message;
 import io.raftoral.raft.message.SnapshotMetadata;
 import io.raftoral.server.internal.ReplicaHost;
+import io.raftoral.server.internal.ReplicaOptions;
 import io.raftoral.server.internal.SnapshotStore;
 import io.raftoral.storage.Identity;
 import io.raftoral.transport.PeerAddress;
@@ -22,20 +26,28 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
 
 /**
- * All logic of a {@link RaftServer}, without threads, sockets or files. <b>Not a supported API:</b> it is public only so that the
- * simulator can run the production code.
+ * All logic of a {@link RaftServer}, without threads, sockets or files. <b>Not a supported API:</b>
+ * it is public only so that the simulator can run the production code.
  *
  * @hidden
  */
 @SuppressWarnings("InvalidBlockTag") // @hidden is a standard tag
 public final class ServerReplica {
+  private static final Logger log = QueuedLog.of(ServerReplica.class);
+
+  /** The interval for checks of the Raft status, once the format has been negotiated. */
+  private static final long MONITOR_MS = 100;
+
   /** The interval for timeouts and retries. */
   private static final long SWEEP_MS = 20;
 
@@ -43,6 +55,8 @@ public final class ServerReplica {
   final CommandQueue commands;
   final ReadQueue reads;
   final AdminRequests admin;
+  final SnapshotJobs snapshots;
+  final FormatNegotiation format;
   final LongAdder leaderChanges = new LongAdder();
 
   private final Identity identity;
@@ -51,6 +65,14 @@ public final class ServerReplica {
   private final ReplicaHost host;
   private final Applied applied = new Applied();
   private final MembershipRefresher refresher;
+  private final PeerProbes probes;
+  private final StallDetector stalls;
+  private final SnapshotScheduler scheduler;
+  private volatile RoleChange role = new RoleChange(0, Message.NOBODY, false);
+
+  /** The role in the previous Raft status. Confined to the timer. */
+  private RoleChange polledRole = role;
+
   private volatile boolean running = true;
 
   /** An open Raft group and the host of its driver. */
@@ -64,15 +86,21 @@ public final class ServerReplica {
       RaftStateMachine application,
       SnapshotStore snapshots,
       ReplicaHost host,
-      Duration electionTimeout,
+      ReplicaOptions options,
       Duration requestTimeout,
       Function<StateMachine, OpenGroup> openGroup)
       throws IOException {
     RequestLimits defaults = RequestLimits.DEFAULTS;
     RequestLimits limits =
-        new RequestLimits(requestTimeout, defaults.maxCommandBytes(), defaults.maxPending(), defaults.maxPendingBytes());
-    StateMachineAdapter state = new StateMachineAdapter(application, snapshots, identity.nodeId(), session, Long.MAX_VALUE);
-    return new ServerReplica(identity, members, session, state, openGroup.apply(state), host, limits, electionTimeout);
+        new RequestLimits(
+            requestTimeout,
+            defaults.maxCommandBytes(),
+            defaults.maxPending(),
+            defaults.maxPendingBytes());
+    StateMachineAdapter state =
+        new StateMachineAdapter(application, snapshots, host, identity, session, Long.MAX_VALUE);
+    return new ServerReplica(
+        identity, members, session, state, openGroup.apply(state), host, limits, options);
   }
 
   ServerReplica(
@@ -83,13 +111,23 @@ public final class ServerReplica {
       OpenGroup opened,
       ReplicaHost host,
       RequestLimits limits,
-      Duration electionTimeout) {
+      ReplicaOptions options) {
     this.identity = identity;
     this.members = members;
     this.state = state;
     this.host = host;
     group = opened.group();
-    commands = new CommandQueue(identity.nodeId(), session, group, host, limits, electionTimeout.toMillis());
+    long electionTimeoutMs = options.electionTimeout().toMillis();
+    probes = new PeerProbes(members, host, electionTimeoutMs);
+    format = new FormatNegotiation(state, members, probes, opened, options);
+    stalls = new StallDetector(identity.node(), state, probes, group, electionTimeoutMs);
+    snapshots = new SnapshotJobs(identity.node(), state, host);
+    scheduler =
+        new SnapshotScheduler(
+            identity.nodeId(), state, snapshots, probes, host, options.staggerSnapshots());
+    commands =
+        new CommandQueue(
+            identity.nodeId(), session, format, state, host, limits, electionTimeoutMs);
     reads = new ReadQueue(group, opened.driver(), state, host, limits);
     admin = new AdminRequests(applied, members, group, reads, host, limits.timeout());
     refresher = new MembershipRefresher(members, applied, host, new Peers());
@@ -98,9 +136,11 @@ public final class ServerReplica {
 
   /** Starts the periodic tasks. */
   public void start() {
-    // Reads do not use the lease, and without it a leader whose process has ended is replaced at once.
+    // Reads do not use the lease, and without it a leader whose process has ended is replaced at
+    // once.
     group.waiveLease();
     host.schedule(SWEEP_MS, this::sweep);
+    monitorAfter(SWEEP_MS);
     refresher.start();
     if (!identity.initialMembers().containsKey(identity.node())) {
       new LearnerPromotion(members.self(), applied, host, this::requestPromotion).start();
@@ -114,6 +154,40 @@ public final class ServerReplica {
     admin.sweep();
   }
 
+  private void monitorAfter(long delayMs) {
+    host.schedule(
+        delayMs, () -> group.status(raft -> host.schedule(0, () -> monitor(raft, delayMs))));
+  }
+
+  private void monitor(Status raft, long intervalMs) {
+    // Role changes arrive on the apply thread, which may be far behind or stalled.
+    RoleChange current = new RoleChange(raft.term(), raft.leader(), raft.role() == RoleName.LEADER);
+    if (current.equals(polledRole)
+        && (current.leader() != Message.NOBODY || role.leader() != Message.NOBODY)) {
+      applied.roleChanged(current);
+    }
+    polledRole = current;
+    probes.poll(raft.commit(), format.isUndecided(raft));
+    format.poll(raft);
+    stalls.poll(raft, intervalMs);
+    scheduler.poll();
+    monitorAfter(state.settings().isLegacy() ? SWEEP_MS : MONITOR_MS);
+  }
+
+  ServerProto.ProbeResult probeResult() {
+    return ServerProto.ProbeResult.newBuilder()
+        .setNewestFormat(ReplicatedSettings.NEWEST_FORMAT)
+        .setAppliedIndex(state.applied().index())
+        .setStalled(stalls.isStalled())
+        .setSnapshotIndex(state.durableIndex())
+        .setSnapshotTurn(scheduler.turn())
+        .build();
+  }
+
+  RoleChange role() {
+    return role;
+  }
+
   private CompletableFuture<Optional<String>> requestPromotion() {
     return admin
         .submit(ServerProto.Admin.Kind.KIND_PROMOTE, identity.node(), "")
@@ -122,23 +196,79 @@ public final class ServerReplica {
 
   /** Returns the handler for the requests of other servers. */
   public RequestHandler requestHandler() {
-    return new PeerRequestHandler(identity, members, group, reads, admin);
+    return new PeerRequestHandler(identity, members, this, reads, admin);
   }
 
   /** See {@link RaftServer#submit(byte[])}. */
   public CompletableFuture<byte[]> submit(byte[] command) {
-    return commands.submit(new byte[0], command);
+    return submit(new byte[0], command);
+  }
+
+  /**
+   * See {@link RaftServer#submit(String, byte[])}. The request ID is in UTF-8, and empty if there
+   * is none.
+   */
+  public CompletableFuture<byte[]> submit(byte[] requestId, byte[] command) {
+    return isStalled()
+        ? commands.counters.reject(stalls.rejection())
+        : commands.submit(requestId, command);
   }
 
   /** See {@link RaftServer#read}. */
   public CompletableFuture<byte[]> read(byte[] query) {
-    return reads.read(query);
+    return isStalled() ? reads.counters.reject(stalls.rejection()) : reads.read(query);
+  }
+
+  /** See {@link RaftServer#readLocal}. */
+  public CompletableFuture<byte[]> readLocal(byte[] query, long minSequence) {
+    return isStalled()
+        ? reads.counters.reject(stalls.rejection())
+        : reads.readLocal(query, minSequence);
+  }
+
+  boolean isStalled() {
+    return running && stalls.isStalled();
+  }
+
+  /** See {@link RaftServer#appliedSequence}. */
+  public long appliedSequence() {
+    return state.appliedSequence();
+  }
+
+  /** See {@link RaftServer#snapshot}. */
+  public CompletableFuture<@Nullable Void> snapshot() {
+    return snapshots.store();
+  }
+
+  /** Changes the membership or transfers the leadership. */
+  public CompletableFuture<@Nullable Void> administer(
+      ServerProto.Admin.Kind kind, String name, String address) {
+    return admin.submit(kind, name, address);
+  }
+
+  /** See {@link RaftServer#members}. */
+  public List<RaftMemberStatus> members() {
+    RaftMemberStatus self =
+        new RaftMemberStatus(
+            identity.node(),
+            running,
+            Duration.ZERO,
+            OptionalLong.of(probes.lagOf(state.applied().index())),
+            isStalled());
+    return members.roster().members().stream()
+        .map(member -> member.id() == identity.nodeId() ? self : probes.describe(member))
+        .toList();
+  }
+
+  /** Returns whether {@code machine} overrides the {@code apply} method that receives a context. */
+  public static boolean usesContext(RaftStateMachine machine) {
+    return ApplyMethods.usesContext(machine);
   }
 
   /** See {@link RaftServer#status}. */
   public RaftServerStatus status() {
     boolean stillRunning = running;
-    RoleChange role = state.role();
+    RoleChange role = role();
     SnapshotMetadata metadata = state.applied();
     return new RaftServerStatus(
         identity.node(),
@@ -152,7 +282,10 @@ public final class ServerReplica {
   }
 
   private List<String> names(List<Long> ids) {
-    return members.roster().nodes().stream().filter(node -> ids.contains(node.id())).map(Roster.Node::name).toList();
+    return members.roster().nodes().stream()
+        .filter(node -> ids.contains(node.id()))
+        .map(Roster.Node::name)
+        .toList();
   }
 
   /** Fails all pending requests, and rejects new ones. */
@@ -168,13 +301,28 @@ public final class ServerReplica {
     private long lastLeader = Message.NOBODY;
 
     @Override
-    public void applied(List<StateMachineAdapter.AppliedCommand> results) {
+    public void applied(List<CommandApplier.AppliedCommand> results) {
       commands.applied(results);
     }
 
     @Override
-    public void restored(long lastSequence, Deduplication tables) {
-      commands.restored(lastSequence, tables);
+    public void restored(long lastSequence, RequestIdTable requests) {
+      commands.restored(lastSequence, requests);
+    }
+
+    @Override
+    public void viewRequested(Consumer<StateMachine.SnapshotView> opened) {
+      scheduler.export(opened);
+    }
+
+    @Override
+    public void snapshotDue() {
+      host.schedule(0, scheduler::poll);
+    }
+
+    @Override
+    public void flushFailed(RaftServerException failure) {
+      group.fail("the state machine failed", failure);
     }
 
     @Override
@@ -183,7 +331,21 @@ public final class ServerReplica {
     }
 
     @Override
-    public void roleChanged(RoleChange role) {
+    public synchronized void roleChanged(RoleChange change) {
+      if (change.term() < role.term()
+          || change.term() == role.term() && change.leader() == role.leader()) {
+        return;
+      }
+      if (change.leader() != Message.NOBODY) {
+        log.info(
+            "Server {}: {} is the leader of term {}",
+            identity.node(),
+            members.nameOf(change.leader()),
+            change.term());
+      } else if (role.leader() != Message.NOBODY) {
+        log.info("Server {} has no leader in term {}", identity.node(), change.term());
+      }
+      role = change;
       if (role.leader() != Message.NOBODY && role.leader() != lastLeader) {
         lastLeader = role.leader();
         leaderChanges.increment();
@@ -204,7 +366,7 @@ public final class ServerReplica {
 
     @Override
     public long leader() {
-      return state.role().leader();
+      return role.leader();
     }
 
     @Override

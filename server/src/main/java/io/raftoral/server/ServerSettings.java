@@ -1,5 +1,6 @@
 package io.raftoral.server;
 
+import io.raftoral.server.internal.ReplicaOptions;
 import io.raftoral.storage.LogLayout;
 import io.raftoral.transport.NetworkAddress;
 import io.raftoral.transport.Security;
@@ -25,12 +26,15 @@ record ServerSettings(
     Security security,
     Duration electionTimeout,
     long snapshotThresholdBytes,
-    RequestLimits limits) {
+    RequestLimits limits,
+    ReplicaOptions replica,
+    Duration snapshotOnClose) {
 
   /** Returns {@code name} if it is a valid server or cluster name. */
   static String checkName(String what, String name) {
     if (!name.matches("[A-Za-z0-9._-]{1,128}")) {
-      throw new IllegalArgumentException(what + " \"" + name + "\" must have 1 to 128 letters, digits, '.', '_' or '-'");
+      throw new IllegalArgumentException(
+          what + " \"" + name + "\" must have 1 to 128 letters, digits, '.', '_' or '-'");
     }
     return name;
   }
@@ -38,16 +42,21 @@ record ServerSettings(
   static NetworkAddress parseAddress(String what, String text) {
     NetworkAddress address = NetworkAddress.parse(what, text);
     if (address.port() == 0) {
-      throw new IllegalArgumentException(what + ": other servers cannot connect to port 0 of " + address + "; choose a port");
+      throw new IllegalArgumentException(
+          what + ": other servers cannot connect to port 0 of " + address + "; choose a port");
     }
     return address;
   }
 
-  /** Rejects an address that would carry plaintext beyond this machine without the operator's consent. */
+  /**
+   * Rejects an address that would carry plaintext beyond this machine without the operator's
+   * consent.
+   */
   void checkPrivacy(NetworkAddress address) {
     if (security.equals(Security.loopbackOnly()) && !address.isLoopback()) {
       throw new IllegalArgumentException(
-          address + " is not a loopback address, and connections are not encrypted: configure tls(...), or allow plaintext with"
+          address
+              + " is not a loopback address, and connections are not encrypted: configure tls(...), or allow plaintext with"
               + " insecure()");
     }
   }

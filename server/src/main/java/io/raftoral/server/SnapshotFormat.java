@@ -1,6 +1,6 @@
 package io.raftoral.server;
 
-import io.raftoral.proto.Roster;
+import com.google.protobuf.ByteString;
 import io.raftoral.proto.v1.ServerProto;
 import io.raftoral.raft.membership.ConfState;
 import io.raftoral.raft.message.SnapshotMetadata;
@@ -13,6 +13,8 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -25,25 +27,53 @@ import org.jspecify.annotations.Nullable;
  */
 final class SnapshotFormat {
   private static final int MAGIC = 0x52534e50;
-  private static final int VERSION = 1;
+
+  /** Release 0.4.0 reads only this version, and ignores the header fields that it does not know. */
+  private static final int LEGACY_VERSION = 1;
+
+  private static final int VERSION = 2;
   private static final int BUFFER_BYTES = 256 << 10;
+  private static final int WRITE_BUFFER_BYTES = 64 << 10;
 
   private SnapshotFormat() {}
 
   /** What a snapshot contains in addition to the application's data. */
-  record Contents(SnapshotMetadata metadata, Roster roster, Deduplication deduplication) {}
+  record Contents(ServerProto.SnapshotHeader header, List<RequestIdTable.StoredRequest> requests) {
+    static final Contents EMPTY =
+        new Contents(ServerProto.SnapshotHeader.getDefaultInstance(), List.of());
 
-  static void write(SnapshotStore.Blob blob, Contents contents, RaftStateMachine application) throws IOException {
-    BlobOutput sink = new BlobOutput(blob);
-    DataOutputStream out = new DataOutputStream(new BufferedOutputStream(sink, BUFFER_BYTES));
-    out.writeInt(MAGIC);
-    out.writeInt(VERSION);
-    SnapshotMetadata metadata = contents.metadata();
+    SnapshotMetadata metadata() {
+      var stored = header.getConfiguration();
+      return new SnapshotMetadata(
+          header.getIndex(),
+          header.getTerm(),
+          new ConfState(
+              stored.getVotersList(),
+              stored.getLearnersList(),
+              stored.getVotersOutgoingList(),
+              stored.getLearnersNextList(),
+              stored.getAutoLeave()));
+    }
+
+    /**
+     * Returns whether the snapshot omits the application's data, because the application keeps it
+     * on disk.
+     */
+    boolean isCheckpoint() {
+      return header.hasFlushedSequence();
+    }
+
+    Contents asCheckpoint(long flushedSequence) {
+      return new Contents(header.toBuilder().setFlushedSequence(flushedSequence).build(), requests);
+    }
+  }
+
+  /** A verified snapshot. The stream is valid while the blob is open. */
+  record OpenedSnapshot(Contents contents, InputStream applicationData) {}
+
+  static ServerProto.SnapshotHeader.Builder header(SnapshotMetadata metadata) {
     ServerProto.SnapshotHeader.Builder header =
-        ServerProto.SnapshotHeader.newBuilder()
-            .setIndex(metadata.index())
-            .setTerm(metadata.term())
-            .setRoster(contents.roster().encode());
+        ServerProto.SnapshotHeader.newBuilder().setIndex(metadata.index()).setTerm(metadata.term());
     ConfState configuration = metadata.confState();
     header
         .getConfigurationBuilder()
@@ -52,43 +82,83 @@ final class SnapshotFormat {
         .addAllVotersOutgoing(configuration.votersOutgoing())
         .addAllLearnersNext(configuration.learnersNext())
         .setAutoLeave(configuration.autoLeave());
-    contents.deduplication().write(header, out);
-    application.writeSnapshot(out);
+    return header;
+  }
+
+  /**
+   * Writes a snapshot. {@code onProgress} runs before each write to the blob, and may throw to
+   * abort.
+   */
+  static void write(
+      SnapshotStore.Blob blob,
+      Contents contents,
+      RaftStateMachine.SnapshotWriter application,
+      Runnable onProgress)
+      throws IOException {
+    BlobOutput sink = new BlobOutput(blob, onProgress);
+    DataOutputStream out = new DataOutputStream(new BufferedOutputStream(sink, WRITE_BUFFER_BYTES));
+    out.writeInt(MAGIC);
+    out.writeInt(
+        ReplicatedSettings.decode(contents.header().getSettings()).isLegacy()
+                && !contents.isCheckpoint()
+            ? LEGACY_VERSION
+            : VERSION);
+    contents.header().toBuilder()
+        .setRequestCount(contents.requests().size())
+        .build()
+        .writeDelimitedTo(out);
+    for (RequestIdTable.StoredRequest request : contents.requests()) {
+      byte[] result = request.result();
+      ServerProto.RequestResult.newBuilder()
+          .setId(request.id())
+          .setCommandCrc(request.commandCrc())
+          .setResult(result == null ? ByteString.EMPTY : ByteString.copyFrom(result))
+          .setResultDropped(result == null)
+          .setUsedAtMs(request.usedAtMs())
+          .build()
+          .writeDelimitedTo(out);
+    }
+    application.writeTo(out);
     out.flush();
     sink.finish();
   }
 
-  /** Verifies the checksum, and only then restores the application. */
-  static Contents read(SnapshotStore.Blob blob, RaftStateMachine application) throws IOException {
+  /**
+   * Verifies the checksum, and reads up to the application's data. {@code onProgress} runs before
+   * each read from the blob.
+   */
+  static OpenedSnapshot open(SnapshotStore.Blob blob, Runnable onProgress) throws IOException {
     long end = blob.size() - Integer.BYTES;
-    verifyChecksum(blob, end);
-    DataInputStream in = new DataInputStream(new BufferedInputStream(new BlobInput(blob, end), BUFFER_BYTES));
-    if (in.readInt() != MAGIC || in.readInt() != VERSION) {
+    verifyChecksum(blob, end, onProgress);
+    DataInputStream in =
+        new DataInputStream(
+            new BufferedInputStream(
+                new BlobInput(blob, end, onProgress), Math.clamp(end, 1, BUFFER_BYTES)));
+    int version = in.readInt() == MAGIC ? in.readInt() : 0;
+    if (version != LEGACY_VERSION && version != VERSION) {
       throw LogCommand.unsupported("the format of snapshot " + blob);
     }
     ServerProto.SnapshotHeader header = ServerProto.SnapshotHeader.parseDelimitedFrom(in);
-    var stored = header.getConfiguration();
-    ConfState configuration =
-        new ConfState(
-            stored.getVotersList(),
-            stored.getLearnersList(),
-            stored.getVotersOutgoingList(),
-            stored.getLearnersNextList(),
-            stored.getAutoLeave());
-    Contents contents =
-        new Contents(
-            new SnapshotMetadata(header.getIndex(), header.getTerm(), configuration),
-            LogCommand.decodeRoster(header.getRoster()),
-            Deduplication.read(header, in));
-    application.restore(in);
-    return contents;
+    List<RequestIdTable.StoredRequest> requests = new ArrayList<>();
+    for (int i = 0; i < header.getRequestCount(); i++) {
+      ServerProto.RequestResult request = ServerProto.RequestResult.parseDelimitedFrom(in);
+      requests.add(
+          new RequestIdTable.StoredRequest(
+              request.getId(),
+              request.getCommandCrc(),
+              request.getResultDropped() ? null : request.getResult().toByteArray(),
+              request.getUsedAtMs()));
+    }
+    return new OpenedSnapshot(new Contents(header, requests), in);
   }
 
-  private static void verifyChecksum(SnapshotStore.Blob blob, long end) throws IOException {
+  private static void verifyChecksum(SnapshotStore.Blob blob, long end, Runnable onProgress)
+      throws IOException {
     CRC32C crc = new CRC32C();
     byte[] buffer = new byte[(int) Math.min(BUFFER_BYTES, Math.max(Integer.BYTES, end))];
     for (long position = 0; position < end; position += buffer.length) {
       int length = (int) Math.min(buffer.length, end - position);
+      onProgress.run();
       blob.read(position, buffer, 0, length);
       crc.update(buffer, 0, length);
     }
@@ -97,7 +167,9 @@ final class SnapshotFormat {
     }
     if (end <= 0 || ByteBuffer.wrap(buffer).getInt() != (int) crc.getValue()) {
       throw new RaftServerException(
-          "snapshot " + blob + " is corrupt: its checksum does not match. If the other servers are healthy, empty this server's"
+          "snapshot "
+              + blob
+              + " is corrupt: its checksum does not match. If the other servers are healthy, empty this server's"
               + " data directory and start it again",
           null);
     }
@@ -106,12 +178,14 @@ final class SnapshotFormat {
   /** Closing has no effect, so that the application may wrap the stream in try-with-resources. */
   private static final class BlobOutput extends OutputStream {
     private final SnapshotStore.Blob blob;
+    private final Runnable onProgress;
     private final CRC32C crc = new CRC32C();
 
     /** Remembered because the application may swallow it, as {@code PrintWriter} does. */
     private @Nullable IOException failure;
 
-    BlobOutput(SnapshotStore.Blob blob) {
+    BlobOutput(SnapshotStore.Blob blob, Runnable onProgress) {
+      this.onProgress = onProgress;
       this.blob = blob;
     }
 
@@ -122,6 +196,7 @@ final class SnapshotFormat {
 
     @Override
     public void write(byte[] bytes, int offset, int length) throws IOException {
+      onProgress.run();
       try {
         blob.append(bytes, offset, length);
       } catch (IOException e) {
@@ -132,19 +207,25 @@ final class SnapshotFormat {
     }
 
     void finish() throws IOException {
+      onProgress.run();
       if (failure != null) {
         throw failure;
       }
-      blob.append(ByteBuffer.allocate(Integer.BYTES).putInt((int) crc.getValue()).array(), 0, Integer.BYTES);
+      blob.append(
+          ByteBuffer.allocate(Integer.BYTES).putInt((int) crc.getValue()).array(),
+          0,
+          Integer.BYTES);
     }
   }
 
   private static final class BlobInput extends InputStream {
     private final SnapshotStore.Blob blob;
     private final long end;
+    private final Runnable onProgress;
     private long position;
 
-    BlobInput(SnapshotStore.Blob blob, long end) {
+    BlobInput(SnapshotStore.Blob blob, long end, Runnable onProgress) {
+      this.onProgress = onProgress;
       this.blob = blob;
       this.end = end;
     }
@@ -161,6 +242,7 @@ final class SnapshotFormat {
         return length == 0 ? 0 : -1;
       }
       int count = Math.min(length, available());
+      onProgress.run();
       blob.read(position, into, offset, count);
       position += count;
       return count;

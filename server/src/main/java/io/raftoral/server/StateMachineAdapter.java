@@ -1,94 +1,172 @@
 package io.raftoral.server;
 
-import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.raftoral.node.NodeTimer;
 import io.raftoral.proto.Roster;
-import io.raftoral.proto.v1.WorkflowProto;
+import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.raft.driver.StateMachine;
+import io.raftoral.raft.driver.StateMachine.SnapshotStaging;
+import io.raftoral.raft.driver.StateMachine.SnapshotView;
 import io.raftoral.raft.membership.ConfState;
 import io.raftoral.raft.message.Message;
 import io.raftoral.raft.message.SnapshotMetadata;
 import io.raftoral.server.NotAppliedException.Reason;
 import io.raftoral.server.internal.SnapshotStore;
+import io.raftoral.storage.Identity;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Comparator;
-import java.util.HexFormat;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.PriorityQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
 
 /**
- * Adapts a {@link RaftStateMachine} to the driver, and adds the replicated state that the server needs: deduplication tables,
- * the roster and the Raft configuration.
+ * Adapts a {@link RaftStateMachine} and the server's own replicated state to the driver.
  *
- * <p>Commands, queries and restores run on the driver's apply thread. Periodic snapshots are written on its background thread.
- * {@code lock} keeps the two apart; a snapshot is synced to disk after the lock has been released.
+ * <p>Commands, queries and restores run on the driver's apply thread, and snapshots are captured on
+ * the snapshot thread. {@code lock} keeps the two apart; a snapshot is synced to disk after the
+ * lock has been released.
  */
 final class StateMachineAdapter implements StateMachine {
+  private static final Logger log = QueuedLog.of(StateMachineAdapter.class);
   private static final byte[] EMPTY = {};
 
+  /** A server counts as a source of load for this long after its last command. */
+  private static final long ACTIVE_NANOS = TimeUnit.SECONDS.toNanos(3);
+
+  /** Whether the application overrides the {@code apply} method that receives the time. */
+  final boolean usesContext;
+
+  final ServiceTime queryTime = new ServiceTime();
+
+  private final ServiceTime applyTime = new ServiceTime();
   private final RaftStateMachine application;
   private final SnapshotStore snapshots;
-  private final long node;
+  private final NodeTimer timer;
+  private final Identity self;
   private final long session;
   private final long snapshotThresholdBytes;
+  private final boolean onDisk;
   private final ReentrantLock lock = new ReentrantLock(true);
   private final Object commitLock = new Object();
+  private final AtomicLong progress = new AtomicLong();
+  private final AtomicInteger snapshotCalls = new AtomicInteger();
+  private final AtomicLong bytesSinceSnapshot = new AtomicLong();
+  private final AtomicBoolean snapshotDue = new AtomicBoolean();
 
-  /** Guarded by itself. */
-  private final PriorityQueue<IndexWaiter> waiters = new PriorityQueue<>(Comparator.comparingLong(IndexWaiter::index));
+  @GuardedBy("waiters")
+  private final PriorityQueue<IndexWaiter> waiters =
+      new PriorityQueue<>(Comparator.comparingLong(IndexWaiter::index));
 
-  private Deduplication deduplication = new Deduplication();
-  private long bytesSinceSnapshot;
+  /** When a command of each active server was last applied. Confined to the apply thread. */
+  private final Map<Long, Long> activeServers = new HashMap<>();
 
-  /** The application has thrown, so its state may be inconsistent. It must not be queried or written to a snapshot. */
+  /** Changed only by the apply thread, under the lock. */
+  private CommandApplier applier;
+
+  /**
+   * The application has thrown, so its state may be inconsistent. It must not be queried or written
+   * to a snapshot.
+   */
   private boolean broken;
 
   private volatile SnapshotMetadata applied = SnapshotMetadata.EMPTY;
   private volatile Roster roster = Roster.NONE;
-  private volatile RoleChange role = new RoleChange(0, Message.NOBODY, false);
+  private volatile ReplicatedSettings settings = ReplicatedSettings.LEGACY;
+  private volatile long appliedSequence;
+  private volatile long requestIdBytes;
+  private volatile long nanosPerOwnCommand;
   private volatile long snapshotIndex;
   private volatile long snapshotBytes;
+  private volatile boolean closed;
+  private volatile @Nullable PendingSnapshot pendingSnapshot;
+  private volatile Thread caller = Thread.currentThread();
   private volatile @Nullable Observer observer;
 
   private record IndexWaiter(long index, CompletableFuture<@Nullable Void> reached) {}
 
-  /** The result of one of this process's commands; null if its request ID was used for a different command. */
-  record AppliedCommand(long sequence, byte @Nullable [] result) {}
-
-  /** Called on the apply thread, without the lock. */
+  /** Called on the apply thread and without the lock, unless stated otherwise. */
   interface Observer {
-    void applied(List<AppliedCommand> commands);
+    void applied(List<CommandApplier.AppliedCommand> commands);
 
-    /** A snapshot was installed that contains this process's commands up to {@code lastSequence}. */
-    void restored(long lastSequence, Deduplication tables);
+    /**
+     * A snapshot was installed that contains this process's commands up to {@code lastSequence}.
+     */
+    void restored(long lastSequence, RequestIdTable requests);
 
     void rosterApplied(Roster roster);
 
     void roleChanged(RoleChange role);
+
+    /** A follower needs a snapshot. */
+    void viewRequested(Consumer<SnapshotView> opened);
+
+    /** The log has grown enough for a snapshot. Called on any thread. */
+    void snapshotDue();
+
+    /** The server must stop. Called on the snapshot thread. */
+    void flushFailed(RaftServerException failure);
   }
 
-  /** Restores the latest snapshot, if there is one. */
-  StateMachineAdapter(RaftStateMachine application, SnapshotStore snapshots, long node, long session, long snapshotThresholdBytes)
+  /** Restores the latest snapshot, or resumes from the application's on-disk state. */
+  StateMachineAdapter(
+      RaftStateMachine application,
+      SnapshotStore snapshots,
+      NodeTimer timer,
+      Identity self,
+      long session,
+      long snapshotThresholdBytes)
       throws IOException {
     this.application = application;
     this.snapshots = snapshots;
-    this.node = node;
+    this.timer = timer;
+    this.self = self;
     this.session = session;
     this.snapshotThresholdBytes = snapshotThresholdBytes;
+    usesContext = ApplyMethods.usesContext(application);
+    OptionalLong flushed = application.flush();
+    onDisk = flushed.isPresent();
+    if (onDisk && !usesContext) {
+      throw new RaftServerException(
+          applicationName()
+              + " overrides flush, so it must override apply(command, context) and store context.sequence()",
+          null);
+    }
+    applier = new CommandApplier(application, session, SnapshotFormat.Contents.EMPTY, 0);
+    boolean resumed = false;
     try (SnapshotStore.Blob latest = snapshots.openLatest()) {
       if (latest != null) {
-        load(latest);
+        resumed = load(latest, flushed.orElse(0));
         snapshotIndex = applied.index();
         snapshotBytes = latest.size();
+      } else if (flushed.orElse(0) != 0) {
+        throw new RaftServerException(
+            applicationName()
+                + " has state on disk, but the data directory has no record of it. Use the original data directory, or empty the state too",
+            null);
       }
     }
+    if (onDisk && !resumed) {
+      storeCheckpoint();
+    }
+  }
+
+  private String applicationName() {
+    return application.getClass().getName();
   }
 
   /** Must be called before the driver starts. */
@@ -104,8 +182,46 @@ final class StateMachineAdapter implements StateMachine {
     return roster;
   }
 
-  RoleChange role() {
-    return role;
+  ReplicatedSettings settings() {
+    return settings;
+  }
+
+  long appliedSequence() {
+    return appliedSequence;
+  }
+
+  long requestIdBytes() {
+    return requestIdBytes;
+  }
+
+  /**
+   * Estimates the time per queued command of this server, which shares the state machine with the
+   * other active servers.
+   */
+  long nanosPerOwnCommand() {
+    return nanosPerOwnCommand;
+  }
+
+  /** Returns a number that changes whenever the application makes progress. */
+  long progress() {
+    return progress.get();
+  }
+
+  boolean isBusy() {
+    return lock.isLocked();
+  }
+
+  /** Returns whether commands are waiting for a snapshot to be written or restored. */
+  boolean isInSnapshot() {
+    return snapshotCalls.get() > 0;
+  }
+
+  /** Returns the current stack of the thread that last called the application. */
+  Throwable callerStack() {
+    Thread thread = caller;
+    Throwable stack = new RaftServerException("stack of thread " + thread.getName(), null);
+    stack.setStackTrace(thread.getStackTrace());
+    return stack;
   }
 
   long snapshotBytes() {
@@ -124,7 +240,6 @@ final class StateMachineAdapter implements StateMachine {
 
   @Override
   public void roleChanged(RoleChange change) {
-    role = change;
     observer().roleChanged(change);
   }
 
@@ -132,20 +247,30 @@ final class StateMachineAdapter implements StateMachine {
 
   @Override
   public void apply(List<Committed> batch) {
-    List<AppliedCommand> own = new ArrayList<>();
+    List<CommandApplier.AppliedCommand> own = new ArrayList<>();
+    boolean wasLegacy = settings.isLegacy();
     lock.lock();
     try {
-      requireIntact();
+      enter();
       broken = true;
       ConfState configuration = applied.confState();
       for (Committed entry : batch) {
         switch (entry) {
           case Committed.Configuration change -> configuration = change.confState();
-          case Committed.Commands commands ->
-              commands.read((bytes, offset, length) -> applyCommand(entry.index(), bytes, offset, length, own));
+          case Committed.Commands commands -> {
+            commands.read(
+                (bytes, offset, length) -> applyCommand(entry, bytes, offset, length, own));
+            bytesSinceSnapshot.addAndGet(commands.sizeBytes());
+          }
         }
       }
-      applied = new SnapshotMetadata(batch.getLast().index(), batch.getLast().term(), configuration);
+      setApplied(
+          new SnapshotMetadata(batch.getLast().index(), batch.getLast().term(), configuration));
+      if (onDisk && wasLegacy && requestIdBytes > 0) {
+        // An on-disk state cannot resume among legacy request IDs, so a restart should not replay
+        // them.
+        snapshotDue.set(true);
+      }
       broken = false;
     } finally {
       lock.unlock();
@@ -153,58 +278,34 @@ final class StateMachineAdapter implements StateMachine {
         observer().applied(own);
       }
     }
+    long nowNanos = timer.nanoTime();
+    activeServers.values().removeIf(lastNanos -> nowNanos - lastNanos > ACTIVE_NANOS);
     publish();
   }
 
-  private void applyCommand(long index, byte[] bytes, int offset, int length, List<AppliedCommand> own) {
-    bytesSinceSnapshot += length;
-    if (LogCommand.isApplicationCommand(bytes, offset, length)) {
-      LogCommand command = LogCommand.decode(bytes, offset);
-      if (deduplication.advance(command)) {
-        byte[] result = execute(index, command.requestId(), Arrays.copyOfRange(bytes, command.payloadOffset(), offset + length));
-        if (command.session() == session) {
-          // The application may return an array that is part of its state.
-          own.add(new AppliedCommand(command.sequence(), result == null ? null : result.clone()));
-        }
-      }
-    } else if (length > 0 && bytes[offset] == LogCommand.ROSTER) {
-      applyRoster(ByteBuffer.wrap(bytes, offset + 1, length - 1));
-    } else {
-      throw LogCommand.unsupported("a command in log entry " + index);
+  private void applyCommand(
+      Committed entry,
+      byte[] bytes,
+      int offset,
+      int length,
+      List<CommandApplier.AppliedCommand> own) {
+    long startNanos = timer.nanoTime();
+    long origin = applier.apply(entry.index(), entry.term(), bytes, offset, length, own);
+    progress.incrementAndGet();
+    if (origin != Message.NOBODY) {
+      applyTime.record(timer.nanoTime() - startNanos);
+      activeServers.put(origin, startNanos);
+      nanosPerOwnCommand = applyTime.nanos() * activeServers.size();
     }
   }
 
-  private byte @Nullable [] execute(long index, @Nullable String requestId, byte[] payload) {
-    if (requestId == null) {
-      return callApply(index, payload);
-    }
-    int crc = Deduplication.checksum(payload, 0, payload.length);
-    Deduplication.StoredResult earlier = deduplication.result(requestId);
-    if (earlier != null) {
-      return earlier.commandCrc() == crc ? earlier.result() : null;
-    }
-    byte[] result = callApply(index, payload).clone();
-    deduplication.store(requestId, new Deduplication.StoredResult(crc, result));
-    return result;
-  }
-
-  private byte[] callApply(long index, byte[] payload) {
-    try {
-      return Objects.requireNonNullElse(application.apply(payload), EMPTY);
-    } catch (RuntimeException e) {
-      throw new RaftServerException(application.getClass().getName() + ".apply threw " + e + " for log entry " + index, e);
-    }
-  }
-
-  private void applyRoster(ByteBuffer encoded) {
-    try {
-      Roster next = LogCommand.decodeRoster(WorkflowProto.Roster.parseFrom(encoded));
-      if (next.revision() == roster.revision() + 1) {
-        roster = next;
-      }
-    } catch (InvalidProtocolBufferException e) {
-      throw new UncheckedIOException(e);
-    }
+  /** Publishes the position last, so that a thread that sees it also sees the other fields. */
+  private void setApplied(SnapshotMetadata position) {
+    roster = applier.roster();
+    settings = applier.settings();
+    appliedSequence = applier.appliedSequence();
+    requestIdBytes = applier.requests().sizeBytes();
+    applied = position;
   }
 
   /**
@@ -215,24 +316,34 @@ final class StateMachineAdapter implements StateMachine {
   byte[] query(byte[] query) {
     lock.lock();
     try {
-      requireIntact();
+      enter();
+      long startNanos = timer.nanoTime();
       try {
         return Objects.requireNonNullElse(application.query(query), EMPTY).clone();
-      } catch (Exception | AssertionError | StackOverflowError e) {
-        throw new NotAppliedException(Reason.QUERY_FAILED, application.getClass().getName() + ".query threw " + e, e);
+      } catch (Exception | Error e) {
+        throw new NotAppliedException(
+            Reason.QUERY_FAILED, applicationName() + ".query threw " + e, e);
+      } finally {
+        queryTime.record(timer.nanoTime() - startNanos);
       }
     } finally {
       lock.unlock();
     }
   }
 
-  private void requireIntact() {
-    if (broken) {
-      throw new NotAppliedException(Reason.STOPPED, "the state machine has failed");
+  /** Precedes each call to the application, under the lock. */
+  private void enter() {
+    if (broken || closed) {
+      throw new NotAppliedException(
+          Reason.STOPPED, broken ? "the state machine has failed" : "the server is closed");
     }
+    caller = Thread.currentThread();
+    progress.incrementAndGet();
   }
 
-  /** Completes when {@code index} has been applied. A caller that stops waiting cancels the future. */
+  /**
+   * Completes when {@code index} has been applied. A caller that stops waiting cancels the future.
+   */
   CompletableFuture<@Nullable Void> whenApplied(long index) {
     CompletableFuture<@Nullable Void> reached = new CompletableFuture<>();
     synchronized (waiters) {
@@ -255,7 +366,9 @@ final class StateMachineAdapter implements StateMachine {
     observer().rosterApplied(roster);
     List<IndexWaiter> reached = new ArrayList<>();
     synchronized (waiters) {
-      for (IndexWaiter next = waiters.peek(); next != null && next.index() <= applied.index(); next = waiters.peek()) {
+      for (IndexWaiter next = waiters.peek();
+          next != null && next.index() <= applied.index();
+          next = waiters.peek()) {
         reached.add(waiters.remove());
       }
     }
@@ -269,131 +382,257 @@ final class StateMachineAdapter implements StateMachine {
     return snapshotIndex;
   }
 
+  /**
+   * Only schedules the snapshot. The driver polls {@link #durableIndex} until it can compact the
+   * log.
+   */
   @Override
   public long makeDurable() {
-    WrittenSnapshot written;
-    lock.lock();
-    try {
-      // A large state is rewritten only after the log has grown by as much, which bounds write amplification (thesis, 5.1.3).
-      boolean tooEarly = snapshotBytes > snapshotThresholdBytes && bytesSinceSnapshot < snapshotBytes;
-      if (broken || tooEarly || applied.index() <= snapshotIndex) {
-        return snapshotIndex;
-      }
-      written = writeSnapshot();
-      bytesSinceSnapshot = 0;
-    } finally {
-      lock.unlock();
-    }
-    try (written) {
-      commit(written.blob(), written.metadata().index());
-    }
+    snapshotDue.set(true);
+    observer().snapshotDue();
     return snapshotIndex;
   }
 
-  /** Writes a new snapshot: the stored one may predate the addition of the follower that needs it, which would reject it. */
+  /**
+   * Returns whether a periodic snapshot should be written now, in which case the caller must write
+   * it.
+   */
+  boolean takeSnapshotDue() {
+    // A large state is rewritten only after the log has grown by as much, which bounds write
+    // amplification (thesis, 5.1.3).
+    boolean tooEarly =
+        snapshotBytes > snapshotThresholdBytes && bytesSinceSnapshot.get() < snapshotBytes;
+    return !tooEarly && snapshotDue.getAndSet(false) && applied.index() > snapshotIndex;
+  }
+
+  /**
+   * Has a new snapshot written: the stored one may predate the addition of the follower that needs
+   * it, which would reject it.
+   */
+  @Override
+  public void openView(Consumer<SnapshotView> opened) {
+    observer().viewRequested(opened);
+  }
+
   @Override
   public SnapshotView view() {
+    throw new UnsupportedOperationException("snapshots are written asynchronously; call openView");
+  }
+
+  /**
+   * Fixes the contents of a snapshot, which the caller must pass to {@link #write} before it
+   * captures another.
+   *
+   * @param export whether the snapshot leaves this server, and must therefore include an on-disk
+   *     state
+   */
+  PendingSnapshot capture(boolean export) throws IOException {
     lock.lock();
     try {
-      requireIntact();
-      return writeSnapshot();
+      snapshotCalls.incrementAndGet();
+      enter();
+      PendingSnapshot pending = onDisk && !export ? captureCheckpointOrStop() : captureFullState();
+      if (!export) {
+        bytesSinceSnapshot.set(0);
+        snapshotDue.set(false);
+      }
+      return pending;
     } finally {
+      progress.incrementAndGet();
+      snapshotCalls.decrementAndGet();
       lock.unlock();
     }
   }
 
-  private WrittenSnapshot writeSnapshot() {
-    SnapshotStore.Blob blob = createBlob();
+  private PendingSnapshot captureFullState() throws IOException {
+    if (applier.isResuming()) {
+      throw new NotAppliedException(
+          Reason.UNAVAILABLE, "the server is still replaying its log; retry later");
+    }
+    Optional<RaftStateMachine.SnapshotWriter> concurrent = application.captureSnapshot();
+    PendingSnapshot pending =
+        new PendingSnapshot(
+            snapshots, applier.capture(applied), concurrent.orElse(application::writeSnapshot));
+    pendingSnapshot = pending;
+    if (closed) {
+      pending.cancel();
+    }
+    if (concurrent.isEmpty()) {
+      var ignored = pending.write(progress::incrementAndGet);
+    }
+    return pending;
+  }
+
+  /** A failed sync may have lost writes although a second one succeeds, so it is not retried. */
+  private PendingSnapshot captureCheckpointOrStop() {
     try {
-      SnapshotFormat.write(blob, new SnapshotFormat.Contents(applied, roster, deduplication), application);
-      return new WrittenSnapshot(applied, blob);
+      return captureCheckpoint();
+    } catch (RaftServerException e) {
+      broken = true;
+      observer().flushFailed(e);
+      throw new NotAppliedException(Reason.STOPPED, String.valueOf(e.getMessage()), e);
+    }
+  }
+
+  private PendingSnapshot captureCheckpoint() {
+    long flushed;
+    try {
+      flushed = application.flush().orElseThrow();
     } catch (IOException | RuntimeException e) {
-      blob.close();
-      throw new RaftServerException("cannot write a snapshot of " + application.getClass().getName() + ": " + e, e);
+      throw new RaftServerException(applicationName() + ".flush failed: " + e, e);
+    }
+    if (flushed != 0 && CommandApplier.indexOf(flushed) <= 0
+        || flushed > applier.appliedSequence()) {
+      throw new RaftServerException(
+          applicationName()
+              + ".flush returned "
+              + flushed
+              + ", which is not the sequence number of an applied command; store context.sequence() in apply, and replace it in restore",
+          null);
+    }
+    return new PendingSnapshot(
+        snapshots, applier.capture(applied).asCheckpoint(flushed), out -> {});
+  }
+
+  private void storeCheckpoint() throws IOException {
+    try (WrittenSnapshot written = captureCheckpoint().write(progress::incrementAndGet)) {
+      commit(written.blob(), written.metadata().index());
     }
   }
 
-  private SnapshotStore.Blob createBlob() {
+  /** Finishes a captured snapshot, concurrently with commands. */
+  WrittenSnapshot write(PendingSnapshot pending) throws IOException {
     try {
-      return snapshots.create();
-    } catch (IOException e) {
-      throw new UncheckedIOException("cannot create a snapshot file", e);
+      return pending.write(() -> {});
+    } finally {
+      pendingSnapshot = null;
     }
   }
 
-  /** A periodic snapshot and one received from the leader may finish in either order; the newer one wins. */
-  private void commit(SnapshotStore.Blob blob, long index) {
+  /**
+   * A periodic snapshot and one received from the leader may finish in either order; the newer one
+   * wins.
+   */
+  void commit(SnapshotStore.Blob blob, long index) throws IOException {
     synchronized (commitLock) {
-      if (index > snapshotIndex) {
-        try {
-          blob.commit();
-        } catch (IOException e) {
-          throw new UncheckedIOException("cannot store snapshot " + blob, e);
-        }
+      if (closed) {
+        throw new NotAppliedException(Reason.STOPPED, "the server is closed");
+      }
+      if (index >= snapshotIndex) {
+        blob.commit();
         snapshotBytes = blob.size();
         snapshotIndex = index;
       }
     }
   }
 
-  @Override
-  public SnapshotStaging stage(SnapshotMetadata metadata) {
-    return new ReceivedSnapshot(createBlob());
+  /**
+   * Prevents further calls to the application and changes to the stored snapshot, without waiting
+   * for the application.
+   */
+  void close() {
+    synchronized (commitLock) {
+      closed = true;
+    }
+    PendingSnapshot pending = pendingSnapshot;
+    if (pending != null) {
+      pending.cancel();
+    }
   }
 
-  /** Restores before it commits, so a snapshot that the application cannot read does not replace the stored one. */
+  /** Cancels a captured snapshot, and waits until the application has released it. */
+  void releaseSnapshot() {
+    PendingSnapshot pending = pendingSnapshot;
+    if (pending != null) {
+      pending.release();
+    }
+  }
+
+  @Override
+  public SnapshotStaging stage(SnapshotMetadata metadata) {
+    try {
+      return new ReceivedSnapshot(snapshots.create());
+    } catch (IOException e) {
+      throw new UncheckedIOException("cannot create a snapshot file", e);
+    }
+  }
+
   @Override
   public void restore(SnapshotStaging staging) {
+    lock.lock();
     try (ReceivedSnapshot received = (ReceivedSnapshot) staging) {
-      lock.lock();
-      try {
-        broken = true;
-        load(received.blob());
-        broken = false;
-      } finally {
-        lock.unlock();
-      }
-      commit(received.blob(), applied.index());
+      snapshotCalls.incrementAndGet();
+      enter();
+      broken = true;
+      releaseSnapshot();
+      install(received.blob());
+      broken = false;
+      log.info(
+          "Server {} installed a snapshot from the leader at log entry {}: {} bytes",
+          self.node(),
+          applied.index(),
+          received.blob().size());
+    } catch (IOException e) {
+      throw new UncheckedIOException("cannot store the leader's snapshot: " + e, e);
+    } finally {
+      progress.incrementAndGet();
+      snapshotCalls.decrementAndGet();
+      lock.unlock();
     }
-    observer().restored(deduplication.lastSequence(node, session), deduplication);
+    observer()
+        .restored(applier.sessions().lastSequence(self.nodeId(), session), applier.requests());
     publish();
   }
 
-  private void load(SnapshotStore.Blob blob) {
-    try {
-      SnapshotFormat.Contents contents = SnapshotFormat.read(blob, application);
-      deduplication = contents.deduplication();
-      roster = contents.roster();
-      applied = contents.metadata();
-      bytesSinceSnapshot = 0;
-    } catch (RaftServerException e) {
-      throw e;
-    } catch (IOException | RuntimeException e) {
-      throw new RaftServerException("cannot restore " + application.getClass().getName() + " from snapshot " + blob + ": " + e, e);
+  private void install(SnapshotStore.Blob received) throws IOException {
+    if (onDisk) {
+      // Stored first, so that a crash in the middle of the application's restore repeats it.
+      commit(
+          received,
+          SnapshotFormat.open(received, progress::incrementAndGet).contents().header().getIndex());
+      try (SnapshotStore.Blob stored = Objects.requireNonNull(snapshots.openLatest())) {
+        load(stored, 0);
+      }
+      storeCheckpoint();
+    } else {
+      // Restored first, so that a snapshot that the application cannot read does not replace the
+      // stored one.
+      load(received, 0);
+      commit(received, applied.index());
     }
   }
 
-  /** A cursor is a position in the blob. */
-  private record WrittenSnapshot(SnapshotMetadata metadata, SnapshotStore.Blob blob) implements SnapshotView {
-    @Override
-    public Part read(byte[] cursor, int maxBytes) {
-      long position = cursor.length == 0 ? 0 : cursor.length == Long.BYTES ? ByteBuffer.wrap(cursor).getLong() : -1;
-      if (position < 0 || position >= blob.size()) {
-        throw new IllegalArgumentException("invalid snapshot cursor " + HexFormat.of().formatHex(cursor));
+  /**
+   * Returns whether the snapshot was a checkpoint, so that the application has kept its on-disk
+   * state.
+   */
+  private boolean load(SnapshotStore.Blob blob, long flushedSequence) {
+    try {
+      SnapshotFormat.OpenedSnapshot opened = SnapshotFormat.open(blob, progress::incrementAndGet);
+      SnapshotFormat.Contents contents = opened.contents();
+      if (!contents.isCheckpoint()) {
+        application.restore(opened.applicationData());
+      } else if (flushedSequence < contents.header().getFlushedSequence()) {
+        throw new RaftServerException(
+            applicationName()
+                + " had flushed its state up to sequence number "
+                + contents.header().getFlushedSequence()
+                + ", but now has "
+                + flushedSequence
+                + ". If that state is lost and the other servers are healthy, empty both the state and this server's data directory",
+            null);
       }
-      byte[] data = new byte[(int) Math.min(maxBytes, blob.size() - position)];
-      try {
-        blob.read(position, data, 0, data.length);
-      } catch (IOException e) {
-        throw new UncheckedIOException("cannot read snapshot " + blob, e);
-      }
-      long next = position + data.length;
-      return new Part(data, next == blob.size() ? START : ByteBuffer.allocate(Long.BYTES).putLong(next).array());
-    }
-
-    @Override
-    public void close() {
-      blob.close();
+      applier =
+          new CommandApplier(
+              application, session, contents, contents.isCheckpoint() ? flushedSequence : 0);
+      setApplied(contents.metadata());
+      bytesSinceSnapshot.set(0);
+      return contents.isCheckpoint();
+    } catch (RaftServerException e) {
+      throw e;
+    } catch (IOException | RuntimeException e) {
+      throw new RaftServerException(
+          "cannot restore " + applicationName() + " from snapshot " + blob + ": " + e, e);
     }
   }
 

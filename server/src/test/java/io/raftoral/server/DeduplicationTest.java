@@ -2,15 +2,11 @@ package io.raftoral.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftoral.proto.v1.ServerProto;
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
-import java.io.IOException;
-import java.io.InputStream;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class DeduplicationTest {
-  private Deduplication tables = new Deduplication();
+  private final Deduplication tables = new Deduplication(List.of());
 
   private boolean advance(long session, long sequence, long oldestPending) {
     return tables.advance(new LogCommand(1, session, sequence, oldestPending, null, 0));
@@ -37,28 +33,8 @@ class DeduplicationTest {
   }
 
   @Test
-  void evictsRequestIdsByCountInTheSameOrderAfterASnapshot() throws IOException {
+  void sessionsSurviveASnapshot() {
     assertThat(advance(7, 1, 1)).isTrue();
-    for (int i = 0; i < Deduplication.MAX_REQUESTS; i++) {
-      tables.store("id" + i, new Deduplication.StoredResult(i, new byte[1]));
-    }
-    ByteArrayOutputStream out = new ByteArrayOutputStream();
-    tables.write(ServerProto.SnapshotHeader.newBuilder(), out);
-    InputStream in = new ByteArrayInputStream(out.toByteArray());
-    tables = Deduplication.read(ServerProto.SnapshotHeader.parseDelimitedFrom(in), in);
-
-    assertThat(advance(7, 1, 1)).isFalse();
-    assertThat(tables.result("id0")).isNotNull();
-    tables.store("one more", new Deduplication.StoredResult(0, new byte[1]));
-    assertThat(tables.result("id0")).isNull();
-    assertThat(tables.result("id1")).isNotNull();
-  }
-
-  @Test
-  void evictsRequestIdsByBytesButKeepsTheNewest() {
-    tables.store("small", new Deduplication.StoredResult(0, new byte[1]));
-    tables.store("huge", new Deduplication.StoredResult(0, new byte[(int) Deduplication.MAX_REQUEST_BYTES]));
-    assertThat(tables.result("small")).isNull();
-    assertThat(tables.result("huge")).isNotNull();
+    assertThat(new Deduplication(tables.encode()).lastSequence(1, 7)).isOne();
   }
 }

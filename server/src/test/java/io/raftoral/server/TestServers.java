@@ -51,8 +51,13 @@ final class TestServers implements AutoCloseable {
             .requestTimeout(Duration.ofSeconds(30))
             .listener(new EventRecorder(name, events));
     return initial.contains(name)
-        ? builder.peers(initial.stream().map(peer -> peer + "=" + address(peer)).collect(Collectors.joining(",")))
-        : builder.listen(address(name)).join(initial.stream().map(this::address).toArray(String[]::new));
+        ? builder.peers(
+            initial.stream()
+                .map(peer -> peer + "=" + address(peer))
+                .collect(Collectors.joining(",")))
+        : builder
+            .listen(address(name))
+            .join(initial.stream().map(this::address).toArray(String[]::new));
   }
 
   private record EventRecorder(String name, List<String> events) implements RaftServerListener {
@@ -96,13 +101,27 @@ final class TestServers implements AutoCloseable {
 
   String leader() {
     return eventually()
-        .until(() -> running.keySet().stream().filter(name -> get(name).status().isLeader()).findFirst(), Optional::isPresent)
+        .until(
+            () ->
+                running.keySet().stream().filter(name -> get(name).status().isLeader()).findFirst(),
+            Optional::isPresent)
         .orElseThrow();
   }
 
   List<String> followers() {
     String leader = leader();
     return initial.stream().filter(name -> !name.equals(leader)).toList();
+  }
+
+  /**
+   * Submits enough commands that a server with a snapshot threshold of 1 KiB discards the start of
+   * its log.
+   */
+  static void compactLog(RaftServer server) {
+    for (int i = 0; i < 4; i++) {
+      server.submit(bytes("a".repeat(2000))).join();
+      server.snapshot().join();
+    }
   }
 
   static ConditionFactory eventually() {
@@ -128,7 +147,8 @@ final class TestServers implements AutoCloseable {
   static void assertNotApplied(CompletableFuture<?> result, Reason reason, String message) {
     assertThat(failure(result))
         .hasMessageContaining(message)
-        .isInstanceOfSatisfying(NotAppliedException.class, e -> assertThat(e.reason()).isEqualTo(reason));
+        .isInstanceOfSatisfying(
+            NotAppliedException.class, e -> assertThat(e.reason()).isEqualTo(reason));
   }
 
   @Override

@@ -15,11 +15,12 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The snapshots that one group sends to its followers: a view of the state, opened when the core first asks and closed when
- * no follower has asked for a part of it for a while.
+ * The snapshots that one group sends to its followers: a view of the state, opened when the core
+ * first asks and closed when no follower has asked for a part of it for a while.
  *
- * <p>Parts are read off the loop, at most one for each follower at a time, and no faster than {@link
- * SnapshotTransfer#bytesPerTick()}. Confined to the loop, except for what it gives to {@link DriverContext#runBackground}.
+ * <p>Parts are read off the loop, at most one for each follower at a time, and no faster than
+ * {@link SnapshotTransfer#bytesPerTick()}. Confined to the loop, except for what it gives to {@link
+ * DriverContext#runBackground}.
  */
 final class SnapshotSender {
   private static final byte[] NO_DATA = {};
@@ -66,7 +67,8 @@ final class SnapshotSender {
   }
 
   /**
-   * The snapshot that followers get; null if there is none, which is an order: {@link #openView} has one made.
+   * The snapshot that followers get; null if there is none, which is an order: {@link #openView}
+   * has one made.
    *
    * @param compacted the last entry that is gone: a snapshot that ends before it is of no use
    */
@@ -88,10 +90,7 @@ final class SnapshotSender {
       opening = true;
       applying.task(
           "opening a view of the state for a snapshot",
-          () -> {
-            SnapshotView opened = machine.view();
-            driver.inbox.call(group, () -> opened(opened));
-          });
+          () -> machine.openView(opened -> driver.inbox.call(group, () -> opened(opened))));
     }
   }
 
@@ -126,7 +125,8 @@ final class SnapshotSender {
         || current == null
         || current.metadata().index() != request.index()
         || current.metadata().term() != request.indexTerm()) {
-      // Not under way, or not any more: the core sends another one when it finds that the follower needs it.
+      // Not under way, or not any more: the core sends another one when it finds that the follower
+      // needs it.
       driver.droppedMessages.increment();
       return;
     }
@@ -181,7 +181,14 @@ final class SnapshotSender {
     SnapshotMetadata metadata = from.metadata();
     int crc = crc(cursor, part.next(), part.data());
     return new Message.SnapshotPart(
-        driver.node, node, metadata.index(), metadata.term(), cursor, part.next(), part.data(), crc);
+        driver.node,
+        node,
+        metadata.index(),
+        metadata.term(),
+        cursor,
+        part.next(),
+        part.data(),
+        crc);
   }
 
   static int crc(byte[] cursor, byte[] next, byte[] data) {
@@ -220,7 +227,10 @@ final class SnapshotSender {
     }
   }
 
-  /** The snapshot to {@code node} is lost; the core tells it again. What was received is not lost with it. */
+  /**
+   * The snapshot to {@code node} is lost; the core tells it again. What was received is not lost
+   * with it.
+   */
   void lost(long node) {
     if (!sent.isEmpty() && sent.remove(node) != null) {
       core.reportSnapshot(node, false);

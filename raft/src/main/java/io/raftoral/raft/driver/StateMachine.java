@@ -4,6 +4,7 @@ import io.raftoral.raft.membership.ConfState;
 import io.raftoral.raft.message.Message;
 import io.raftoral.raft.message.SnapshotMetadata;
 import java.util.List;
+import java.util.function.Consumer;
 
 /**
  * The replicated state machine of a Raft group. It receives committed commands and this node's role
@@ -51,6 +52,15 @@ public interface StateMachine {
    * change.
    */
   SnapshotView view();
+
+  /**
+   * Passes a view of the current or a later state to {@code opened}, once and on any thread. The
+   * default passes {@link #view()} immediately. Override it if preparing a view is slow or may need
+   * retries.
+   */
+  default void openView(Consumer<SnapshotView> opened) {
+    opened.accept(view());
+  }
 
   /**
    * Creates a staging area for a snapshot that the leader is sending, invalidating any earlier one

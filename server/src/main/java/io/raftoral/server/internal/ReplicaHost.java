@@ -7,17 +7,32 @@ import io.raftoral.transport.RequestFailedException;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 
-/** The process around a server's replica: timers, the network and the application's listener. No method may block for long. */
+/**
+ * The process around a server's replica: timers, the network and the application's listener. No
+ * method may block for long.
+ */
 public interface ReplicaHost extends NodeTimer {
-  /** Sends a request to a member. The future fails with a {@link RequestFailedException} if there is no response in time. */
+  /**
+   * Sends a request to a member. The future fails with a {@link RequestFailedException} if there is
+   * no response in time.
+   */
   CompletableFuture<byte[]> request(long node, byte[] body, long timeoutMs);
 
   /** The roster has changed; {@code peers} is empty if this node was removed. */
   void membersChanged(Roster roster, SortedMap<Long, PeerAddress> peers);
 
-  /** The leader or the term has changed. Called on the apply thread. */
+  /** The leader or the term has changed. Calls do not overlap. */
   void leadershipChanged();
 
   /** This node has been removed from the cluster. */
   void removed();
+
+  /**
+   * Runs a task that may block for long on the snapshot thread, after the earlier ones and never
+   * within this call.
+   */
+  void runSnapshotTask(Runnable task);
+
+  /** A snapshot could not be written. The replica has logged the failure and continues. */
+  default void snapshotFailed(Exception cause) {}
 }

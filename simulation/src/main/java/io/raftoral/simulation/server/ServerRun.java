@@ -1,5 +1,6 @@
 package io.raftoral.simulation.server;
 
+import io.raftoral.server.CommandContext;
 import io.raftoral.server.NotAppliedException;
 import io.raftoral.server.NotAppliedException.Reason;
 import io.raftoral.server.RaftStateMachine;
@@ -9,6 +10,7 @@ import io.raftoral.simulation.world.World;
 import io.raftoral.simulation.world.World.EventKind;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -35,6 +37,8 @@ final class ServerRun {
   private final List<SimulatedServer> servers = new ArrayList<>();
   private final List<Operation<ServerStep, byte[]>> history = new ArrayList<>();
   private final List<Request> inFlight = new ArrayList<>();
+  private final Map<Integer, CommandContext> contexts = new HashMap<>();
+  private boolean usesContext;
   private int requests;
   private long faultsEndNanos;
 
@@ -45,31 +49,71 @@ final class ServerRun {
     world = new World(seed);
     network = new ServerNetwork(world);
     for (int id = 1; id <= size; id++) {
-      servers.add(new SimulatedServer(world, network, servers, id, size, stateMachines));
+      int position = id - 1;
+      servers.add(
+          new SimulatedServer(
+              world, network, servers, id, size, () -> newStateMachine(servers.get(position))));
     }
+  }
+
+  private RaftStateMachine newStateMachine(SimulatedServer server) {
+    RaftStateMachine machine = stateMachines.get();
+    usesContext = ServerReplica.usesContext(machine);
+    return new ObservedStateMachine(machine, server, usesContext ? contexts : null);
+  }
+
+  /** Returns the history with each command's context. A command that has none was never applied. */
+  private List<Operation<ServerStep, byte[]>> historyWithContexts() {
+    List<Operation<ServerStep, byte[]>> operations = new ArrayList<>();
+    for (Operation<ServerStep, byte[]> operation : history) {
+      CommandContext context = contexts.get(operation.process());
+      if (context != null) {
+        operations.add(
+            new Operation<>(
+                operation.process(),
+                operation.input().withContext(context),
+                operation.output(),
+                operation.callNanos(),
+                operation.returnNanos()));
+      } else if (operation.output() != null) {
+        operations.add(operation);
+      }
+    }
+    return operations;
   }
 
   ServerHistory run(List<ServerStep> steps) {
     servers.forEach(SimulatedServer::start);
     awaitLeader();
+    // Lets the servers negotiate their format, so that the first steps keep their pace.
+    advance(5 * STEP_NANOS);
     for (int i = 0; i < steps.size(); i++) {
       execute(steps.get(i));
-      advance(i + 1 < steps.size() && overlap(steps.get(i), steps.get(i + 1)) ? OVERLAP_NANOS : STEP_NANOS);
+      advance(
+          i + 1 < steps.size() && overlap(steps.get(i), steps.get(i + 1))
+              ? OVERLAP_NANOS
+              : STEP_NANOS);
     }
     advance(Math.max(0, faultsEndNanos + 1 - world.nowNanos()));
     runUntil("pending requests to end", inFlight::isEmpty);
     awaitLeader();
     Map<String, byte[]> queries = new LinkedHashMap<>();
-    steps.stream().filter(ServerStep::isRead).forEach(read -> queries.put(HexFormat.of().formatHex(read.payload()), read.payload()));
+    steps.stream()
+        .filter(ServerStep::isRead)
+        .forEach(read -> queries.put(HexFormat.of().formatHex(read.payload()), read.payload()));
     for (int id = 1; id <= servers.size(); id++) {
       for (byte[] query : queries.values()) {
         readUntilAnswered(ServerStep.read(id, query));
       }
     }
-    return new ServerHistory(stateMachines, history, world.hash());
+    return new ServerHistory(
+        stateMachines, usesContext ? historyWithContexts() : history, world.hash());
   }
 
-  /** Depends on the steps and not on the seed, so that removing a step while shrinking leaves the pace of the others alone. */
+  /**
+   * Depends on the steps and not on the seed, so that removing a step while shrinking leaves the
+   * pace of the others alone.
+   */
   private static boolean overlap(ServerStep first, ServerStep second) {
     return first.isRequest() && second.isRequest() && !first.servers.equals(second.servers);
   }
@@ -87,7 +131,9 @@ final class ServerRun {
       case PARTITION -> network.partition(step.servers, nanos);
       case ADVANCE -> advance(nanos);
     }
-    faultsEndNanos = Math.max(faultsEndNanos, step.kind == ServerStep.Kind.ADVANCE ? 0 : world.nowNanos() + nanos);
+    faultsEndNanos =
+        Math.max(
+            faultsEndNanos, step.kind == ServerStep.Kind.ADVANCE ? 0 : world.nowNanos() + nanos);
   }
 
   private SimulatedServer server(ServerStep step) {
@@ -109,16 +155,29 @@ final class ServerRun {
     Request request = new Request(requests++, step, world.nowNanos());
     inFlight.add(request);
     ServerReplica replica = server(step).replica();
-    CompletableFuture<byte[]> result = step.isRead() ? replica.read(step.payload()) : replica.submit(step.payload());
-    var _ = result.whenComplete((value, failure) -> finish(request, value, !(failure instanceof NotAppliedException)));
+    CompletableFuture<byte[]> result =
+        step.isRead()
+            ? replica.read(step.payload())
+            : replica.submit(
+                usesContext
+                    ? ObservedStateMachine.numbered(request.number(), step.payload())
+                    : step.payload());
+    var _ =
+        result.whenComplete(
+            (value, failure) -> finish(request, value, !(failure instanceof NotAppliedException)));
     return result;
   }
 
-  /** A command that was reported as not applied is left out, so the check fails if its effect is visible. */
+  /**
+   * A command that was reported as not applied is left out, so the check fails if its effect is
+   * visible.
+   */
   private void finish(Request request, byte @Nullable [] result, boolean maybeApplied) {
     inFlight.remove(request);
     if (result != null || maybeApplied && !request.step().isRead()) {
-      history.add(new Operation<>(request.number(), request.step(), result, request.callNanos(), world.nowNanos()));
+      history.add(
+          new Operation<>(
+              request.number(), request.step(), result, request.callNanos(), world.nowNanos()));
     }
   }
 
@@ -128,17 +187,21 @@ final class ServerRun {
       CompletableFuture<byte[]> result = call(read);
       runUntil(read + " to end", result::isDone);
       if (!result.isCompletedExceptionally()
-          || result.exceptionNow() instanceof NotAppliedException failed && failed.reason() != Reason.UNAVAILABLE) {
+          || result.exceptionNow() instanceof NotAppliedException failed
+              && failed.reason() != Reason.UNAVAILABLE) {
         return;
       }
       if (world.nowNanos() > deadlineNanos) {
-        throw new AssertionError(read + " still fails although all faults have ended", result.exceptionNow());
+        throw new AssertionError(
+            read + " still fails although all faults have ended", result.exceptionNow());
       }
     }
   }
 
   private void awaitLeader() {
-    runUntil("a leader", () -> servers.stream().allMatch(server -> server.replica().status().leader().isPresent()));
+    runUntil(
+        "a leader",
+        () -> servers.stream().allMatch(server -> server.replica().status().leader().isPresent()));
   }
 
   private void advance(long nanos) {

@@ -2,17 +2,23 @@ package io.raftoral.simulation.server;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.raftoral.server.CommandContext;
+import io.raftoral.server.RaftStateMachine;
 import java.time.Duration;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
- * One step of a {@link ServerSimulation}: a request, a fault, or the passage of time. Servers are numbered from 1.
+ * One step of a {@link ServerSimulation}: a request, a fault, or the passage of time. Servers are
+ * numbered from 1.
  *
- * <p>A step does not wait for its request to complete or its fault to end. Any list of steps is valid, so a property-based testing
- * library can generate and shrink lists freely: a step that addresses a server that is down does nothing.
+ * <p>A step does not wait for its request to complete or its fault to end. Any list of steps is
+ * valid, so a property-based testing library can generate and shrink lists freely: a step that
+ * addresses a server that is down does nothing.
  */
 public final class ServerStep {
   enum Kind {
@@ -28,15 +34,27 @@ public final class ServerStep {
   final List<Integer> servers;
   final Duration duration;
   private final byte[] payload;
+  private final @Nullable CommandContext context;
 
   private ServerStep(Kind kind, List<Integer> servers, byte[] payload, Duration duration) {
+    this(kind, servers, payload, duration, null);
+  }
+
+  private ServerStep(
+      Kind kind,
+      List<Integer> servers,
+      byte[] payload,
+      Duration duration,
+      @Nullable CommandContext context) {
     if (duration.isNegative() || duration.compareTo(Duration.ofHours(1)) > 0) {
-      throw new IllegalArgumentException("a step lasts from zero to one hour, but this one " + duration);
+      throw new IllegalArgumentException(
+          "a step lasts from zero to one hour, but this one " + duration);
     }
     this.kind = kind;
     this.servers = servers;
     this.payload = payload.clone();
     this.duration = duration;
+    this.context = context;
   }
 
   /** Submits a command to a server. */
@@ -61,7 +79,8 @@ public final class ServerStep {
 
   /** Disconnects {@code servers} from all the others. Partitions may overlap. */
   public static ServerStep partition(Set<Integer> servers, Duration duration) {
-    return new ServerStep(Kind.PARTITION, servers.stream().sorted().toList(), new byte[0], duration);
+    return new ServerStep(
+        Kind.PARTITION, servers.stream().sorted().toList(), new byte[0], duration);
   }
 
   /** Advances virtual time. */
@@ -72,6 +91,22 @@ public final class ServerStep {
   /** Returns whether this step is a {@link #read}. */
   public boolean isRead() {
     return kind == Kind.READ;
+  }
+
+  /**
+   * Returns the context in which the command was applied. It is present for the commands in the
+   * {@link ServerHistory} of a state machine that uses contexts.
+   */
+  public Optional<CommandContext> context() {
+    return Optional.ofNullable(context);
+  }
+
+  ServerStep withContext(CommandContext applied) {
+    return new ServerStep(kind, servers, payload, duration, applied);
+  }
+
+  byte[] applyTo(RaftStateMachine machine) {
+    return context == null ? machine.apply(payload()) : machine.apply(payload(), context);
   }
 
   boolean isRequest() {
@@ -98,7 +133,10 @@ public final class ServerStep {
 
   /** Shows printable ASCII as a string, and anything else in hexadecimal. */
   static String show(byte[] bytes) {
-    boolean printable = IntStream.range(0, bytes.length).allMatch(i -> bytes[i] >= ' ' && bytes[i] <= '~');
-    return printable ? "\"" + new String(bytes, UTF_8) + "\"" : "0x" + HexFormat.of().formatHex(bytes);
+    boolean printable =
+        IntStream.range(0, bytes.length).allMatch(i -> bytes[i] >= ' ' && bytes[i] <= '~');
+    return printable
+        ? "\"" + new String(bytes, UTF_8) + "\""
+        : "0x" + HexFormat.of().formatHex(bytes);
   }
 }

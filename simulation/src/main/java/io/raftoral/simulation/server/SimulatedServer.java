@@ -14,6 +14,7 @@ import io.raftoral.raft.message.Message;
 import io.raftoral.server.RaftStateMachine;
 import io.raftoral.server.ServerReplica;
 import io.raftoral.server.internal.ReplicaHost;
+import io.raftoral.server.internal.ReplicaOptions;
 import io.raftoral.simulation.disk.DiskObserver;
 import io.raftoral.simulation.disk.LogImage;
 import io.raftoral.simulation.disk.SimDisk;
@@ -27,6 +28,9 @@ import io.raftoral.transport.RequestFailedException;
 import io.raftoral.transport.RequestHandler;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -39,11 +43,14 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** A simulated machine: a disk that survives crashes, and the server process that currently runs on it. */
+/**
+ * A simulated machine: a disk that survives crashes, and the server process that currently runs on
+ * it.
+ */
 final class SimulatedServer {
   private static final String CLUSTER = "simulation";
   private static final Duration ELECTION_TIMEOUT = Duration.ofMillis(250);
-  private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(1);
+  private static final long START_MS = Instant.parse("2030-01-01T00:00:00Z").toEpochMilli();
 
   /** Tiny, so that even short runs take snapshots and send them in several parts. */
   private static final int SNAPSHOT_ENTRIES = 2;
@@ -62,6 +69,26 @@ final class SimulatedServer {
   private int starts;
   private @Nullable AssertionError failure;
 
+  /**
+   * The settings of the next process. Snapshots are not staggered, so that partitions do not delay
+   * them.
+   */
+  ReplicaOptions options =
+      new ReplicaOptions(
+          ELECTION_TIMEOUT,
+          ReplicaOptions.REQUEST_ID_RETENTION,
+          ReplicaOptions.MAX_REQUEST_ID_BYTES,
+          false);
+
+  Duration requestTimeout = Duration.ofSeconds(1);
+  long keepEntries;
+
+  /** The error of the wall clock. */
+  long clockOffsetMs;
+
+  /** The virtual time that the current task has spent. */
+  private long spentNanos;
+
   SimulatedServer(
       World world,
       ServerNetwork network,
@@ -75,7 +102,8 @@ final class SimulatedServer {
     this.id = id;
     this.stateMachines = stateMachines;
     Map<String, NetworkAddress> peers = new TreeMap<>();
-    IntStream.rangeClosed(1, size).forEach(peer -> peers.put("n" + peer, new NetworkAddress("simulated", peer)));
+    IntStream.rangeClosed(1, size)
+        .forEach(peer -> peers.put("n" + peer, new NetworkAddress("simulated", peer)));
     identity = NodeIdentity.ofInitialMember(CLUSTER, "n" + id, peers);
     disk = new SimDisk(world, id, LogLayout.ROCKSDB, 20, 200, new StorageCheck());
   }
@@ -102,6 +130,11 @@ final class SimulatedServer {
     disk.crash(power);
   }
 
+  /** Called by a state machine: keeps its thread busy for some virtual time. */
+  void spend(Duration time) {
+    spentNanos += time.toNanos();
+  }
+
   void throwIfFailed() {
     if (failure != null) {
       throw failure;
@@ -120,16 +153,55 @@ final class SimulatedServer {
         });
   }
 
-  /** One process: the production replica and driver, hosted by the event queue instead of threads. */
+  /**
+   * One process: the production replica and driver, hosted by the event queue instead of threads.
+   */
   private final class Incarnation implements ReplicaHost, DriverHost, Transport {
     private final SimRandom random;
     private final RaftDriver driver;
     private final ServerReplica replica;
     private boolean alive = true;
 
-    // When the last task of each simulated thread runs; the next one must run later.
-    private long applyNanos;
-    private long backgroundNanos;
+    private final TaskThread applyThread = new TaskThread(EventKind.APPLY, 20_000);
+    private final TaskThread backgroundThread = new TaskThread(EventKind.DISK_SYNC, 200_000);
+    private final TaskThread snapshotThread = new TaskThread(EventKind.DISK_SYNC, 50_000);
+
+    /**
+     * Runs tasks in order, each after a random delay and the time that its predecessor has spent.
+     */
+    private final class TaskThread {
+      private final Deque<Runnable> tasks = new ArrayDeque<>();
+      private final EventKind kind;
+      private final double meanDelayNanos;
+      private long busyUntilNanos;
+
+      TaskThread(EventKind kind, double meanDelayNanos) {
+        this.kind = kind;
+        this.meanDelayNanos = meanDelayNanos;
+      }
+
+      void execute(Runnable task) {
+        tasks.add(task);
+        if (tasks.size() == 1) {
+          scheduleNext();
+        }
+      }
+
+      private void scheduleNext() {
+        after(
+            Math.max(0, busyUntilNanos - world.nowNanos()) + 1 + random.exponential(meanDelayNanos),
+            kind,
+            () -> {
+              tasks.element().run();
+              tasks.remove();
+              busyUntilNanos = nanoTime();
+              spentNanos = 0;
+              if (!tasks.isEmpty()) {
+                scheduleNext();
+              }
+            });
+      }
+    }
 
     Incarnation(SimRandom random) throws IOException {
       this.random = random;
@@ -137,9 +209,15 @@ final class SimulatedServer {
       DriverConfig.SnapshotTransfer transfer = production.transfer();
       DriverConfig config =
           production.withTransfer(
-              new DriverConfig.SnapshotTransfer(SNAPSHOT_PART_BYTES, transfer.bytesPerTick(), transfer.retryTicks(), transfer.timeoutTicks()));
+              new DriverConfig.SnapshotTransfer(
+                  SNAPSHOT_PART_BYTES,
+                  transfer.bytesPerTick(),
+                  transfer.retryTicks(),
+                  transfer.timeoutTicks()));
       driver = new RaftDriver(config, disk.open(), this, this);
-      GroupConfig group = NodeAssembly.groupConfig(identity.identity(), random).withCompaction(SNAPSHOT_ENTRIES, 1L << 30, 0);
+      GroupConfig group =
+          NodeAssembly.groupConfig(identity.identity(), random)
+              .withCompaction(SNAPSHOT_ENTRIES, 1L << 30, keepEntries);
       replica =
           ServerReplica.open(
               identity.identity(),
@@ -148,9 +226,11 @@ final class SimulatedServer {
               stateMachines.get(),
               snapshots,
               this,
-              ELECTION_TIMEOUT,
-              REQUEST_TIMEOUT,
-              machine -> new ServerReplica.OpenGroup(driver.open(NodeAssembly.GROUP, group, machine), this));
+              options,
+              requestTimeout,
+              machine ->
+                  new ServerReplica.OpenGroup(
+                      driver.open(NodeAssembly.GROUP, group, machine), this));
       replica.start();
       after(random.between(0, config.tickNanos()), EventKind.TICK, () -> tick(config.tickNanos()));
     }
@@ -185,14 +265,22 @@ final class SimulatedServer {
 
     @Override
     public void runApply(long group, Runnable task) {
-      applyNanos = Math.max(applyNanos, nanoTime()) + 1 + random.exponential(20_000);
-      after(applyNanos - nanoTime(), EventKind.APPLY, task);
+      applyThread.execute(task);
     }
 
     @Override
     public void runBackground(long group, Runnable task) {
-      backgroundNanos = Math.max(backgroundNanos, nanoTime()) + 1 + random.exponential(200_000);
-      after(backgroundNanos - nanoTime(), EventKind.DISK_SYNC, task);
+      backgroundThread.execute(task);
+    }
+
+    @Override
+    public void runSnapshotTask(Runnable task) {
+      snapshotThread.execute(task);
+    }
+
+    @Override
+    public long nowMs() {
+      return START_MS + clockOffsetMs + nanoTime() / 1_000_000;
     }
 
     @Override
@@ -202,7 +290,7 @@ final class SimulatedServer {
 
     @Override
     public long nanoTime() {
-      return world.nowNanos();
+      return world.nowNanos() + spentNanos;
     }
 
     @Override
@@ -210,23 +298,39 @@ final class SimulatedServer {
       failure = new AssertionError("server " + id + " has stopped: " + cause.getMessage(), cause);
     }
 
+    /** The simulated snapshot store never fails, so this is a bug in the state machine. */
+    @Override
+    public void snapshotFailed(Exception cause) {
+      failure = new AssertionError("server " + id + " cannot write a snapshot: " + cause, cause);
+    }
+
     @Override
     public void send(long group, List<Message> messages) {
-      messages.forEach(message -> deliver(message.to(), receiver -> receiver.driver.received(group, message)));
+      messages.forEach(
+          message -> deliver(message.to(), receiver -> receiver.driver.received(group, message)));
     }
 
     @Override
     public CompletableFuture<byte[]> request(long node, byte[] body, long timeoutMs) {
       CompletableFuture<byte[]> response = new CompletableFuture<>();
       if (!cluster.get((int) node - 1).isUp()) {
-        schedule(1, () -> response.completeExceptionally(new RequestFailedException(RequestFailedException.Reason.UNREACHABLE, "down", false)));
+        schedule(
+            1,
+            () ->
+                response.completeExceptionally(
+                    new RequestFailedException(
+                        RequestFailedException.Reason.UNREACHABLE, "down", false)));
         return response;
       }
-      RequestHandler.Reply reply = bytes -> network.send((int) node, id, () -> schedule(0, () -> response.complete(bytes)));
+      RequestHandler.Reply reply =
+          bytes -> network.send((int) node, id, () -> schedule(0, () -> response.complete(bytes)));
       deliver(node, receiver -> receiver.replica.requestHandler().handle(body, timeoutMs, reply));
       schedule(
           timeoutMs,
-          () -> response.completeExceptionally(new RequestFailedException(RequestFailedException.Reason.TIMED_OUT, "timed out", true)));
+          () ->
+              response.completeExceptionally(
+                  new RequestFailedException(
+                      RequestFailedException.Reason.TIMED_OUT, "timed out", true)));
       return response;
     }
 
@@ -246,7 +350,9 @@ final class SimulatedServer {
   private final class StorageCheck implements DiskObserver {
     @Override
     public void wronglyStored(int node, String expected, String actual) {
-      failure = new AssertionError("log of server " + node + ": expected " + expected + ", but found " + actual);
+      failure =
+          new AssertionError(
+              "log of server " + node + ": expected " + expected + ", but found " + actual);
     }
 
     @Override
@@ -255,7 +361,8 @@ final class SimulatedServer {
     }
 
     @Override
-    public void issued(int node, long group, LogStore.LogWrite write, LogImage issued, boolean overwritten) {}
+    public void issued(
+        int node, long group, LogStore.LogWrite write, LogImage issued, boolean overwritten) {}
 
     @Override
     public void durable(int node, long group, LogImage media) {}

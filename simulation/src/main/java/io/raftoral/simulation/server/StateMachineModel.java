@@ -17,13 +17,14 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Uses a state machine as its own sequential specification. A state is reproduced by replaying its commands on a new instance,
- * never by {@code restore}, which is under test.
+ * Uses a state machine as its own sequential specification. A state is reproduced by replaying its
+ * commands on a new instance, never by {@code restore}, which is under test.
  *
- * <p>States with equal snapshots count as equal, which keeps the search small. If two such states behave differently the check may
- * fail, and rightly so: the snapshot omits part of the state.
+ * <p>States with equal snapshots count as equal, which keeps the search small. If two such states
+ * behave differently the check may fail, and rightly so: the snapshot omits part of the state.
  */
-final class StateMachineModel implements Model<StateMachineModel.ReplayedState, ServerStep, byte[]> {
+final class StateMachineModel
+    implements Model<StateMachineModel.ReplayedState, ServerStep, byte[]> {
   private final Supplier<? extends RaftStateMachine> stateMachines;
   private final Map<Transition, Outcome> cache = new HashMap<>();
 
@@ -61,7 +62,9 @@ final class StateMachineModel implements Model<StateMachineModel.ReplayedState, 
   @Override
   public Optional<ReplayedState> step(ReplayedState state, ServerStep input, byte[] output) {
     Outcome outcome = cache.computeIfAbsent(new Transition(state, input), this::execute);
-    return Arrays.equals(outcome.result(), output) ? Optional.of(outcome.state()) : Optional.empty();
+    return Arrays.equals(outcome.result(), output)
+        ? Optional.of(outcome.state())
+        : Optional.empty();
   }
 
   @Override
@@ -73,16 +76,21 @@ final class StateMachineModel implements Model<StateMachineModel.ReplayedState, 
     ReplayedState from = transition.from();
     ServerStep step = transition.step();
     RaftStateMachine machine = stateMachines.get();
-    from.commands().forEach(command -> machine.apply(command.payload()));
+    from.commands().forEach(command -> command.applyTo(machine));
     byte[] result;
     try {
-      result = Objects.requireNonNullElse(step.isRead() ? machine.query(step.payload()) : machine.apply(step.payload()), new byte[0]);
+      result =
+          Objects.requireNonNullElse(
+              step.isRead() ? machine.query(step.payload()) : step.applyTo(machine), new byte[0]);
     } catch (RuntimeException impossibleOrder) {
       // The search tries orders that the cluster did not take.
       return new Outcome(from, null);
     }
     return new Outcome(
-        step.isRead() ? from : capture(Stream.concat(from.commands().stream(), Stream.of(step)).toList(), machine), result.clone());
+        step.isRead()
+            ? from
+            : capture(Stream.concat(from.commands().stream(), Stream.of(step)).toList(), machine),
+        result.clone());
   }
 
   private static ReplayedState capture(List<ServerStep> commands, RaftStateMachine machine) {

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.raftoral.simulation.linearizability.Model.Operation;
+import io.raftoral.server.CommandContext;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -13,7 +13,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import net.jqwik.api.Arbitraries;
@@ -29,7 +29,10 @@ import net.jqwik.api.Tuple;
 import net.jqwik.api.lifecycle.PerProperty;
 import net.jqwik.api.lifecycle.PropertyExecutionResult;
 
-/** The standalone server under crashes and partitions, and the simulator's ability to expose a faulty state machine. */
+/**
+ * The standalone server under crashes and partitions, and the simulator's ability to expose a
+ * faulty state machine.
+ */
 class ServerSimulationProperties {
   private static final byte[] KEY = "a".getBytes(UTF_8);
 
@@ -43,7 +46,8 @@ class ServerSimulationProperties {
             Tuple.of(4, Combinators.combine(server, key).as(ServerStep::read)),
             Tuple.of(1, Combinators.combine(server, time).as(ServerStep::crash)),
             Tuple.of(1, Combinators.combine(server, time).as(ServerStep::powerCut)),
-            Tuple.of(1, Combinators.combine(server.set().ofMaxSize(2), time).as(ServerStep::partition)),
+            Tuple.of(
+                1, Combinators.combine(server.set().ofMaxSize(2), time).as(ServerStep::partition)),
             Tuple.of(1, time.map(ServerStep::advance)))
         .list()
         .ofMaxSize(60)
@@ -51,7 +55,8 @@ class ServerSimulationProperties {
   }
 
   @Property(tries = 100)
-  void correctStateMachineIsLinearizable(@ForAll("steps") List<ServerStep> steps, @ForAll long seed) {
+  void correctStateMachineIsLinearizable(
+      @ForAll("steps") List<ServerStep> steps, @ForAll long seed) {
     ServerSimulation.of(Counters::new).seed(seed).run(steps).assertLinearizable();
   }
 
@@ -74,7 +79,10 @@ class ServerSimulationProperties {
     }
   }
 
-  /** Its restore keeps counters that already exist, which is harmless on a restart and wrong on a lagging follower. */
+  /**
+   * Its restore keeps counters that already exist, which is harmless on a restart and wrong on a
+   * lagging follower.
+   */
   private static final class MergingCounters extends Counters {
     @Override
     public void restore(InputStream in) throws IOException {
@@ -100,13 +108,18 @@ class ServerSimulationProperties {
     @Override
     public PropertyExecutionResult onFailure(PropertyExecutionResult result) {
       assertThat(result.throwable().orElseThrow()).hasMessageContaining("not linearizable");
-      assertThat((List<?>) result.falsifiedParameters().orElseThrow().getFirst()).hasSizeLessThan(10);
+      assertThat((List<?>) result.falsifiedParameters().orElseThrow().getFirst())
+          .hasSizeLessThan(10);
       return result.mapToSuccessful();
     }
   }
 
   private static List<ServerStep> increments(int server, String key, int count) {
-    return Collections.nCopies(count, List.of(ServerStep.submit(server, key.getBytes(UTF_8)), ServerStep.advance(Duration.ofMillis(20))))
+    return Collections.nCopies(
+            count,
+            List.of(
+                ServerStep.submit(server, key.getBytes(UTF_8)),
+                ServerStep.advance(Duration.ofMillis(20))))
         .stream()
         .flatMap(List::stream)
         .toList();
@@ -117,7 +130,8 @@ class ServerSimulationProperties {
     List<ServerStep> steps = new ArrayList<>(increments(1, "b", 6));
     steps.add(ServerStep.crash(2, Duration.ofMillis(10)));
     steps.add(ServerStep.read(1, "b".getBytes(UTF_8)));
-    assertThatThrownBy(() -> ServerSimulation.of(LossyCounters::new).run(steps).assertLinearizable())
+    assertThatThrownBy(
+            () -> ServerSimulation.of(LossyCounters::new).run(steps).assertLinearizable())
         .isInstanceOf(AssertionError.class)
         .hasMessageContaining("not linearizable");
   }
@@ -139,9 +153,46 @@ class ServerSimulationProperties {
 
   @Example
   void retriesAfterMessageLossApplyEveryCommandExactlyOnce() {
-    List<ServerStep> steps = new ArrayList<>(IntStream.range(0, 2_000).mapToObj(i -> ServerStep.submit(1 + i % 3, KEY)).toList());
+    List<ServerStep> steps =
+        new ArrayList<>(
+            IntStream.range(0, 2_000).mapToObj(i -> ServerStep.submit(1 + i % 3, KEY)).toList());
     steps.add(ServerStep.read(1, KEY));
     ServerHistory history = ServerSimulation.of(Counters::new).run(steps);
     assertThat(history.operations().getLast().output()).asString(UTF_8).isEqualTo("2000");
+  }
+
+  @Example
+  void capturedStateThatLaterCommandsChangeIsFound() {
+    Supplier<Counters> notCopying =
+        () ->
+            new Counters() {
+              @Override
+              public Optional<SnapshotWriter> captureSnapshot() {
+                return Optional.of(this::writeSnapshot);
+              }
+            };
+    List<ServerStep> steps = new ArrayList<>(Collections.nCopies(8, ServerStep.submit(1, KEY)));
+    steps.add(ServerStep.crash(2, Duration.ofMillis(10)));
+    steps.add(ServerStep.read(1, KEY));
+    assertThatThrownBy(() -> ServerSimulation.of(notCopying).run(steps).assertLinearizable())
+        .hasMessageContaining("not linearizable");
+  }
+
+  @Property(tries = 10)
+  void stateMachineThatUsesTheContextIsLinearizable(
+      @ForAll("steps") List<ServerStep> steps, @ForAll long seed) {
+    Supplier<Counters> timed =
+        () ->
+            new Counters() {
+              @Override
+              public byte[] apply(byte[] command, CommandContext context) {
+                values.merge(
+                    new String(command, UTF_8),
+                    context.time().toEpochMilli() + context.sequence() + context.term(),
+                    Long::sum);
+                return query(command);
+              }
+            };
+    ServerSimulation.of(timed).seed(seed).run(steps).assertLinearizable();
   }
 }

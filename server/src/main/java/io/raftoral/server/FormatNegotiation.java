@@ -1,0 +1,174 @@
+package io.raftoral.server;
+
+import io.raftoral.node.MemberTable;
+import io.raftoral.proto.log.QueuedLog;
+import io.raftoral.raft.ProposalResult;
+import io.raftoral.raft.RoleName;
+import io.raftoral.raft.Status;
+import io.raftoral.raft.driver.DriverHost;
+import io.raftoral.raft.driver.Group;
+import io.raftoral.raft.message.Message;
+import io.raftoral.server.internal.ReplicaOptions;
+import java.util.ArrayList;
+import java.util.List;
+import org.slf4j.Logger;
+
+/**
+ * On the leader, raises the cluster's format once every member supports it, replicates the leader's
+ * settings, and proposes commands in the current format. Thread-safe.
+ *
+ * <p>A new cluster raises its format before the first command, without waiting long for members
+ * that have not started.
+ */
+final class FormatNegotiation {
+  private static final Logger log = QueuedLog.of(FormatNegotiation.class);
+
+  /**
+   * How many election timeouts a new cluster waits for the format of a member that replicates its
+   * log. It waits one for the others.
+   */
+  private static final int RUNNING_MEMBER_TIMEOUTS = 5;
+
+  private final StateMachineAdapter state;
+  private final MemberTable members;
+  private final PeerProbes probes;
+  private final Group group;
+  private final DriverHost driver;
+  private final ReplicatedSettings desired;
+  private final long electionTimeoutNanos;
+
+  /** The term in which this leader has proposed its settings. */
+  private volatile long proposedTerm;
+
+  /** The term in which this leader has found that the legacy format must stay for now. */
+  private volatile long legacyTerm;
+
+  // Confined to the timer.
+  private long leaderTerm;
+  private long leaderSinceNanos;
+
+  FormatNegotiation(
+      StateMachineAdapter state,
+      MemberTable members,
+      PeerProbes probes,
+      ServerReplica.OpenGroup opened,
+      ReplicaOptions options) {
+    this.state = state;
+    this.members = members;
+    this.probes = probes;
+    group = opened.group();
+    driver = opened.driver();
+    desired =
+        new ReplicatedSettings(
+            ReplicatedSettings.NEWEST_FORMAT,
+            options.requestIdRetention().toMillis(),
+            options.maxRequestIdBytes());
+    electionTimeoutNanos = options.electionTimeout().toNanos();
+  }
+
+  /**
+   * Proposes copies of the commands in {@code term}, or rejects them while the format is undecided.
+   */
+  void propose(List<byte[]> commands, long term, Group.ProposalListener listener) {
+    if (!state.settings().isLegacy()) {
+      ClusterClock.ClockReading now = ClusterClock.ClockReading.of(driver);
+      List<byte[]> timed = new ArrayList<>(commands.size());
+      commands.forEach(command -> timed.add(LogCommand.withTime(now, command)));
+      group.propose(timed, term, listener);
+    } else if (legacyTerm == term && proposedTerm != term) {
+      group.propose(commands.stream().map(byte[]::clone).toList(), term, listener);
+    } else {
+      // The format may have been raised by an entry that is not applied yet, and commands after
+      // that entry need a time.
+      commands.forEach(
+          command -> listener.refused(ProposalResult.Reason.NO_LEADER, Message.NOBODY));
+    }
+  }
+
+  /** Returns whether commands are waiting for this server's decision. */
+  boolean isUndecided(Status raft) {
+    return raft.role() == RoleName.LEADER
+        && state.settings().isLegacy()
+        && legacyTerm != raft.term();
+  }
+
+  /**
+   * Proposes this leader's settings if they differ from the cluster's and every member supports
+   * them. Called on the timer.
+   */
+  void poll(Status raft) {
+    long term = raft.term();
+    if (raft.role() != RoleName.LEADER
+        || state.applied().term() != term
+        || proposedTerm == term
+        || state.settings().equals(desired)) {
+      return;
+    }
+    if (leaderTerm != term) {
+      leaderTerm = term;
+      leaderSinceNanos = driver.nanoTime();
+    }
+    List<Long> unconfirmed = state.settings().isLegacy() ? unconfirmedMembers() : List.of();
+    if (unconfirmed.isEmpty()) {
+      proposeSettings(term);
+    } else if (state.appliedSequence() > 0
+        || unconfirmed.stream().anyMatch(node -> probes.get(node).isLegacy())) {
+      if (legacyTerm != term) {
+        legacyTerm = term;
+        log.warn(
+            "Server {}: request IDs follow the rules of release 0.4.0, and commands have no time, because {}",
+            members.self().name(),
+            describeObstacle());
+      }
+    } else {
+      boolean running =
+          raft.peers().stream()
+              .anyMatch(peer -> peer.match() > 0 && unconfirmed.contains(peer.node()));
+      if (driver.nanoTime() - leaderSinceNanos
+          >= electionTimeoutNanos * (running ? RUNNING_MEMBER_TIMEOUTS : 1)) {
+        proposeSettings(term);
+      }
+    }
+  }
+
+  /** A member that is down counts as old, because it may be in the middle of a rollback. */
+  private List<Long> unconfirmedMembers() {
+    return probes.others().stream()
+        .filter(node -> !probes.get(node).responsive() || probes.get(node).isLegacy())
+        .toList();
+  }
+
+  /** Explains why the cluster still has the legacy format. */
+  String describeObstacle() {
+    List<Long> unconfirmed = unconfirmedMembers();
+    return unconfirmed.isEmpty()
+        ? "the cluster has not finished negotiating its format"
+        : unconfirmed.stream().map(members::nameOf).toList()
+            + " are down or run release 0.4.0; start, upgrade or remove them";
+  }
+
+  private void proposeSettings(long term) {
+    proposedTerm = term;
+    byte[] command =
+        LogCommand.withTime(ClusterClock.ClockReading.of(driver), LogCommand.encode(desired));
+    group.propose(
+        List.of(command),
+        term,
+        new Group.ProposalListener() {
+          @Override
+          public void appended(long appendedTerm, long index) {
+            log.info(
+                "Server {}: from log entry {}, the cluster uses format {} and retains request IDs for {} ms",
+                members.self().name(),
+                index,
+                desired.format(),
+                desired.requestIdRetentionMs());
+          }
+
+          @Override
+          public void refused(ProposalResult.Reason reason, long leader) {
+            proposedTerm = 0;
+          }
+        });
+  }
+}

@@ -1,0 +1,146 @@
+package io.raftoral.server;
+
+import io.raftoral.node.NodeTimer;
+import io.raftoral.proto.v1.ServerProto;
+import io.raftoral.proto.v1.ServerProto.ProbeResult.SnapshotTurn;
+import io.raftoral.raft.driver.StateMachine;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+
+/**
+ * Starts periodic snapshots so that one member writes at a time, and retries failed ones. Runs on
+ * the timer.
+ *
+ * <p>A server first claims the turn, and then asks the other members. It backs off if one of them
+ * has a claim too, or is waiting with an older snapshot. Of two concurrent claims, at least one
+ * sees the other. Only availability depends on this, so members that do not respond are ignored.
+ */
+final class SnapshotScheduler {
+  private static final long FIRST_RETRY_MS = 1_000;
+  private static final long MAX_RETRY_MS = 60_000;
+  private static final long BACKOFF_MS = 100;
+
+  /** Bounds the log's growth when another member's snapshot hangs. */
+  private static final long MAX_WAIT_NANOS = TimeUnit.MINUTES.toNanos(5);
+
+  private final long node;
+  private final StateMachineAdapter state;
+  private final SnapshotJobs jobs;
+  private final PeerProbes probes;
+  private final NodeTimer timer;
+  private final boolean staggered;
+  private volatile SnapshotTurn turn = SnapshotTurn.SNAPSHOT_TURN_NONE;
+
+  /** From when a snapshot is due until it has been stored. */
+  private boolean active;
+
+  private long waitingSinceNanos;
+  private long retryMs = FIRST_RETRY_MS;
+
+  SnapshotScheduler(
+      long node,
+      StateMachineAdapter state,
+      SnapshotJobs jobs,
+      PeerProbes probes,
+      NodeTimer timer,
+      boolean staggered) {
+    this.node = node;
+    this.state = state;
+    this.jobs = jobs;
+    this.probes = probes;
+    this.timer = timer;
+    this.staggered = staggered;
+  }
+
+  SnapshotTurn turn() {
+    return turn;
+  }
+
+  void poll() {
+    if (!active && state.takeSnapshotDue()) {
+      active = true;
+      begin();
+    }
+  }
+
+  private void begin() {
+    waitingSinceNanos = timer.nanoTime();
+    claim();
+  }
+
+  private void claim() {
+    turn = SnapshotTurn.SNAPSHOT_TURN_CLAIMED;
+    ifUnopposed(this::write);
+  }
+
+  private void ifUnopposed(Runnable next) {
+    CompletableFuture<Boolean> mustWait = CompletableFuture.completedFuture(false);
+    if (staggered && timer.nanoTime() - waitingSinceNanos < MAX_WAIT_NANOS) {
+      for (long other : probes.others()) {
+        mustWait =
+            mustWait.thenCombine(
+                probes.probe(other), (waits, peer) -> waits || hasPriority(other, peer));
+      }
+    }
+    var ignored = mustWait.thenAccept(waits -> timer.schedule(0, waits ? this::backOff : next));
+  }
+
+  private boolean hasPriority(long other, PeerProbes.ProbedPeer peer) {
+    ServerProto.ProbeResult status = peer.status();
+    boolean older =
+        status.getSnapshotIndex() == state.durableIndex()
+            ? other < node
+            : status.getSnapshotIndex() < state.durableIndex();
+    return peer.responsive()
+        && !status.getStalled()
+        && (status.getSnapshotTurn() == SnapshotTurn.SNAPSHOT_TURN_CLAIMED
+            || status.getSnapshotTurn() == SnapshotTurn.SNAPSHOT_TURN_WAITING && older);
+  }
+
+  private void backOff() {
+    turn = SnapshotTurn.SNAPSHOT_TURN_WAITING;
+    // Only the first of the waiting members claims again, so claims do not keep colliding.
+    timer.schedule(BACKOFF_MS, () -> ifUnopposed(this::claim));
+  }
+
+  private void write() {
+    var ignored =
+        jobs.store()
+            .whenComplete((stored, failure) -> timer.schedule(0, () -> finished(failure == null)));
+  }
+
+  private void finished(boolean stored) {
+    turn = SnapshotTurn.SNAPSHOT_TURN_NONE;
+    if (stored) {
+      active = false;
+      retryMs = FIRST_RETRY_MS;
+      poll();
+    } else {
+      timer.schedule(retryMs, this::begin);
+      retryMs = Math.min(MAX_RETRY_MS, 2 * retryMs);
+    }
+  }
+
+  /**
+   * Writes a snapshot for a follower at once, and retries until that succeeds. Called on any
+   * thread.
+   */
+  void export(Consumer<StateMachine.SnapshotView> opened) {
+    export(opened, FIRST_RETRY_MS);
+  }
+
+  private void export(Consumer<StateMachine.SnapshotView> opened, long delayMs) {
+    var ignored =
+        jobs.export()
+            .whenComplete(
+                (written, failure) -> {
+                  if (failure == null) {
+                    opened.accept(written);
+                  } else {
+                    timer.schedule(
+                        delayMs, () -> export(opened, Math.min(MAX_RETRY_MS, 2 * delayMs)));
+                  }
+                });
+  }
+}

@@ -1,0 +1,108 @@
+package io.raftoral.server;
+
+import io.raftoral.node.MemberChanges;
+import io.raftoral.proto.log.QueuedLog;
+import io.raftoral.raft.Status;
+import io.raftoral.raft.driver.Group;
+import io.raftoral.server.NotAppliedException.Reason;
+import org.slf4j.Logger;
+
+/**
+ * Detects a state machine that has work but makes no progress, reports it, and moves the leadership
+ * away from it. Polled on the timer.
+ */
+final class StallDetector {
+  private static final Logger log = QueuedLog.of(StallDetector.class);
+  private static final long MIN_LIMIT_MS = 5_000;
+  private static final int LIMIT_ELECTION_TIMEOUTS = 5;
+
+  /**
+   * Snapshots may take long between two accesses to their stream, and a new leader would have to
+   * start a follower's snapshot again.
+   */
+  private static final int SNAPSHOT_FACTOR = 12;
+
+  private final String name;
+  private final StateMachineAdapter state;
+  private final PeerProbes probes;
+  private final Group group;
+  private final long electionTimeoutMs;
+  private long progress;
+
+  /** Counted in polls and not by the clock, so that a pause of the whole process is not a stall. */
+  private long idleMs;
+
+  private long nextTransferMs;
+  private volatile boolean stalled;
+
+  StallDetector(
+      String name,
+      StateMachineAdapter state,
+      PeerProbes probes,
+      Group group,
+      long electionTimeoutMs) {
+    this.name = name;
+    this.state = state;
+    this.probes = probes;
+    this.group = group;
+    this.electionTimeoutMs = electionTimeoutMs;
+  }
+
+  boolean isStalled() {
+    return stalled;
+  }
+
+  NotAppliedException rejection() {
+    return new NotAppliedException(
+        Reason.UNAVAILABLE,
+        "the state machine of server " + name + " is stalled; retry on another server");
+  }
+
+  void poll(Status raft, long intervalMs) {
+    long current = state.progress();
+    if (current != progress || raft.commit() <= state.applied().index() && !state.isBusy()) {
+      if (stalled) {
+        log.info("Server {}: the state machine has resumed after {} ms", name, idleMs);
+      }
+      progress = current;
+      idleMs = 0;
+      nextTransferMs = 0;
+      stalled = false;
+      return;
+    }
+    idleMs += intervalMs;
+    long limitMs =
+        Math.max(MIN_LIMIT_MS, LIMIT_ELECTION_TIMEOUTS * electionTimeoutMs)
+            * (state.isInSnapshot() ? SNAPSHOT_FACTOR : 1);
+    if (!stalled && idleMs >= limitMs) {
+      stalled = true;
+      log.error(
+          "Server {}: the state machine or a future's callback has made no progress for {} ms after log entry {}. The server rejects requests until it resumes; restart it if it does not",
+          name,
+          idleMs,
+          state.applied().index(),
+          state.callerStack());
+    }
+    if (stalled && idleMs >= nextTransferMs) {
+      MemberChanges.successors(raft)
+          .filter(peer -> isHealthy(probes.get(peer.node()), raft))
+          .findFirst()
+          .ifPresent(
+              peer -> {
+                // The leader rejects commands during a transfer, so failed attempts must leave
+                // gaps.
+                nextTransferMs = idleMs + 2 * electionTimeoutMs;
+                group.transferLeadership(peer.node(), raft.term());
+              });
+    }
+  }
+
+  /** If the same command blocks every server, a transfer gains nothing. */
+  private boolean isHealthy(PeerProbes.ProbedPeer peer, Status raft) {
+    return peer.responsive()
+        && !peer.status().getStalled()
+        && (peer.isLegacy()
+            || peer.status().getAppliedIndex()
+                >= Math.min(raft.commit(), state.applied().index() + 1));
+  }
+}
