@@ -4,13 +4,15 @@ import io.raftoral.workflow.Effect;
 import java.lang.reflect.Method;
 import java.lang.reflect.Parameter;
 import java.util.Arrays;
+import java.util.HexFormat;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a method is called with, so short that it is recorded with the method's outcome: replicas find out whether they would have
- * called it with the same. Two bytes stand for the code that calls it, since other releases may well do something else; three bytes for
- * each argument, zeros for one that cannot be compared.
+ * What a method is called with, so short that it is recorded with the method's outcome: replicas
+ * find out whether they would have called it with the same. Two bytes stand for the code that calls
+ * it, since other releases may well do something else; three bytes for each argument, zeros for one
+ * that cannot be compared.
  *
  * @param site the method
  * @param prints not to be changed
@@ -30,8 +32,8 @@ public record ArgumentPrints(Site site, byte[] prints) {
     /**
      * A changed copy.
      *
-     * @param arguments is given a hash of the workflow's code, before the effect begins, which may change them; and only if they are to
-     *     be recorded
+     * @param arguments is given a hash of the workflow's code, before the effect begins, which may
+     *     change them; and only if they are to be recorded
      */
     Effect<T> withArguments(IntFunction<ArgumentPrints> arguments);
   }
@@ -72,22 +74,45 @@ public record ArgumentPrints(Site site, byte[] prints) {
 
     private String argument(int index) {
       Parameter parameter = method.getParameters()[index];
-      return (parameter.isNamePresent() ? "argument " + parameter.getName() : "argument " + (index + 1)) + " of " + shown;
+      return (parameter.isNamePresent()
+              ? "argument " + parameter.getName()
+              : "argument " + (index + 1))
+          + " of "
+          + shown;
     }
   }
 
-  /** Which argument differs from those that were recorded, the first one; null if none does, as far as they can be compared. */
+  /**
+   * Which argument differs from those that were recorded, the first one; null if none does, as far
+   * as they can be compared.
+   */
   public @Nullable String difference(byte[] recorded) {
-    if (recorded.length != prints.length || !Arrays.equals(recorded, 0, HEAD, prints, 0, HEAD)) {
-      return null;
-    }
-    for (int from = HEAD; from < prints.length; from += EACH) {
+    int index = firstDifference(recorded);
+    return index >= 0 && Arrays.equals(recorded, 0, HEAD, prints, 0, HEAD)
+        ? site.argument(index)
+        : null;
+  }
+
+  /** Whether an argument differs from the recorded call, whichever code made that call. */
+  public boolean differsFrom(byte[] recorded) {
+    return firstDifference(recorded) >= 0;
+  }
+
+  /** Returns a key that is equal for calls with equal arguments, whichever code made them. */
+  public static String key(byte[] prints) {
+    return HexFormat.of().formatHex(prints, HEAD, prints.length);
+  }
+
+  private int firstDifference(byte[] recorded) {
+    for (int from = HEAD; recorded.length == prints.length && from < prints.length; from += EACH) {
       int to = from + EACH;
-      if (!Arrays.equals(recorded, from, to, prints, from, to) && isKnown(recorded, from) && isKnown(prints, from)) {
-        return site.argument((from - HEAD) / EACH);
+      if (!Arrays.equals(recorded, from, to, prints, from, to)
+          && isKnown(recorded, from)
+          && isKnown(prints, from)) {
+        return (from - HEAD) / EACH;
       }
     }
-    return null;
+    return -1;
   }
 
   private static boolean isKnown(byte[] prints, int from) {
@@ -96,7 +121,9 @@ public record ArgumentPrints(Site site, byte[] prints) {
 
   @Override
   public boolean equals(@Nullable Object other) {
-    return other instanceof ArgumentPrints that && site == that.site && Arrays.equals(prints, that.prints);
+    return other instanceof ArgumentPrints that
+        && site == that.site
+        && Arrays.equals(prints, that.prints);
   }
 
   @Override

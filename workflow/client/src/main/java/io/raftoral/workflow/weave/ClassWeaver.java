@@ -29,16 +29,18 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Weaves one class file. Three things change, and everything else, line numbers and variable names included, stays:
+ * Weaves one class file. Three things change, and everything else, line numbers and variable names
+ * included, stays:
  *
  * <ul>
- *   <li>A {@code putfield} of a {@code @Replicated} field becomes an {@code invokedynamic} of {@link Bootstraps#assign},
- *       which makes the checkpoint and then assigns; a {@code getfield} becomes one of {@link Bootstraps#read}, for
- *       branches that must not see what handlers assign meanwhile. Constructors use their own object's fields as before:
- *       those are initial values.
- *   <li>A {@code @SideEffect} method is split: its code moves to a private method of the same name with one more
- *       parameter, and the method itself becomes an {@code invokedynamic} of {@link Bootstraps#effect}. So it does not
- *       matter who calls it, and how: method references, subclasses and other classes included.
+ *   <li>A {@code putfield} of a {@code @Replicated} field becomes an {@code invokedynamic} of
+ *       {@link Bootstraps#assign}, which makes the checkpoint and then assigns; a {@code getfield}
+ *       becomes one of {@link Bootstraps#read}, for branches that must not see what handlers assign
+ *       meanwhile. Constructors use their own object's fields as before: those are initial values.
+ *   <li>A {@code @SideEffect} method is split: its code moves to a private method of the same name
+ *       with one more parameter, and the method itself becomes an {@code invokedynamic} of {@link
+ *       Bootstraps#effect}. So it does not matter who calls it, and how: method references,
+ *       subclasses and other classes included.
  *   <li>The topmost class with anything of this implements {@link Woven}.
  * </ul>
  */
@@ -93,9 +95,7 @@ final class ClassWeaver {
 
   /** Whether a class was woven before. */
   static boolean isWoven(ClassModel model) {
-    return model
-        .findAttribute(java.lang.classfile.Attributes.runtimeVisibleAnnotations())
-        .stream()
+    return model.findAttribute(java.lang.classfile.Attributes.runtimeVisibleAnnotations()).stream()
         .flatMap(all -> all.annotations().stream())
         .anyMatch(each -> each.classSymbol().equals(WOVEN_CLASS));
   }
@@ -125,7 +125,8 @@ final class ClassWeaver {
                   builder.transformMethod(
                       method,
                       java.lang.classfile.MethodTransform.transformingCode(
-                          (code, each) -> weave(model, method, code, each)));
+                          new FinallyHook.Inserter(method)
+                              .andThen((code, each) -> weave(model, method, code, each))));
               case Interfaces interfaces when top -> {
                 hadInterfaces = true;
                 List<ClassDesc> all = new ArrayList<>();
@@ -133,7 +134,8 @@ final class ClassWeaver {
                 all.add(WOVEN);
                 builder.withInterfaceSymbols(all);
               }
-              case RuntimeVisibleAnnotationsAttribute present -> annotations.addAll(present.annotations());
+              case RuntimeVisibleAnnotationsAttribute present ->
+                  annotations.addAll(present.annotations());
               default -> builder.with(element);
             }
           }
@@ -174,12 +176,17 @@ final class ClassWeaver {
         || model.fields().stream().anyMatch(field -> Annotated.has(field, "Replicated"));
   }
 
-  /** The replicated field that an instruction assigns or reads as workflow code does; null if it does not. */
-  private @Nullable FieldModel replicated(ClassModel model, MethodModel method, FieldInstruction instruction) {
+  /**
+   * The replicated field that an instruction assigns or reads as workflow code does; null if it
+   * does not.
+   */
+  private @Nullable FieldModel replicated(
+      ClassModel model, MethodModel method, FieldInstruction instruction) {
     if (instruction.opcode() != Opcode.PUTFIELD && instruction.opcode() != Opcode.GETFIELD) {
       return null;
     }
-    FieldModel field = index.field(instruction.owner().asInternalName(), instruction.name().stringValue());
+    FieldModel field =
+        index.field(instruction.owner().asInternalName(), instruction.name().stringValue());
     if (field == null || !Annotated.has(field, "Replicated")) {
       return null;
     }
@@ -190,7 +197,8 @@ final class ClassWeaver {
   }
 
   private void weave(ClassModel model, MethodModel method, CodeBuilder code, CodeElement element) {
-    FieldModel field = element instanceof FieldInstruction use ? replicated(model, method, use) : null;
+    FieldModel field =
+        element instanceof FieldInstruction use ? replicated(model, method, use) : null;
     if (field == null || !(element instanceof FieldInstruction use)) {
       code.with(element);
       return;
@@ -205,7 +213,8 @@ final class ClassWeaver {
             name,
             reads
                 ? MethodTypeDesc.of(use.typeSymbol(), use.owner().asSymbol())
-                : MethodTypeDesc.of(ConstantDescs.CD_void, use.owner().asSymbol(), use.typeSymbol()),
+                : MethodTypeDesc.of(
+                    ConstantDescs.CD_void, use.owner().asSymbol(), use.typeSymbol()),
             variable.isEmpty() ? name : variable));
   }
 
@@ -213,7 +222,8 @@ final class ClassWeaver {
     MethodTypeDesc type = method.methodTypeSymbol();
     boolean isStatic = ClassIndex.isStatic(method);
     int kept = method.flags().flagsMask() & ~(ClassFile.ACC_SYNCHRONIZED | ClassFile.ACC_VARARGS);
-    // The method as everybody sees it. It has no line of its own, so that a breakpoint stops in its code alone.
+    // The method as everybody sees it. It has no line of its own, so that a breakpoint stops in its
+    // code alone.
     builder.withMethod(
         method.methodName(),
         method.methodType(),
@@ -229,14 +239,21 @@ final class ClassWeaver {
                   });
           stub.withCode(code -> callEffect(code, model, method, type, isStatic));
         });
-    int exposed = ClassFile.ACC_PUBLIC | ClassFile.ACC_PROTECTED | ClassFile.ACC_PRIVATE | ClassFile.ACC_FINAL;
+    int exposed =
+        ClassFile.ACC_PUBLIC
+            | ClassFile.ACC_PROTECTED
+            | ClassFile.ACC_PRIVATE
+            | ClassFile.ACC_FINAL;
     MethodTypeDesc bodyType = type.insertParameterTypes(type.parameterCount(), EFFECT_METHOD);
     builder.withMethod(
         method.methodName().stringValue(),
         bodyType,
-        kept & ~exposed | ClassFile.ACC_PRIVATE | method.flags().flagsMask() & ClassFile.ACC_SYNCHRONIZED,
+        kept & ~exposed
+            | ClassFile.ACC_PRIVATE
+            | method.flags().flagsMask() & ClassFile.ACC_SYNCHRONIZED,
         body -> {
-          int slots = (isStatic ? 0 : 1) + type.parameterList().stream().mapToInt(ClassWeaver::slots).sum();
+          int slots =
+              (isStatic ? 0 : 1) + type.parameterList().stream().mapToInt(ClassWeaver::slots).sum();
           body.withCode(
               code ->
                   code.transform(
@@ -251,7 +268,11 @@ final class ClassWeaver {
   }
 
   private static void callEffect(
-      CodeBuilder code, ClassModel model, MethodModel method, MethodTypeDesc type, boolean isStatic) {
+      CodeBuilder code,
+      ClassModel model,
+      MethodModel method,
+      MethodTypeDesc type,
+      boolean isStatic) {
     List<ClassDesc> parameters = new ArrayList<>();
     int slot = 0;
     if (!isStatic) {
@@ -266,7 +287,9 @@ final class ClassWeaver {
     }
     code.invokedynamic(
         DynamicCallSiteDesc.of(
-            EFFECT, method.methodName().stringValue(), MethodTypeDesc.of(type.returnType(), parameters)));
+            EFFECT,
+            method.methodName().stringValue(),
+            MethodTypeDesc.of(type.returnType(), parameters)));
     code.return_(TypeKind.from(type.returnType()));
   }
 

@@ -24,4 +24,7 @@ public interface RunOfFormat extends WorkflowContext {
   default @Nullable Object workflowObject() {
     return null;
   }
+
+  /** Called when an exception enters a {@code finally} block of a woven class. Must not throw. */
+  default void onFinallyEntered(Throwable thrown) {}
 }

@@ -22,6 +22,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * An exception that {@code suspendOn} lists blocks the run, and records nothing, until fixed code
@@ -240,5 +241,118 @@ class SuspendOnTest {
     cluster.deploy(type);
     assertThat(cluster.describe("a").result()).isEqualTo("\"charged\"");
     assertThat(bank[0].calls()).hasSize(1);
+  }
+
+  @DistributedWorkflow(suspendOn = NullPointerException.class)
+  static class Locking {
+    private final List<String> world;
+    private final boolean broken;
+
+    Locking(List<String> world, boolean broken) {
+      this.world = world;
+      this.broken = broken;
+    }
+
+    public String run(String style) throws Exception {
+      return Workflow.saga(
+          saga -> {
+            call("charge");
+            saga.compensateWith(() -> call("refund"));
+            switch (style) {
+              case "finally" -> withFinally();
+              case "resource" -> withResource();
+              default -> {
+                try {
+                  withFinally();
+                } catch (NullPointerException expected) {
+                  call("fallback");
+                }
+              }
+            }
+            return "done";
+          });
+    }
+
+    private void withFinally() {
+      try {
+        work();
+      } finally {
+        call("unlock");
+      }
+    }
+
+    private void withResource() throws Exception {
+      try (AutoCloseable _ = () -> call("unlock")) {
+        work();
+      }
+    }
+
+    private void work() {
+      if (broken) {
+        throw new NullPointerException("bug");
+      }
+      call("work");
+    }
+
+    @SideEffect
+    void call(String what) {
+      world.add(what);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"'finally'", "'resource'"})
+  void cleanupWaitsForTheFix(String style) {
+    DeployedCluster cluster =
+        new DeployedCluster(OwnersMode.LEADER, build(Locking.class, world, true));
+    cluster.start("a", style);
+    assertThat(world).containsExactly("charge");
+
+    cluster.deploy(build(Locking.class, world, false));
+
+    assertThat(world).containsExactly("charge", "work", "unlock");
+    assertThat(cluster.describe("a").result()).isEqualTo("\"done\"");
+  }
+
+  @Test
+  void cleanupRunsIfTheCodeCatchesTheException() {
+    DeployedCluster cluster =
+        new DeployedCluster(OwnersMode.LEADER, build(Locking.class, world, true));
+
+    cluster.start("a", "'caught'");
+
+    assertThat(world).containsExactly("charge", "unlock", "fallback");
+  }
+
+  private static DeployedCluster startWithTimeout(WorkflowType<?, ?> type, String input) {
+    DeployedCluster cluster = new DeployedCluster(OwnersMode.LEADER, type);
+    cluster.execute(new Request.Start(type.name(), 0, "a", DeployedCluster.json(input), 60_000));
+    return cluster;
+  }
+
+  @Test
+  void aSuspendedSagaCompensatesAtItsTimeout() {
+    DeployedCluster cluster = startWithTimeout(build(Locking.class, world, true), "'finally'");
+
+    cluster.three.advance(70_000);
+
+    assertThat(world).containsExactly("charge", "unlock", "refund");
+    assertThat(cluster.describe("a").summary().status()).isEqualTo(RunStatus.TIMED_OUT);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aSagaThatCannotCompensateOutlivesItsTimeout(boolean codeIsMissing) {
+    DeployedCluster cluster = startWithTimeout(build(Order.class, world, "compensation"), "'home'");
+    if (codeIsMissing) {
+      cluster.deploy();
+    }
+    cluster.three.advance(Duration.ofHours(2).toMillis());
+    assertThat(cluster.describe("a").summary().status()).isEqualTo(RunStatus.RUNNING);
+
+    cluster.deploy(build(Order.class, world, "none"));
+
+    assertThat(world).containsExactly("charge", "refund");
+    assertThat(cluster.describe("a").summary().status()).isEqualTo(RunStatus.TIMED_OUT);
   }
 }

@@ -137,6 +137,7 @@ public final class RunCode implements RunProgram {
       branch.markProgress();
     }
     Operation.End operation = run(type, context);
+    branch.incarnation().guard().onCodeEnded(operation.end());
     if (branch.journal().replayNext(operation) == null) {
       Outcome.Ended end = operation.end();
       if (end.transfersChildren() && services.capabilities().format() < Format.THIRD) {

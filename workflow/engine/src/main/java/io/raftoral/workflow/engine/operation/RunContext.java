@@ -597,7 +597,15 @@ public final class RunContext implements RunOfFormat {
 
   @Override
   public void onFailureRebuilt(Throwable rebuilt) {
-    suspension().exempt(rebuilt);
+    suspension().exempt(incarnation.host(), rebuilt);
+  }
+
+  @Override
+  public void onFinallyEntered(Throwable thrown) {
+    Branch branch = Branch.current();
+    if (branch != null) {
+      suspension().checkFinally(branch, thrown);
+    }
   }
 
   Suspension suspension() {

@@ -107,16 +107,23 @@ final class SignalDispatcher {
     scope.runningHandler = entry.name();
     try {
       Object argument = deliver(entry, handler.argument());
-      if (entry.update()) {
-        handler.validator().accept(argument);
-      }
-      Object made = handler.code().apply(argument);
-      returned = new TypedValue(context.payloads(), handler.result(), made);
-      result = context.encodeResult("the answer to update " + entry.name(), handler.result(), made);
-      if (result instanceof Result.Failure lost && context.info().format() != Format.FIRST) {
-        // Must not be mistaken for a rejection: the handler's changes remain.
-        String message = lost.message() + "; the update was carried out";
-        result = new Result.Failure(lost.type(), message, lost.supertypes(), lost.origin());
+      Result.Failure rejection =
+          entry.update()
+              ? UpdateValidation.rejection(
+                  context, entry.requestId(), () -> handler.validator().accept(argument))
+              : null;
+      if (rejection != null) {
+        result = rejection;
+      } else {
+        Object made = handler.code().apply(argument);
+        returned = new TypedValue(context.payloads(), handler.result(), made);
+        result =
+            context.encodeResult("the answer to update " + entry.name(), handler.result(), made);
+        if (result instanceof Result.Failure lost && context.info().format() != Format.FIRST) {
+          // Must not be mistaken for a rejection: the handler's changes remain.
+          String message = lost.message() + "; the update was carried out";
+          result = new Result.Failure(lost.type(), message, lost.supertypes(), lost.origin());
+        }
       }
     } catch (Incarnation.ThreadDiscarded discarded) {
       throw discarded;

@@ -24,6 +24,12 @@ public final class BranchBlocker {
    */
   private @Nullable RunProblem deferred;
 
+  /**
+   * In a probe, describes an exception that the code has thrown since its last recorded step. Read
+   * by any thread.
+   */
+  private volatile @Nullable String unrecordedFailure;
+
   BranchBlocker(Branch branch) {
     this.branch = branch;
   }
@@ -57,14 +63,30 @@ public final class BranchBlocker {
     if (branch.journal().hasBeenActive()) {
       throw block(problem);
     }
+    blockAtNextNewStep(problem);
+  }
+
+  /** Like {@link #blockUnlessRecorded}, but never throws. */
+  void blockAtNextNewStep(RunProblem problem) {
     if (deferred == null) {
       deferred = problem;
     }
   }
 
+  void onUnrecordedFailure(String description) {
+    unrecordedFailure = description;
+  }
+
+  @Nullable String unrecordedFailure() {
+    return unrecordedFailure;
+  }
+
   /** Called when a recorded step other than signal handling has matched. */
   void onStepMatched() {
     deferred = null;
+    if (unrecordedFailure != null) {
+      unrecordedFailure = null;
+    }
   }
 
   /** Called when the branch is at the end of its journal on the owner. */

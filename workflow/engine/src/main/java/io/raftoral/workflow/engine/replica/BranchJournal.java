@@ -219,7 +219,16 @@ public final class BranchJournal {
    *     outcome
    */
   public @Nullable Outcome replayNext(Operation operation) {
-    return awaitEntryOrActive(true) ? replayEntry(operation) : null;
+    if (awaitEntryOrActive(true)) {
+      return replayEntry(operation);
+    }
+    branch.incarnation().guard().beforeNewStep(branch, operation);
+    return null;
+  }
+
+  /** Like {@link #replayNext}, but neither compares nor consumes the outcome. */
+  public @Nullable Outcome peekNext() {
+    return awaitEntryOrActive(true) ? unseal(readAhead.getFirst().outcome()) : null;
   }
 
   /**
@@ -297,6 +306,7 @@ public final class BranchJournal {
       if (awaitEntryOrActive(false)) {
         return replayEntry(operation);
       }
+      branch.incarnation().guard().beforeNewStep(branch, operation);
       Outcome arrived = branch.scope().pendingCancel() == null ? waiting.pollBeforeCommit() : null;
       if (arrived == null) {
         awaitOutputCommit();
@@ -428,6 +438,7 @@ public final class BranchJournal {
    */
   private void compare(Operation operation, JournalEntry entry) {
     if (operation.matches(entry.outcome())) {
+      branch.incarnation().guard().onReplayed(branch, operation, entry.outcome());
       RunProblem arguments = operation.argumentDivergence(entry, services::sealOrRedact);
       if (arguments != null) {
         reportNonBlocking(arguments);

@@ -350,7 +350,16 @@ public final class BranchScope {
     host.code().suspension().check(branch, thrown);
   }
 
-  private boolean isCompensating() {
+  /** Whether an exception here would become the result of an effect, a computation or an update. */
+  boolean recordsExceptions() {
+    if (describeEnclosingCall() != null) {
+      return true;
+    }
+    Handler running = runningHandler == null ? null : handler(runningHandler);
+    return running != null && running.update();
+  }
+
+  boolean isCompensating() {
     return compensationDepth > 0 || forkedByCompensation;
   }
 

@@ -71,7 +71,8 @@ public final class EffectLookahead {
   }
 
   private boolean isOwned() {
-    return host.isActive();
+    // A probe receives no further entries, so it answers as the owner would.
+    return host.isActive() || host.isProbe();
   }
 
   /** Returns the answer if the applied entries decide it, otherwise null. */

@@ -43,6 +43,7 @@ public final class Incarnation {
   private final RunServices services;
   private final long number;
   private final RunProgram.Execution execution;
+  private final ReplayGuard guard = new ReplayGuard(this);
 
   /**
    * Unwinds a thread whose incarnation was discarded. It is an {@link Error}, so that ordinary
@@ -120,6 +121,10 @@ public final class Incarnation {
   /** The context that workflow code sees, shared by all branches. */
   WorkflowContext context() {
     return execution.context();
+  }
+
+  public ReplayGuard guard() {
+    return guard;
   }
 
   public RunHost host() {

@@ -2,6 +2,7 @@ package io.raftoral.workflow.engine.replica;
 
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import io.raftoral.workflow.engine.runtime.ShortLock;
+import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.Command;
 import io.raftoral.workflow.engine.state.model.Epoch;
 import io.raftoral.workflow.engine.state.model.RunInfo;
@@ -24,6 +25,12 @@ final class RunDeadline {
   private static final long RETRY_MS = 1_000;
 
   /**
+   * How often a blocked replica is checked. A check that is later than this was delayed by an
+   * outage.
+   */
+  private static final long BLOCKED_CHECK_MS = 60_000;
+
+  /**
    * After this many checks (a few seconds), a thread that is still running past its last entry
    * counts as caught up.
    */
@@ -38,6 +45,15 @@ final class RunDeadline {
 
   /** The epoch in which this node decided to end the run without compensation, if any. */
   private @Nullable Epoch expiringEpoch;
+
+  /**
+   * When this replica was last found unable to compensate in time, on the group's clock; 0 if
+   * never.
+   */
+  private long delayedUntilMs;
+
+  /** Whether a suspended replica has been replayed since the run timed out. */
+  private boolean resumed;
 
   private EngineRuntime.@Nullable Cancellable nextCheck;
 
@@ -97,13 +113,21 @@ final class RunDeadline {
       scheduleCheckAt(deadlineMs);
       return;
     }
-    boolean skipCompensation =
-        info.format() == Format.FIRST || nowMs - deadlineMs >= COMPENSATION_TIMEOUT_MS;
-    if (!skipCompensation && host.isTimedOut()) {
-      scheduleCheckAt(deadlineMs + COMPENSATION_TIMEOUT_MS);
+    if (info.format() != Format.FIRST && host.blockage().isBlocked() && mayNeedCompensation()) {
+      delayedUntilMs = nowMs;
+      awaitWorkingCode(nowMs);
       return;
     }
-    // A blocked replica cannot tell whether a saga is open.
+    long overdueMs = nowMs - deadlineMs - (host.isTimedOut() ? COMPENSATION_TIMEOUT_MS : 0);
+    if (delayedUntilMs == 0 && overdueMs > BLOCKED_CHECK_MS && mayNeedCompensation()) {
+      delayedUntilMs = nowMs;
+    }
+    long endMs = Math.max(deadlineMs, delayedUntilMs) + COMPENSATION_TIMEOUT_MS;
+    boolean skipCompensation = info.format() == Format.FIRST || nowMs >= endMs;
+    if (!skipCompensation && host.isTimedOut()) {
+      scheduleCheckAt(endMs);
+      return;
+    }
     Incarnation incarnation = host.incarnation();
     if (!skipCompensation && host.residency().isQueued()) {
       scheduleCheckIn(RETRY_MS);
@@ -117,6 +141,33 @@ final class RunDeadline {
     if (!undo) {
       expiringEpoch = host.activeEpoch();
     }
+    proposeExpiry(nowMs, undo);
+  }
+
+  /**
+   * A run that has recorded nothing has nothing to compensate, but a suspended one can end at once.
+   */
+  private boolean mayNeedCompensation() {
+    return host.head(BranchPath.MAIN).next() > 1 || Suspension.isCauseOf(host.blockage().problem());
+  }
+
+  /**
+   * A blocked replica cannot tell whether a saga is open, so its run stays open. A suspended one is
+   * replayed once the timeout is recorded, and its exception then unwinds its sagas.
+   */
+  private void awaitWorkingCode(long nowMs) {
+    boolean suspended = Suspension.isCauseOf(host.blockage().problem());
+    if (suspended && !host.isTimedOut()) {
+      proposeExpiry(nowMs, true);
+      return;
+    }
+    if (suspended && !resumed) {
+      resumed = host.unblock(true);
+    }
+    scheduleCheckIn(BLOCKED_CHECK_MS);
+  }
+
+  private void proposeExpiry(long nowMs, boolean undo) {
     // If the command is refused or lost, the next check proposes it again. Older releases do not
     // support its epoch.
     Epoch epoch =

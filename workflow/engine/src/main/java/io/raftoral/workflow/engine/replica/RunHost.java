@@ -229,7 +229,7 @@ public final class RunHost implements GuardedRun {
   }
 
   /** Whether this replica was started by {@link #startProbe}. */
-  boolean isProbe() {
+  public boolean isProbe() {
     return isProbe;
   }
 

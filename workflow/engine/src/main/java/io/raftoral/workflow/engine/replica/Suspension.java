@@ -2,12 +2,14 @@ package io.raftoral.workflow.engine.replica;
 
 import io.raftoral.workflow.RaftoralException;
 import io.raftoral.workflow.RunProblem;
+import io.raftoral.workflow.weave.CatchBlocks;
 import io.raftoral.workflow.weave.Twin;
 import io.raftoral.workflow.wire.Result;
 import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.WeakHashMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Implements {@code suspendOn} for one run: a listed exception blocks the replica instead of
@@ -16,6 +18,10 @@ import java.util.WeakHashMap;
  */
 public final class Suspension {
   private static final Suspension NONE = new Suspension(List.of());
+
+  private static final String ADVICE =
+      "; suspendOn lists this exception, so the run has not failed."
+          + " Deploy a fix, or retry the run if the cause was temporary";
 
   private final List<Class<? extends Throwable>> types;
 
@@ -39,8 +45,8 @@ public final class Suspension {
    * Exempts an exception that was rebuilt from a side effect's recorded failure. No deployment can
    * change it.
    */
-  public void exempt(Throwable recordedFailure) {
-    if (!types.isEmpty()) {
+  public void exempt(RunHost host, Throwable recordedFailure) {
+    if (!types.isEmpty() || host.isProbe()) {
       exempt.add(recordedFailure);
     }
   }
@@ -51,7 +57,7 @@ public final class Suspension {
    */
   public void check(Branch branch, Throwable thrown) {
     checkHandler(branch, thrown);
-    exempt(thrown);
+    exempt(branch.incarnation().host(), thrown);
   }
 
   /**
@@ -60,9 +66,45 @@ public final class Suspension {
    * failed too.
    */
   public void checkHandler(Branch branch, Throwable thrown) {
-    if (isListed(thrown) && !exempt.contains(thrown)) {
+    if (suspends(branch, thrown)) {
       branch.journal().blocker().blockUnlessRecorded(problem(branch, thrown));
     }
+  }
+
+  /**
+   * Checks an exception that enters a {@code finally} block. If the block recorded a step, fixed
+   * code could not replay the run.
+   */
+  public void checkFinally(Branch branch, Throwable thrown) {
+    boolean relevant = isListed(thrown) || branch.incarnation().host().isProbe();
+    if (relevant
+        && !(thrown instanceof Incarnation.ThreadDiscarded || thrown instanceof ContinueAsNew)
+        && !branch.scope().recordsExceptions()
+        && !CatchBlocks.willCatch(thrown)
+        && suspends(branch, thrown)) {
+      branch.journal().blocker().blockAtNextNewStep(problem(branch, thrown));
+    }
+  }
+
+  /** Whether a replica is blocked because its code threw a listed exception. */
+  public static boolean isCauseOf(@Nullable RunProblem problem) {
+    return problem != null && problem.message().endsWith(ADVICE);
+  }
+
+  private boolean suspends(Branch branch, Throwable thrown) {
+    RunHost host = branch.incarnation().host();
+    if (host.isProbe() && !(thrown instanceof RaftoralException) && !exempt.contains(thrown)) {
+      branch.journal().blocker().onUnrecordedFailure(describe(branch, Result.Failure.of(thrown)));
+    }
+    if (!isListed(thrown) || exempt.contains(thrown)) {
+      return false;
+    }
+    if (host.isTimedOut() && !branch.scope().isCompensating()) {
+      // No fix has arrived in time. The exception replaces the cancellation, and unwinds the sagas.
+      branch.scope().markCancelDelivered();
+      return false;
+    }
+    return true;
   }
 
   /**
@@ -85,15 +127,16 @@ public final class Suspension {
     Result.Failure failure = Result.Failure.of(thrown);
     List<String> stack = failure.origin().lines();
     String line = stack.isEmpty() ? "" : stack.getFirst();
-    String message =
-        "the workflow code threw "
-            + failure.type()
-            + (failure.message().isEmpty()
-                ? ""
-                : ": " + branch.services().sealOrRedact(failure.message()))
-            + (line.isEmpty() ? "" : " at " + line)
-            + "; suspendOn lists this exception, so the run has not failed. Deploy a fix, or retry the run if the cause"
-            + " was temporary";
+    String message = "the workflow code threw " + describe(branch, failure) + ADVICE;
     return new RunProblem(RunProblem.Kind.ENGINE_FAILURE, message, 0, "", "", line, stack);
+  }
+
+  private static String describe(Branch branch, Result.Failure failure) {
+    List<String> stack = failure.origin().lines();
+    return failure.type()
+        + (failure.message().isEmpty()
+            ? ""
+            : ": " + branch.services().sealOrRedact(failure.message()))
+        + (stack.isEmpty() ? "" : " at " + stack.getFirst());
   }
 }

@@ -1,0 +1,52 @@
+package io.raftoral.workflow.engine.operation;
+
+import io.raftoral.workflow.engine.replica.Incarnation;
+import io.raftoral.workflow.engine.state.model.Outcome;
+import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.Result;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Applies an update's validator. A recorded verdict stands, so a deployment may make a validator
+ * stricter or more lenient.
+ */
+final class UpdateValidation {
+  /**
+   * Among the supertypes of a recorded failure, marks that the handler did not run. Since format 5.
+   */
+  private static final String REJECTED = "io.raftoral.workflow.Rejected";
+
+  private UpdateValidation() {}
+
+  /** Returns the failure with which the update is answered, or null if its handler must run. */
+  static Result.@Nullable Failure rejection(
+      RunContext context, String requestId, Runnable validator) {
+    Result.Failure own = null;
+    try {
+      // It also runs during replay, because released workflows may change state in a validator.
+      validator.run();
+    } catch (Incarnation.ThreadDiscarded discarded) {
+      throw discarded;
+    } catch (Throwable thrown) {
+      own = context.toFailure(thrown);
+    }
+    Outcome next = context.branch().journal().peekNext();
+    if (next == null || next instanceof Outcome.LimitReached) {
+      return own == null || context.format() < Format.FIFTH ? own : marked(own);
+    }
+    if (next instanceof Outcome.Answered answer
+        && answer.requestId().equals(requestId)
+        && answer.result() instanceof Result.Failure recorded) {
+      return own != null || recorded.isA(REJECTED) ? recorded : null;
+    }
+    return null;
+  }
+
+  private static Result.Failure marked(Result.Failure failure) {
+    List<String> supertypes =
+        Stream.concat(failure.supertypes().stream(), Stream.of(REJECTED)).toList();
+    return new Result.Failure(failure.type(), failure.message(), supertypes, failure.origin());
+  }
+}
