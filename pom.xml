@@ -532,6 +532,7 @@
             </properties>
             <systemPropertyVariables>
               <raftoral.root>${maven.multiModuleProjectDirectory}</raftoral.root>
+              <io.raftoral.bootstrapWaitMs>0</io.raftoral.bootstrapWaitMs>
             </systemPropertyVariables>
           </configuration>
         </plugin>

@@ -8,12 +8,12 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * Names and addresses of the cluster's nodes, which Raft knows by number alone. Replicated, and replaced as a whole: a
- * change says which revision it was made from, and is accepted if that is still in force. Who votes is not said here but
- * by the group's configuration.
+ * Names and addresses of the cluster's nodes, which Raft knows by number alone. Replicated, and
+ * replaced as a whole: a change says which revision it was made from, and is accepted if that is
+ * still in force. Who votes is not said here but by the group's configuration.
  *
- * @param revision 0 for a cluster whose members never changed: then nothing is stored, and what its nodes were founded
- *     with counts
+ * @param revision 0 for a cluster whose members never changed: then nothing is stored, and what its
+ *     nodes were founded with counts
  * @param nodes by number, those that were removed included
  */
 public record Roster(long revision, List<Node> nodes) {
@@ -26,8 +26,20 @@ public record Roster(long revision, List<Node> nodes) {
    * @param id its number in Raft, never used again
    * @param address {@code host:port} at which others reach it
    * @param standing what it is meant to be
+   * @param moved whether the address was changed explicitly, so that it takes precedence over peer
+   *     lists
    */
-  public record Node(long id, String name, String address, Standing standing) {}
+  public record Node(long id, String name, String address, Standing standing, boolean moved) {
+    /** Creates a node that has not moved. */
+    public Node(long id, String name, String address, Standing standing) {
+      this(id, name, address, standing, false);
+    }
+
+    /** Returns a copy with another standing. */
+    public Node withStanding(Standing changed) {
+      return new Node(id, name, address, changed, moved);
+    }
+  }
 
   /** What a node is meant to be. Travels by name: older releases know no other constants. */
   public enum Standing {
@@ -46,7 +58,25 @@ public record Roster(long revision, List<Node> nodes) {
 
   /** The member that has this name. */
   public Optional<Node> member(String name) {
-    return nodes.stream().filter(node -> node.standing() != Standing.REMOVED && node.name().equals(name)).findFirst();
+    return nodes.stream()
+        .filter(node -> node.standing() != Standing.REMOVED && node.name().equals(name))
+        .findFirst();
+  }
+
+  /** Returns the node with this ID, even if it was removed. */
+  public Optional<Node> node(long id) {
+    return nodes.stream().filter(node -> node.id() == id).findFirst();
+  }
+
+  /**
+   * Returns the ID of the latest node with this name, even if it was removed; 0 if there is none.
+   */
+  public long latestId(String name) {
+    return nodes.stream()
+        .filter(node -> node.name().equals(name))
+        .mapToLong(Node::id)
+        .max()
+        .orElse(0);
   }
 
   /** All that were not removed. */
@@ -75,6 +105,7 @@ public record Roster(long revision, List<Node> nodes) {
               .setId(node.id())
               .setName(node.name())
               .setAddress(node.address())
+              .setMoved(node.moved())
               .setStanding(
                   switch (node.standing()) {
                     case VOTER -> WorkflowProto.Roster.Standing.STANDING_VOTER;
@@ -100,7 +131,8 @@ public record Roster(long revision, List<Node> nodes) {
             case STANDING_REMOVED -> Standing.REMOVED;
             case UNRECOGNIZED -> throw unknown.apply("the standing of node " + node.getName());
           };
-      nodes.add(new Node(node.getId(), node.getName(), node.getAddress(), standing));
+      nodes.add(
+          new Node(node.getId(), node.getName(), node.getAddress(), standing, node.getMoved()));
     }
     return new Roster(in.getRevision(), nodes);
   }

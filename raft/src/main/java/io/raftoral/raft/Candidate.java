@@ -7,8 +7,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Collects votes (Raft paper, figure 2, "candidates"), or as a pre-candidate the promise of votes (thesis, section
- * 9.6). The two never mix: a promise is not a vote.
+ * Collects votes (Raft paper, figure 2, "candidates"), or as a pre-candidate the promise of votes
+ * (thesis, section 9.6). The two never mix: a promise is not a vote.
  */
 final class Candidate implements Role {
   private final RaftCore core;
@@ -48,8 +48,10 @@ final class Candidate implements Role {
         quietTicks = m.granted() ? Math.min(quietTicks, m.quietTicks()) : quietTicks;
         count(m.from(), m.granted(), m.commit(), m.commitTerm());
       }
-      case Message.PreVoteResponse m when pre -> count(m.from(), m.granted(), m.commit(), m.commitTerm());
-      // Answers to another role or another kind of candidacy; and there is no leader to forward anything to.
+      case Message.PreVoteResponse m when pre ->
+          count(m.from(), m.granted(), m.commit(), m.commitTerm());
+      // Answers to another role or another kind of candidacy; and there is no leader to forward
+      // anything to.
       case Message.VoteResponse ignored -> {}
       case Message.PreVoteResponse ignored -> {}
       case Message.VoteRequest ignored -> {}
@@ -109,7 +111,8 @@ final class Candidate implements Role {
         return; // The news ended this candidacy.
       }
     }
-    if (core.membership().agree(id -> ballots.getOrDefault(id, false))) {
+    if (core.membership().agree(id -> ballots.getOrDefault(id, false))
+        && satisfiesBootstrapPolicy()) {
       if (pre) {
         core.elections().campaign(false);
       } else {
@@ -119,5 +122,28 @@ final class Candidate implements Role {
       // Lost, whatever those say who have not answered.
       core.becomeFollower(core.term(), Message.NOBODY);
     }
+  }
+
+  /**
+   * A candidate without data bootstraps the group if it wins, which may need more than a majority.
+   */
+  private boolean satisfiesBootstrapPolicy() {
+    if (core.amnesia() == null) {
+      return true;
+    }
+    return switch (core.founding().policy()) {
+      case MAJORITY -> true;
+      case ALL -> isUnanimous();
+      case NEVER -> false;
+    };
+  }
+
+  private boolean isUnanimous() {
+    for (long voter : core.membership().voters()) {
+      if (!ballots.getOrDefault(voter, false)) {
+        return false;
+      }
+    }
+    return true;
   }
 }

@@ -25,7 +25,8 @@ import io.raftoral.raft.message.Message;
  * <ul>
  *   <li>The node with the older log stops when a leader of the later founding speaks, unless its
  *       own leader is alive: most founders have forgotten what it knows, and people have to decide
- *       which data count.
+ *       which data count. It keeps running if the members have changed, because the rest may be a
+ *       quorum.
  *   <li>The node with the later log stops when a leader of the older founding goes on speaking for
  *       longer than a leader without a quorum can. So the group lives without it, for it has grown
  *       since it was founded.
@@ -46,6 +47,8 @@ final class Founding {
   private final RaftCore core;
   private final long digits;
   private long number;
+  private BootstrapPolicy policy = BootstrapPolicy.MAJORITY;
+  private boolean membersChanged;
 
   // Since when, and when last, a leader of an older founding was heard of.
   private long heardSinceTick;
@@ -61,6 +64,16 @@ final class Founding {
     this.number = number;
     this.digits = Math.max(1, random & DIGITS);
     this.heardAtTick = Long.MIN_VALUE / 2;
+  }
+
+  /** See {@link RawNode#configureBootstrap}. */
+  void configure(BootstrapPolicy newPolicy, boolean changed) {
+    policy = newPolicy;
+    membersChanged = changed;
+  }
+
+  BootstrapPolicy policy() {
+    return policy;
   }
 
   /** As in {@link HardState}. */
@@ -118,7 +131,15 @@ final class Founding {
             || message instanceof Message.Heartbeat
             || message instanceof Message.InstallSnapshot;
     boolean follows = core.leader() != Message.NOBODY && core.leader() != message.from();
-    if (leads && (number < theirs ? !follows : outlives())) {
+    if (leads && number > theirs && outlives()) {
+      throw core.violation(
+          "node "
+              + message.from()
+              + " leads a group that is older than this node's, which was founded anew (bootstrapped"
+              + " again) by mistake. Writes that this node acknowledged since then are not in that group."
+              + " Start this node with an empty directory");
+    }
+    if (leads && number < theirs && !follows && !membersChanged) {
       throw core.violation(
           "node "
               + message.from()

@@ -217,6 +217,20 @@ public final class RawNode {
   }
 
   /**
+   * Sets how this node treats a bootstrap of its group. The settings are not persisted, and may
+   * change at any time.
+   *
+   * @param policy applies while this node is {@linkplain HardState#amnesic() amnesic} and has no
+   *     log; {@link BootstrapPolicy#MAJORITY} by default
+   * @param membersChanged whether the members differ from the initial ones. A node with data then
+   *     ignores the leader of a later bootstrap instead of stopping, because its own group may
+   *     still have a quorum
+   */
+  public void configureBootstrap(BootstrapPolicy policy, boolean membersChanged) {
+    core.founding().configure(policy, membersChanged);
+  }
+
+  /**
    * While this node leads, asks its followers to wait {@code ticks} longer than usual before they
    * campaign, so that a short pause does not depose it. Followers that are {@linkplain #reportGone
    * told that it is gone} do not wait. The lease is not extended.

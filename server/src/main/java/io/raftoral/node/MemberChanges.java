@@ -3,6 +3,7 @@ package io.raftoral.node;
 import io.raftoral.node.MemberChangeException.Kind;
 import io.raftoral.proto.Roster;
 import io.raftoral.proto.Roster.Standing;
+import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.raft.ProposalResult;
 import io.raftoral.raft.RoleName;
 import io.raftoral.raft.Status;
@@ -10,6 +11,8 @@ import io.raftoral.raft.driver.Group;
 import io.raftoral.raft.driver.Group.ProposalListener;
 import io.raftoral.raft.membership.ConfChange;
 import io.raftoral.raft.membership.ConfState;
+import io.raftoral.raft.message.Message;
+import io.raftoral.transport.NetworkAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -19,6 +22,7 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
 
 /**
  * Executes membership changes on the leader. A change is a sequence of individually safe,
@@ -28,8 +32,14 @@ import org.jspecify.annotations.Nullable;
  * <p>A node joins as a learner and is promoted when it has caught up (Raft thesis, 4.2.1). One
  * voter changes at a time. A change that would leave the cluster without a responsive majority is
  * rejected.
+ *
+ * <p>Names can be reused, so a request carries a {@code memberId}: the {@linkplain Roster#latestId
+ * latest ID} with that name when the request was first made, or 0 if there was none or the sender's
+ * release predates this. A late retry then cannot affect a successor.
  */
 public final class MemberChanges {
+  private static final Logger log = QueuedLog.of(MemberChanges.class);
+
   /** The largest cluster. More voters make every commit slower without a useful gain in safety. */
   public static final int MAX_MEMBERS = 15;
 
@@ -80,8 +90,14 @@ public final class MemberChanges {
    * Adds a learner. If {@code voter} is true, the node requests its own promotion when it has
    * caught up.
    */
-  public CompletableFuture<@Nullable Void> add(String name, String address, boolean voter) {
-    return attempt(() -> addLearner(name, address, voter));
+  public CompletableFuture<@Nullable Void> add(
+      String name, long memberId, String address, boolean voter) {
+    return attempt(() -> addLearner(name, memberId, address, voter));
+  }
+
+  /** Changes the address of a member. */
+  public CompletableFuture<@Nullable Void> move(String name, long memberId, String address) {
+    return attempt(() -> moveMember(name, memberId, address));
   }
 
   /** Promotes a learner that has caught up. */
@@ -93,8 +109,8 @@ public final class MemberChanges {
    * Removes a member. The leader transfers its leadership instead of removing itself, and the
    * caller retries.
    */
-  public CompletableFuture<@Nullable Void> remove(String name) {
-    return attempt(() -> removeMember(name));
+  public CompletableFuture<@Nullable Void> remove(String name, long memberId) {
+    return attempt(() -> removeMember(name, memberId));
   }
 
   private static CompletableFuture<@Nullable Void> attempt(
@@ -106,8 +122,9 @@ public final class MemberChanges {
     }
   }
 
-  private CompletableFuture<@Nullable Void> addLearner(String name, String address, boolean voter) {
-    Roster roster = roster();
+  private CompletableFuture<@Nullable Void> addLearner(
+      String name, long memberId, String address, boolean voter) {
+    Roster roster = rosterWith(memberId);
     Optional<Roster.Node> known = roster.member(name);
     if (known.isPresent() && !known.get().address().equals(address)) {
       throw refused(
@@ -115,19 +132,24 @@ public final class MemberChanges {
           name
               + " is a member at "
               + known.get().address()
-              + "; to move it, remove it and add the new one under another name");
+              + "; change its address with updateAddress or `raftoral cluster move`");
     }
-    if (known.isEmpty() && wasRemoved(roster, name)) {
-      throw refused(
-          Kind.BAD_REQUEST,
-          name + " was removed, and names cannot be reused: give the new node another name");
+    if (wasRemoved(roster, name)) {
+      requireUpgrade(name + " was removed, and reusing its name");
+      if (roster.latestId(name) != memberId) {
+        throw refused(
+            Kind.BAD_REQUEST,
+            name
+                + " was removed after this request was made, or the client is older than release 0.5.0");
+      }
     }
-    Optional<Roster.Node> neighbour =
-        roster.members().stream()
-            .filter(node -> node.address().equals(address) && !node.name().equals(name))
-            .findFirst();
-    if (neighbour.isPresent()) {
-      throw refused(Kind.BAD_REQUEST, address + " is the address of " + neighbour.get().name());
+    requireUsableAddress(roster, name, address);
+    if (known.isEmpty() && roster.nodes().size() == 1) {
+      log.warn(
+          "Cluster {} grows from one member. Set the bootstrap policy of {} to NEVER: if it loses its data while the others"
+              + " are unreachable, it would otherwise create a second cluster",
+          members.cluster(),
+          members.self().name());
     }
     if (known.isEmpty() && roster.members().size() >= MAX_MEMBERS) {
       throw refused(
@@ -143,6 +165,66 @@ public final class MemberChanges {
         .thenCompose(
             enrolled ->
                 isMember(node.id()) ? done() : configure(ConfChange.Kind.ADD_LEARNER, node));
+  }
+
+  private CompletableFuture<@Nullable Void> moveMember(String name, long memberId, String address) {
+    Roster roster = rosterWith(memberId);
+    Roster.Node node = member(name);
+    if (wasReplaced(roster, name, memberId)) {
+      throw refused(Kind.BAD_REQUEST, name + " was replaced after this request was made");
+    }
+    requireUpgrade("changing an address");
+    requireUsableAddress(roster, name, address);
+    Roster.Node moved = new Roster.Node(node.id(), name, address, node.standing(), true);
+    if (moved.equals(node)) {
+      return done();
+    }
+    // The members disconnect from the old address, and correcting a wrong one needs a quorum.
+    List<Long> voters = state.configuration().voters();
+    boolean inUse = members.addressOf(node.id()).equals(address);
+    return (inUse || voters.size() == 1
+            ? done()
+            : requireMajority(voters, node.id(), "while " + name + " moves"))
+        .thenCompose(safe -> enroll(roster.with(moved)));
+  }
+
+  /** Returns the roster, unless it is older than the one that the sender has seen. */
+  private Roster rosterWith(long memberId) {
+    Roster roster = roster();
+    if (memberId >= roster.nextId()) {
+      throw refused(
+          Kind.UNAVAILABLE, "the leader has not applied the latest membership change yet");
+    }
+    return roster;
+  }
+
+  private static boolean wasReplaced(Roster roster, String name, long memberId) {
+    return memberId != 0 && roster.latestId(name) > memberId;
+  }
+
+  private void requireUpgrade(String what) {
+    if (!state.supportsMovesAndReuse()) {
+      throw refused(
+          Kind.UNAVAILABLE,
+          what
+              + " requires that every member has run release 0.5.0 or later: upgrade or remove the others");
+    }
+  }
+
+  private static void requireUsableAddress(Roster roster, String name, String address) {
+    try {
+      // Every member parses the committed address, and would stop if it could not.
+      if (NetworkAddress.parse(name, address).port() == 0) {
+        throw refused(Kind.BAD_REQUEST, "other members cannot connect to port 0 of " + address);
+      }
+    } catch (IllegalArgumentException malformed) {
+      throw refused(Kind.BAD_REQUEST, String.valueOf(malformed.getMessage()));
+    }
+    for (Roster.Node other : roster.members()) {
+      if (other.address().equals(address) && !other.name().equals(name)) {
+        throw refused(Kind.BAD_REQUEST, address + " is the address of " + other.name());
+      }
+    }
   }
 
   private CompletableFuture<@Nullable Void> promoteLearner(Roster.Node node) {
@@ -168,23 +250,22 @@ public final class MemberChanges {
               }
               List<Long> voters = new ArrayList<>(state.configuration().voters());
               voters.add(node.id());
-              return requireMajority(voters, "with " + node.name());
+              return requireMajority(voters, Message.NOBODY, "with " + node.name());
             })
         .thenCompose(safe -> configure(ConfChange.Kind.ADD_VOTER, node))
         .thenCompose(
-            voting ->
-                node.standing() == Standing.VOTER
-                    ? done()
-                    : enroll(
-                        roster()
-                            .with(
-                                new Roster.Node(
-                                    node.id(), node.name(), node.address(), Standing.VOTER))));
+            voting -> {
+              Roster roster = roster();
+              Roster.Node current = roster.node(node.id()).orElse(node);
+              return current.standing() == Standing.LEARNER
+                  ? enroll(roster.with(current.withStanding(Standing.VOTER)))
+                  : done();
+            });
   }
 
-  private CompletableFuture<@Nullable Void> removeMember(String name) {
-    Roster roster = roster();
-    if (wasRemoved(roster, name)) {
+  private CompletableFuture<@Nullable Void> removeMember(String name, long memberId) {
+    Roster roster = rosterWith(memberId);
+    if (wasRemoved(roster, name) || wasReplaced(roster, name, memberId)) {
       return done();
     }
     Roster.Node node = member(name);
@@ -220,23 +301,26 @@ public final class MemberChanges {
     if (left.isEmpty()) {
       throw refused(Kind.BAD_REQUEST, node.name() + " is the last voter and cannot be removed");
     }
-    return requireMajority(left, "without " + node.name());
+    return requireMajority(left, Message.NOBODY, "without " + node.name());
   }
 
   /**
    * Completes when a majority of {@code voters} holds an entry that is newer than this call. What
    * the leader remembers of a node's last answer may be older than the node's death, and a change
    * that is committed without a majority behind it cannot be taken back.
+   *
+   * @param excluded a voter that counts as unresponsive, or {@link Message#NOBODY}
    */
-  private CompletableFuture<@Nullable Void> requireMajority(List<Long> voters, String how) {
+  private CompletableFuture<@Nullable Void> requireMajority(
+      List<Long> voters, long excluded, String how) {
     long untilNs = timer.nanoTime() + TimeUnit.MILLISECONDS.toNanos(ANSWER_MS);
     // The roster that is in force already: nothing changes.
     return append(listener -> group.propose(state.rosterCommand(state.roster()), listener))
-        .thenCompose(index -> awaitMajority(voters, how, index, untilNs));
+        .thenCompose(index -> awaitMajority(voters, excluded, how, index, untilNs));
   }
 
   private CompletableFuture<@Nullable Void> awaitMajority(
-      List<Long> voters, String how, long index, long untilNs) {
+      List<Long> voters, long excluded, String how, long index, long untilNs) {
     return status()
         .thenCompose(
             status -> {
@@ -244,7 +328,9 @@ public final class MemberChanges {
                 throw refused(Kind.NO_LEADER, members.self().name() + " is no longer the leader");
               }
               List<Long> silent =
-                  voters.stream().filter(voter -> !holds(status, voter, index)).toList();
+                  voters.stream()
+                      .filter(voter -> voter == excluded || !holds(status, voter, index))
+                      .toList();
               if (voters.size() - silent.size() > voters.size() / 2) {
                 return done();
               }
@@ -257,11 +343,14 @@ public final class MemberChanges {
                         + silent.stream().map(members::nameOf).toList()
                         + " of the "
                         + voters.size()
-                        + " resulting voters are unresponsive: start them, or remove them first");
+                        + (excluded == Message.NOBODY
+                            ? " resulting voters are unresponsive: start them, or remove them first"
+                            : " voters would be unreachable: restart the members with the new address in their address overrides first"));
               }
               CompletableFuture<Boolean> paused = new CompletableFuture<>();
               timer.schedule(POLL_MS, () -> paused.complete(true));
-              return paused.thenCompose(later -> awaitMajority(voters, how, index, untilNs));
+              return paused.thenCompose(
+                  later -> awaitMajority(voters, excluded, how, index, untilNs));
             });
   }
 
@@ -285,8 +374,7 @@ public final class MemberChanges {
   // ------------------------------------------------------------------------------------------------ steps
 
   private CompletableFuture<@Nullable Void> dismiss(Roster.Node node) {
-    return enroll(
-        roster().with(new Roster.Node(node.id(), node.name(), node.address(), Standing.REMOVED)));
+    return enroll(roster().with(node.withStanding(Standing.REMOVED)));
   }
 
   private CompletableFuture<@Nullable Void> enroll(Roster next) {

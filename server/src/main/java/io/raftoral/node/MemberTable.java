@@ -19,6 +19,10 @@ public class MemberTable {
   private final String origin;
   private final long self;
   private final Map<String, NetworkAddress> addresses;
+  private volatile Map<String, NetworkAddress> overrides = Map.of();
+
+  /** The roster without this node's address settings. */
+  private volatile Roster replicated;
 
   /** Replaced as a whole. */
   private volatile Roster roster;
@@ -36,8 +40,8 @@ public class MemberTable {
    *
    * @param origin the backup that the cluster was restored from, empty if none
    * @param self this node's ID
-   * @param addresses addresses from this node's settings, by member name; they override those in
-   *     the roster
+   * @param addresses this node's peer list. It overrides the roster's addresses of initial members
+   *     that have not been moved
    */
   public MemberTable(
       String cluster,
@@ -49,20 +53,39 @@ public class MemberTable {
     this.origin = origin;
     this.self = self;
     this.addresses = addresses;
+    replicated = roster;
     this.roster = withOverrides(roster);
     byId = byId(this.roster);
   }
 
-  private Roster withOverrides(Roster replicated) {
+  /**
+   * Overrides the addresses of any members, by name. Must be called before the transport is
+   * created.
+   */
+  public synchronized void overrideAddresses(Map<String, NetworkAddress> byName) {
+    overrides = Map.copyOf(byName);
+    update(replicated);
+  }
+
+  private @Nullable NetworkAddress configuredAddress(Roster.Node node) {
+    // The initial members have the IDs 1 to n.
+    boolean listed = node.id() <= addresses.size() && !node.moved();
+    return listed && !overrides.containsKey(node.name())
+        ? addresses.get(node.name())
+        : overrides.get(node.name());
+  }
+
+  private Roster withOverrides(Roster from) {
     return new Roster(
-        replicated.revision(),
-        replicated.nodes().stream()
+        from.revision(),
+        from.nodes().stream()
             .map(
                 node -> {
-                  NetworkAddress own = addresses.get(node.name());
+                  NetworkAddress own = configuredAddress(node);
                   return own == null
                       ? node
-                      : new Roster.Node(node.id(), node.name(), own.toString(), node.standing());
+                      : new Roster.Node(
+                          node.id(), node.name(), own.toString(), node.standing(), node.moved());
                 })
             .toList());
   }
@@ -110,9 +133,12 @@ public class MemberTable {
         String wrong =
             member.name() + " is not reachable at " + member.address() + ", but at " + found;
         warnings.add(
-            addresses.containsKey(member.name())
-                ? wrong + ": correct this node's peer list and restart it"
-                : wrong + ", though it was added with the first address");
+            overrides.containsKey(member.name())
+                ? wrong + ": correct this node's address overrides and restart it"
+                : roster.node(member.id()).map(this::configuredAddress).isPresent()
+                    ? wrong + ": correct this node's peer list and restart it"
+                    : wrong
+                        + ", though it was added with the first address: correct it with `raftoral cluster move`");
       }
     }
     return warnings;
@@ -120,6 +146,7 @@ public class MemberTable {
 
   /** Replaces the roster. */
   public synchronized void update(Roster changed) {
+    replicated = changed;
     roster = withOverrides(changed);
     byId = byId(roster);
   }
@@ -127,6 +154,20 @@ public class MemberTable {
   /** Returns the roster, with the address overrides applied. */
   public Roster roster() {
     return roster;
+  }
+
+  /**
+   * Returns the roster for a linearizable response. The table may be ahead of the {@code applied}
+   * one, but only on another node's word.
+   */
+  public Roster confirmedRoster(Roster applied) {
+    Roster known = roster;
+    return known.revision() == applied.revision() ? known : withOverrides(applied);
+  }
+
+  /** Returns the roster without the address overrides, for storing it. */
+  public Roster replicatedRoster() {
+    return replicated;
   }
 
   private SortedMap<Long, ClusterMember> byId(Roster from) {
@@ -158,7 +199,8 @@ public class MemberTable {
     for (ClusterMember member : all()) {
       NetworkAddress address = member.address();
       // Only a node that is alone may have port 0, and it connects to no other.
-      if (address.port() != 0) {
+      // A removed node may share its name with its successor.
+      if (address.port() != 0 && roster.latestId(member.name()) == member.id()) {
         peers.put(member.id(), new PeerAddress(member.name(), address.host(), address.port()));
       }
     }

@@ -32,14 +32,18 @@ import java.util.random.RandomGenerator;
 import org.slf4j.Logger;
 
 /**
- * Opens the components of a node in dependency order and closes them in reverse order. The data directory comes first,
- * because its lock excludes other processes. The caller then opens its state machine, and the transport and driver last.
+ * Opens the components of a node in dependency order and closes them in reverse order. The data
+ * directory comes first, because its lock excludes other processes. The caller then opens its state
+ * machine, and the transport and driver last.
  */
 public final class NodeAssembly {
   /** The ID of a node's only Raft group. */
   public static final long GROUP = 1;
 
-  /** Ticks per election timeout: enough that the randomized timeouts of several nodes rarely coincide. */
+  /**
+   * Ticks per election timeout: enough that the randomized timeouts of several nodes rarely
+   * coincide.
+   */
   static final int ELECTION_TICKS = 50;
 
   /** Ticks between heartbeats: a tenth of the election timeout, so that a few may be lost. */
@@ -55,8 +59,16 @@ public final class NodeAssembly {
   /** The locked data directory and the Raft log in it. */
   public record Storage(DataDirectory directory, DiskLogStore log) {}
 
-  /** The transport, the driver and its threads, and the node's Raft group. The caller starts the transport and the host. */
-  public record Replication(NettyTransport transport, DriverThread host, RaftDriver driver, Group group) {}
+  /**
+   * The transport, the driver and its threads, and the node's Raft group. The caller starts the
+   * transport and the host.
+   */
+  public record Replication(
+      NettyTransport transport,
+      DriverThread host,
+      RaftDriver driver,
+      Group group,
+      BootstrapGuard bootstrap) {}
 
   /**
    * How a node communicates and replicates.
@@ -64,15 +76,23 @@ public final class NodeAssembly {
    * @param logBytes the log is compacted each time this many bytes have been applied
    */
   public record Options(
-      NetworkAddress listen, Security security, TransportLimits limits, Duration electionTimeout, long logBytes) {}
+      NetworkAddress listen,
+      Security security,
+      TransportLimits limits,
+      Duration electionTimeout,
+      long logBytes,
+      BootstrapGuard.Settings bootstrap) {}
 
   /** Creates an assembly with nothing open. */
   public NodeAssembly() {}
 
   /** Locks the data directory and opens the Raft log. */
   public Storage openStorage(Path dataDir, Identity identity, LogLayout layout) {
-    DataDirectory directory = open("directory", DataDirectory.open(dataDir, identity), DataDirectory::close);
-    return new Storage(directory, open("log store", DiskLogStore.open(directory.logPath(), layout), DiskLogStore::close));
+    DataDirectory directory =
+        open("directory", DataDirectory.open(dataDir, identity), DataDirectory::close);
+    return new Storage(
+        directory,
+        open("log store", DiskLogStore.open(directory.logPath(), layout), DiskLogStore::close));
   }
 
   /**
@@ -81,22 +101,41 @@ public final class NodeAssembly {
    * @param onFailure called once if the driver stops because of an error; must not block
    */
   public Replication openReplication(
-      Storage storage, Options options, MemberTable members, StateMachine machine, Consumer<Throwable> onFailure) {
+      Storage storage,
+      Options options,
+      MemberTable members,
+      StateMachine machine,
+      Consumer<Throwable> onFailure) {
     Identity self = storage.directory().identity();
     TransportConfig transportConfig =
         TransportConfig.of(
-                self.cluster(), self.node(), self.nodeId(), options.listen().host(), options.listen().port(), members.peers())
+                self.cluster(),
+                self.node(),
+                self.nodeId(),
+                options.listen().host(),
+                options.listen().port(),
+                members.peers())
             .withOrigin(self.origin())
             .withLimits(options.limits())
             .withSecurity(options.security());
-    NettyTransport transport = open("transport", new NettyTransport(transportConfig), NettyTransport::close);
+    NettyTransport transport =
+        open("transport", new NettyTransport(transportConfig), NettyTransport::close);
     members.corrections(transport::foundElsewhere);
     DriverConfig driverConfig = driverConfig(self.nodeId(), options.electionTimeout());
-    DriverThread host = open("driver", new DriverThread(self.node(), driverConfig, 1, onFailure), DriverThread::close);
+    DriverThread host =
+        open(
+            "driver",
+            new DriverThread(self.node(), driverConfig, 1, onFailure),
+            DriverThread::close);
     RaftDriver driver = new RaftDriver(driverConfig, storage.log(), transport, host);
     GroupConfig defaults = groupConfig(self, RandomGenerator.of("L64X128MixRandom"));
-    GroupConfig config = defaults.withCompaction(defaults.snapshotEntries(), options.logBytes(), defaults.keepEntries());
-    return new Replication(transport, host, driver, driver.open(GROUP, config, machine));
+    GroupConfig config =
+        defaults.withCompaction(
+            defaults.snapshotEntries(), options.logBytes(), defaults.keepEntries());
+    BootstrapGuard bootstrap = new BootstrapGuard(self, members, options.bootstrap());
+    transport.observeHandshakes(bootstrap);
+    return new Replication(
+        transport, host, driver, driver.open(GROUP, config, machine, bootstrap), bootstrap);
   }
 
   /** Returns the driver configuration of a production node. */
@@ -111,16 +150,23 @@ public final class NodeAssembly {
             .withTicks(ELECTION_TICKS, HEARTBEAT_TICKS)
             .withLeaderLease(true)
             .withMaxSizePerMessageBytes(GroupConfig.MESSAGE_BYTES);
-    // A node with an empty directory cannot know whether it has voted before, even if it is not an initial member.
-    return GroupConfig.of(raft, List.copyOf(identity.initialMembers().values()), random).withMayHaveLostData(true);
+    // A node with an empty directory cannot know whether it has voted before, even if it is not an
+    // initial member.
+    return GroupConfig.of(raft, List.copyOf(identity.initialMembers().values()), random)
+        .withMayHaveLostData(true);
   }
 
-  /** Returns the request channel to a member. If it has just been removed, every request on the channel fails as unreachable. */
+  /**
+   * Returns the request channel to a member. If it has just been removed, every request on the
+   * channel fails as unreachable.
+   */
   public static RequestChannel requestChannel(NettyTransport transport, long node) {
     return channelOrUnreachable(() -> transport.requestChannel(node));
   }
 
-  /** Like {@link #requestChannel}, for {@linkplain NettyTransport#controlChannel control requests}. */
+  /**
+   * Like {@link #requestChannel}, for {@linkplain NettyTransport#controlChannel control requests}.
+   */
   public static RequestChannel controlChannel(NettyTransport transport, long node) {
     return channelOrUnreachable(() -> transport.controlChannel(node));
   }
@@ -133,7 +179,10 @@ public final class NodeAssembly {
         @Override
         public CompletableFuture<byte[]> request(byte[] body, Duration timeout) {
           return CompletableFuture.failedFuture(
-              new RequestFailedException(RequestFailedException.Reason.UNREACHABLE, String.valueOf(gone.getMessage()), false));
+              new RequestFailedException(
+                  RequestFailedException.Reason.UNREACHABLE,
+                  String.valueOf(gone.getMessage()),
+                  false));
         }
 
         @Override
@@ -157,8 +206,8 @@ public final class NodeAssembly {
   }
 
   /**
-   * Stops the node as if its process had been killed. The network stops first and the driver second, so nothing is sent or
-   * written that a dead process could not have sent or written.
+   * Stops the node as if its process had been killed. The network stops first and the driver
+   * second, so nothing is sent or written that a dead process could not have sent or written.
    *
    * @param killApplication stops the components that the caller registered
    */
@@ -171,7 +220,10 @@ public final class NodeAssembly {
     opened.clear();
   }
 
-  /** Stops one component and logs a failure: the others must still stop, or the port and the directory would stay in use. */
+  /**
+   * Stops one component and logs a failure: the others must still stop, or the port and the
+   * directory would stay in use.
+   */
   public static void safely(String verb, String what, Runnable stop) {
     try {
       stop.run();

@@ -5,7 +5,10 @@ import io.raftoral.raft.membership.ConfState;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** The membership-related part of a node's replicated state. All methods may be called on any thread. */
+/**
+ * The membership-related part of a node's replicated state. All methods may be called on any
+ * thread.
+ */
 public interface ReplicatedMembership {
   /** Returns the applied roster; {@link Roster#NONE} if the members have never changed. */
   Roster roster();
@@ -13,10 +16,16 @@ public interface ReplicatedMembership {
   /** Returns the applied Raft configuration. */
   ConfState configuration();
 
-  /** Returns the leader's node ID, or {@link io.raftoral.raft.message.Message#NOBODY} if no leader is known. */
+  /**
+   * Returns the leader's node ID, or {@link io.raftoral.raft.message.Message#NOBODY} if no leader
+   * is known.
+   */
   long leader();
 
-  /** Encodes a command that replaces the roster if {@code next} is the following revision, and otherwise does nothing. */
+  /**
+   * Encodes a command that replaces the roster if {@code next} is the following revision, and
+   * otherwise does nothing.
+   */
   byte[] rosterCommand(Roster next);
 
   /** Completes when this node has applied the entry at {@code index}. */
@@ -24,4 +33,10 @@ public interface ReplicatedMembership {
 
   /** Starts a leadership transfer to {@code node}. */
   void transferLeadership(long node);
+
+  /**
+   * Returns whether every member is known to run release 0.5.0 or later, which moves and reused
+   * names require.
+   */
+  boolean supportsMovesAndReuse();
 }

@@ -108,7 +108,11 @@ final class AdminRequests {
   private final class PendingChange {
     final CompletableFuture<@Nullable Void> future = new CompletableFuture<>();
     final long submittedNanos = host.nanoTime();
-    final ServerProto.Admin request;
+    volatile ServerProto.Admin request;
+
+    /** Whether the request still lacks the member ID that makes its retries safe. */
+    volatile boolean needsMemberId;
+
     volatile String lastProblem = "no leader is known";
 
     /** Guarded by the enclosing instance. */
@@ -116,6 +120,9 @@ final class AdminRequests {
 
     PendingChange(ServerProto.Admin request) {
       this.request = request;
+      needsMemberId =
+          request.getKind() != ServerProto.Admin.Kind.KIND_PROMOTE
+              && request.getKind() != ServerProto.Admin.Kind.KIND_TRANSFER_LEADERSHIP;
     }
 
     void attempt() {
@@ -126,10 +133,14 @@ final class AdminRequests {
           return;
         }
         executedBefore = maybeExecuted;
-        maybeExecuted |= leader != Message.NOBODY;
+        maybeExecuted |= leader != Message.NOBODY && !needsMemberId;
       }
       if (leader == Message.NOBODY) {
         host.schedule(RETRY_MS, this::attempt);
+        return;
+      }
+      if (needsMemberId) {
+        var ignored = currentRoster(leader).whenComplete(this::resolved);
         return;
       }
       CompletableFuture<ServerProto.PeerResponse> sent =
@@ -143,6 +154,16 @@ final class AdminRequests {
       var ignored =
           sent.exceptionally(failure -> failed(failure, PeerClient.maybeExecuted(failure)))
               .thenAccept(response -> host.schedule(0, () -> responded(response, executedBefore)));
+    }
+
+    private void resolved(Roster roster, @Nullable Throwable failure) {
+      if (failure == null) {
+        request = request.toBuilder().setMemberId(roster.latestId(request.getName())).build();
+        needsMemberId = false;
+      } else {
+        lastProblem = String.valueOf(PeerClient.unwrap(failure).getMessage());
+      }
+      host.schedule(failure == null ? 0 : RETRY_MS, this::attempt);
     }
 
     private void responded(ServerProto.PeerResponse response, boolean executedBefore) {
@@ -190,6 +211,20 @@ final class AdminRequests {
     }
   }
 
+  private CompletableFuture<Roster> currentRoster(long leader) {
+    if (leader == members.self().id()) {
+      return reads.barrier().thenApply(caughtUp -> confirmedRoster());
+    }
+    return new PeerClient(host)
+        .send(leader, PeerClient.getMembers(true), ATTEMPT_TIMEOUT_MS)
+        .thenApply(response -> ServerLookup.decode(response).roster());
+  }
+
+  /** Returns the applied roster, which is current after a read barrier. */
+  Roster confirmedRoster() {
+    return members.confirmedRoster(state.roster());
+  }
+
   // On the leader
 
   /** Executes one attempt. The future does not fail. */
@@ -222,10 +257,13 @@ final class AdminRequests {
   private CompletableFuture<ServerProto.PeerResponse> dispatch(ServerProto.Admin request) {
     String name = request.getName();
     return switch (request.getKind()) {
-      case KIND_ADD_VOTER -> ok(changes.add(name, request.getAddress(), true));
-      case KIND_ADD_LEARNER -> ok(changes.add(name, request.getAddress(), false));
+      case KIND_ADD_VOTER ->
+          ok(changes.add(name, request.getMemberId(), request.getAddress(), true));
+      case KIND_ADD_LEARNER ->
+          ok(changes.add(name, request.getMemberId(), request.getAddress(), false));
       case KIND_PROMOTE -> ok(changes.promote(name));
-      case KIND_REMOVE -> ok(changes.remove(name));
+      case KIND_REMOVE -> ok(changes.remove(name, request.getMemberId()));
+      case KIND_MOVE -> ok(changes.move(name, request.getMemberId(), request.getAddress()));
       case KIND_TRANSFER_LEADERSHIP -> transferLeadership(name);
       case KIND_UNSPECIFIED, UNRECOGNIZED ->
           invalid("the leader's release does not support this request");

@@ -12,7 +12,10 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ExecutionException;
 
-/** Asks the members at a joining server's {@code join} addresses for the roster, until it lists that server. */
+/**
+ * Asks the members at a joining server's {@code join} addresses for the roster, until it lists that
+ * server.
+ */
 record ClusterDiscovery(ServerSettings settings) implements NodeIdentity.Discovery {
   private static final long RETRY_MS = 100;
   private static final Duration ATTEMPT_TIMEOUT = Duration.ofSeconds(3);
@@ -28,15 +31,18 @@ record ClusterDiscovery(ServerSettings settings) implements NodeIdentity.Discove
             ServerProto.PeerResponse response = request(address, linearizable);
             Roster roster = LogCommand.decodeRoster(response.getRoster());
             if (roster.member(settings.name()).isPresent()) {
-              return new NodeIdentity.ClusterInfo(roster, response.getInitialMembersMap(), "");
+              return new NodeIdentity.ClusterInfo(
+                  roster, response.getInitialMembersMap(), response.getOrigin());
             }
             problems.put(
                 address,
                 response.getCode() == ServerProto.PeerResponse.Code.CODE_OK
-                    ? settings.name() + " is not a member; call addVoter or addLearner on a running server first"
+                    ? settings.name()
+                        + " is not a member; call addVoter or addLearner on a running server first"
                     : response.getMessage());
           } catch (ExecutionException e) {
-            problems.put(address, String.valueOf(Objects.requireNonNullElse(e.getCause(), e).getMessage()));
+            problems.put(
+                address, String.valueOf(Objects.requireNonNullElse(e.getCause(), e).getMessage()));
           }
         }
         Thread.sleep(RETRY_MS);
@@ -45,13 +51,15 @@ record ClusterDiscovery(ServerSettings settings) implements NodeIdentity.Discove
       Thread.currentThread().interrupt();
       throw new RaftServerException("interrupted while joining the cluster", e);
     }
-    throw new RaftServerException("cannot join cluster " + settings.cluster() + ": " + problems, null);
+    throw new RaftServerException(
+        "cannot join cluster " + settings.cluster() + ": " + problems, null);
   }
 
   private ServerProto.PeerResponse request(NetworkAddress address, boolean linearizable)
       throws ExecutionException, InterruptedException {
     try (RequestChannel channel =
-        NettyRequestChannel.connect(address.host(), address.port(), settings.cluster(), settings.security())) {
+        NettyRequestChannel.connect(
+            address.host(), address.port(), settings.cluster(), settings.security())) {
       return channel
           .request(PeerClient.getMembers(linearizable).build().toByteArray(), ATTEMPT_TIMEOUT)
           .thenApply(PeerClient::decode)

@@ -2,14 +2,17 @@ package io.raftoral.server;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.raftoral.node.ClusterMember;
 import io.raftoral.node.MemberTable;
 import io.raftoral.proto.v1.ServerProto;
 import io.raftoral.raft.ProposalResult;
+import io.raftoral.raft.Status;
 import io.raftoral.raft.driver.Group;
 import io.raftoral.storage.Identity;
 import io.raftoral.transport.RequestHandler;
 import io.raftoral.transport.tls.CertificateIdentity;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -39,6 +42,7 @@ record PeerRequestHandler(
   private CompletableFuture<ServerProto.PeerResponse> serve(
       ServerProto.PeerRequest request, @Nullable CertificateIdentity sender) {
     return switch (request.getBodyCase()) {
+      case GET_STATUS -> getStatus();
       case GET_MEMBERS -> getMembers(request.getGetMembers().getLinearizable());
       case PROBE ->
           CompletableFuture.completedFuture(
@@ -61,6 +65,27 @@ record PeerRequestHandler(
     };
   }
 
+  private CompletableFuture<ServerProto.PeerResponse> getStatus() {
+    CompletableFuture<Status> status = new CompletableFuture<>();
+    replica.group.status(status::complete);
+    return status.thenApply(
+        raft ->
+            ServerProto.PeerResponse.newBuilder()
+                .setCode(ServerProto.PeerResponse.Code.CODE_OK)
+                .setStatus(
+                    ServerProto.ServerStatus.newBuilder()
+                        .setCluster(identity.cluster())
+                        .setName(identity.node())
+                        .setRole(ClusterMember.displayedRole(raft))
+                        .setTerm(raft.term())
+                        .setLeader(Objects.requireNonNullElse(members.nameOf(raft.leader()), ""))
+                        .setCommitIndex(raft.commit())
+                        .setAppliedIndex(raft.applied())
+                        .setRoster(members.roster().encode())
+                        .addAllWarnings(members.warnings()))
+                .build());
+  }
+
   private CompletableFuture<ServerProto.PeerResponse> getMembers(boolean linearizable) {
     return (linearizable ? reads.barrier() : CompletableFuture.completedFuture(new byte[0]))
         .handle(
@@ -71,8 +96,10 @@ record PeerRequestHandler(
                         String.valueOf(failure.getMessage()))
                     : ServerProto.PeerResponse.newBuilder()
                         .setCode(ServerProto.PeerResponse.Code.CODE_OK)
-                        .setRoster(members.roster().encode())
+                        .setRoster(
+                            (linearizable ? admin.confirmedRoster() : members.roster()).encode())
                         .putAllInitialMembers(identity.initialMembers())
+                        .setOrigin(identity.origin())
                         .build());
   }
 

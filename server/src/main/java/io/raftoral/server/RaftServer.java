@@ -143,7 +143,7 @@ public final class RaftServer implements AutoCloseable {
    * @throws IllegalArgumentException if the name or the address is invalid
    */
   public CompletableFuture<@Nullable Void> addVoter(String name, String address) {
-    return add(ServerProto.Admin.Kind.KIND_ADD_VOTER, name, address);
+    return submitWithAddress(ServerProto.Admin.Kind.KIND_ADD_VOTER, name, address);
   }
 
   /**
@@ -151,15 +151,25 @@ public final class RaftServer implements AutoCloseable {
    * #promote promoted}.
    */
   public CompletableFuture<@Nullable Void> addLearner(String name, String address) {
-    return add(ServerProto.Admin.Kind.KIND_ADD_LEARNER, name, address);
+    return submitWithAddress(ServerProto.Admin.Kind.KIND_ADD_LEARNER, name, address);
   }
 
-  private CompletableFuture<@Nullable Void> add(
+  private CompletableFuture<@Nullable Void> submitWithAddress(
       ServerProto.Admin.Kind kind, String name, String address) {
     NetworkAddress parsed =
         ServerSettings.parseAddress(ServerSettings.checkName("server name", name), address);
     process.settings.checkPrivacy(parsed);
     return process.replica.admin.submit(kind, name, parsed.toString());
+  }
+
+  /**
+   * Changes the address at which the other servers reach a member, before or after it is restarted
+   * there. The change needs a quorum; without one, use {@link RaftServerBuilder#addresses}.
+   *
+   * @throws IllegalArgumentException if the name or the address is invalid
+   */
+  public CompletableFuture<@Nullable Void> updateAddress(String name, String address) {
+    return submitWithAddress(ServerProto.Admin.Kind.KIND_MOVE, name, address);
   }
 
   /** Makes a learner a voter, as soon as it has caught up. */
@@ -169,8 +179,8 @@ public final class RaftServer implements AutoCloseable {
 
   /**
    * Removes a member, which may be the leader or this server. The request is rejected if the
-   * remaining voters would have no responsive majority. A removed server closes itself, and its
-   * name cannot be reused.
+   * remaining voters would have no responsive majority. A removed server closes itself. Its name
+   * can be added again, with an empty directory.
    */
   public CompletableFuture<@Nullable Void> removeMember(String name) {
     return process.replica.admin.submit(ServerProto.Admin.Kind.KIND_REMOVE, name, "");

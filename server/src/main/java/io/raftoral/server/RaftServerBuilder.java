@@ -1,6 +1,8 @@
 package io.raftoral.server;
 
+import io.raftoral.node.BootstrapGuard;
 import io.raftoral.node.MemberChanges;
+import io.raftoral.raft.BootstrapPolicy;
 import io.raftoral.server.internal.ReplicaOptions;
 import io.raftoral.storage.LogLayout;
 import io.raftoral.transport.NetworkAddress;
@@ -30,6 +32,9 @@ public final class RaftServerBuilder {
   private @Nullable NetworkAddress listen;
   private Map<String, NetworkAddress> peers = Map.of();
   private List<NetworkAddress> join = List.of();
+  private Map<String, NetworkAddress> addressOverrides = Map.of();
+  private BootstrapPolicy bootstrap = BootstrapPolicy.MAJORITY;
+  private @Nullable Duration bootstrapWait;
   private @Nullable Path dataDir;
   private @Nullable RaftStateMachine stateMachine;
   private LogStorageType logStore = LogStorageType.ROCKSDB;
@@ -75,7 +80,10 @@ public final class RaftServerBuilder {
     return this;
   }
 
-  /** Sets the {@code host:port} to bind. The default is this server's address in {@link #peers}. */
+  /**
+   * Sets the {@code host:port} to bind. The default is this server's address in {@link #addresses}
+   * or {@link #peers}.
+   */
   public RaftServerBuilder listen(String address) {
     listen = ServerSettings.parseAddress("listen", address);
     return this;
@@ -87,26 +95,61 @@ public final class RaftServerBuilder {
    * after the membership has changed.
    */
   public RaftServerBuilder peers(String members) {
-    Map<String, NetworkAddress> parsed = new TreeMap<>();
-    for (String member : members.split(",", -1)) {
-      String[] parts = member.split("=", 2);
-      if (parts.length != 2) {
-        throw new IllegalArgumentException(
-            "peers: \"" + member + "\" must have the form name=host:port");
-      }
-      NetworkAddress address = ServerSettings.parseAddress("peers", parts[1]);
-      if (parsed.containsValue(address)
-          || parsed.put(ServerSettings.checkName("peer name", parts[0].strip()), address) != null) {
-        throw new IllegalArgumentException(
-            "peers: \"" + member + "\" repeats a name or an address");
-      }
-    }
+    Map<String, NetworkAddress> parsed = parseMembers("peers", members);
     checkRange("the number of peers", parsed.size(), 1, MemberChanges.MAX_MEMBERS);
     if (!parsed.containsKey(name)) {
       throw new IllegalArgumentException(
           "peers " + parsed.keySet() + " must include this server, " + name);
     }
     peers = parsed;
+    return this;
+  }
+
+  private static Map<String, NetworkAddress> parseMembers(String what, String members) {
+    Map<String, NetworkAddress> parsed = new TreeMap<>();
+    for (String member : members.split(",", -1)) {
+      String[] parts = member.split("=", 2);
+      if (parts.length != 2) {
+        throw new IllegalArgumentException(
+            what + ": \"" + member + "\" must have the form name=host:port");
+      }
+      NetworkAddress address = ServerSettings.parseAddress(what, parts[1]);
+      if (parsed.containsValue(address)
+          || parsed.put(ServerSettings.checkName("peer name", parts[0].strip()), address) != null) {
+        throw new IllegalArgumentException(
+            what + ": \"" + member + "\" repeats a name or an address");
+      }
+    }
+    return parsed;
+  }
+
+  /**
+   * Overrides the addresses of any members locally, as {@code n4=host:port,n5=host:port}. This
+   * reconnects a cluster whose members have moved, and needs no quorum.
+   */
+  public RaftServerBuilder addresses(String members) {
+    addressOverrides = parseMembers("addresses", members);
+    return this;
+  }
+
+  /**
+   * Sets when this server may help to create a new cluster if its directory is empty. The default
+   * is {@link BootstrapPolicy#MAJORITY}. A server that uses {@link #join} never does.
+   */
+  public RaftServerBuilder bootstrap(BootstrapPolicy policy) {
+    bootstrap = Objects.requireNonNull(policy);
+    return this;
+  }
+
+  /**
+   * Sets how long an initial member with an empty directory listens for an existing cluster before
+   * it helps to create one: zero to one hour. The default is 2 s, or the system property {@code
+   * io.raftoral.bootstrapWaitMs}. A sole initial member waits in {@link #start}. Shorten it only in
+   * tests.
+   */
+  public RaftServerBuilder bootstrapWait(Duration wait) {
+    checkRange("bootstrapWait in ms", wait.toMillis(), 0, Duration.ofHours(1).toMillis());
+    bootstrapWait = wait;
     return this;
   }
 
@@ -283,7 +326,8 @@ public final class RaftServerBuilder {
       throw new IllegalArgumentException(
           "set either peers, for an initial member, or join, for a server that was added later");
     }
-    NetworkAddress bind = listen != null ? listen : peers.get(name);
+    NetworkAddress bind =
+        listen != null ? listen : addressOverrides.getOrDefault(name, peers.get(name));
     if (bind == null) {
       throw new IllegalArgumentException("listen is required together with join");
     }
@@ -298,6 +342,10 @@ public final class RaftServerBuilder {
             bind,
             peers,
             join,
+            addressOverrides,
+            join.isEmpty()
+                ? BootstrapGuard.Settings.of(bootstrap, bootstrapWait)
+                : BootstrapGuard.Settings.JOINING,
             dataDir,
             LogLayout.valueOf(logStore.name()),
             security(),
@@ -309,6 +357,7 @@ public final class RaftServerBuilder {
     settings.checkPrivacy(bind);
     peers.values().forEach(settings::checkPrivacy);
     join.forEach(settings::checkPrivacy);
+    addressOverrides.values().forEach(settings::checkPrivacy);
     return new RaftServer(new ServerProcess(settings, stateMachine, listener));
   }
 

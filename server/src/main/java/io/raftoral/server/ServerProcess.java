@@ -100,17 +100,19 @@ final class ServerProcess implements ReplicaHost {
       MemberTable members =
           new MemberTable(
               settings.cluster(),
-              "",
+              identity.origin(),
               identity.nodeId(),
               settings.peers(),
               newestRoster(files, state.roster(), self));
+      members.overrideAddresses(settings.addresses());
       NodeAssembly.Options options =
           new NodeAssembly.Options(
               settings.listen(),
               settings.security(),
               TransportLimits.defaults(),
               settings.electionTimeout(),
-              settings.snapshotThresholdBytes());
+              settings.snapshotThresholdBytes(),
+              settings.bootstrap());
       replication = assembly.openReplication(storage, options, members, state, this::failed);
       ServerReplica.OpenGroup group =
           new ServerReplica.OpenGroup(replication.group(), replication.host());
@@ -124,11 +126,17 @@ final class ServerProcess implements ReplicaHost {
               this,
               settings.limits(),
               settings.replica());
+      replication
+          .bootstrap()
+          .reportTo(
+              replica.locator(new ServerLookup(replication.transport(), storage.directory())));
       replication.transport().start(replication.driver(), replica.requestHandler());
       replication.transport().connectAhead();
       replication.host().start(replication.driver());
       replica.start();
+      replication.bootstrap().listening(this);
       started.complete(true);
+      replication.bootstrap().awaitIfAlone();
     } catch (IOException | RuntimeException e) {
       throw new RaftServerException(
           "server " + settings.name() + " cannot start: " + e.getMessage(), e);
@@ -255,7 +263,7 @@ final class ServerProcess implements ReplicaHost {
     String reason = "server " + settings.name() + " was removed from cluster " + settings.cluster();
     if (beginClose(reason, listener::removed)) {
       log.warn(
-          "The {} and closes. Its name cannot be reused, and {} may be deleted",
+          "The {} and closes. Its directory {} cannot be used again, and may be deleted",
           reason,
           settings.dataDir());
     }

@@ -1,5 +1,6 @@
 package io.raftoral.server;
 
+import io.raftoral.node.ClusterLocator;
 import io.raftoral.node.LearnerPromotion;
 import io.raftoral.node.MemberTable;
 import io.raftoral.node.MembershipRefresher;
@@ -61,7 +62,7 @@ public final class ServerReplica {
 
   private final Identity identity;
   private final MemberTable members;
-  private final Group group;
+  final Group group;
   private final ReplicaHost host;
   private final Applied applied = new Applied();
   private final MembershipRefresher refresher;
@@ -142,7 +143,7 @@ public final class ServerReplica {
     host.schedule(SWEEP_MS, this::sweep);
     monitorAfter(SWEEP_MS);
     refresher.start();
-    if (!identity.initialMembers().containsKey(identity.node())) {
+    if (!identity.isInitialMember()) {
       new LearnerPromotion(members.self(), applied, host, this::requestPromotion).start();
     }
   }
@@ -192,6 +193,10 @@ public final class ServerReplica {
     return admin
         .submit(ServerProto.Admin.Kind.KIND_PROMOTE, identity.node(), "")
         .handle((promoted, failure) -> Optional.ofNullable(failure).map(Throwable::getMessage));
+  }
+
+  ClusterLocator locator(ClusterLocator.Environment environment) {
+    return new ClusterLocator(identity, members, applied, refresher, group, host, environment);
   }
 
   /** Returns the handler for the requests of other servers. */
@@ -383,6 +388,11 @@ public final class ServerReplica {
     public void transferLeadership(long node) {
       group.transferLeadership(node);
     }
+
+    @Override
+    public boolean supportsMovesAndReuse() {
+      return !state.settings().isLegacy();
+    }
   }
 
   private final class Peers implements MembershipRefresher.Node {
@@ -395,7 +405,7 @@ public final class ServerReplica {
 
     @Override
     public void updatePeers(SortedMap<Long, PeerAddress> peers) {
-      host.membersChanged(members.roster(), peers);
+      host.membersChanged(members.replicatedRoster(), peers);
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.raftoral.server;
 
+import io.raftoral.node.BootstrapGuard;
 import io.raftoral.server.internal.ReplicaOptions;
 import io.raftoral.storage.LogLayout;
 import io.raftoral.transport.NetworkAddress;
@@ -14,6 +15,7 @@ import java.util.Map;
  *
  * @param peers the initial members; empty if the server joins an existing cluster
  * @param join addresses of existing members; empty for an initial member
+ * @param addresses local overrides of members' addresses
  */
 record ServerSettings(
     String cluster,
@@ -21,6 +23,8 @@ record ServerSettings(
     NetworkAddress listen,
     Map<String, NetworkAddress> peers,
     List<NetworkAddress> join,
+    Map<String, NetworkAddress> addresses,
+    BootstrapGuard.Settings bootstrap,
     Path dataDir,
     LogLayout logLayout,
     Security security,

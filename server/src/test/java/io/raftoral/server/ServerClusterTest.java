@@ -137,8 +137,7 @@ class ServerClusterTest {
       second.removeMember("n1").join();
       eventually().until(() -> servers.events.contains("n1 removed"));
       assertNotApplied(first.submit(bytes("b")), Reason.STOPPED, "was removed");
-      assertNotApplied(
-          second.addVoter("n1", servers.address("n1")), Reason.INVALID_REQUEST, "was removed");
+
       second.close();
 
       RaftServer restarted = servers.start("n2");

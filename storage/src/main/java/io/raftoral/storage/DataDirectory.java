@@ -29,6 +29,7 @@ import org.jspecify.annotations.Nullable;
  * DIR/log/       the Raft log (RocksDB)
  * DIR/state/     the applied state (RocksDB)
  * DIR/filling    there while a backup is being restored into the directory
+ * DIR/superseded why the node must not start: its cluster was bootstrapped by mistake
  * DIR/*.created  left by each store once it exists, so that its absence is noticed
  * </pre>
  */
@@ -40,6 +41,7 @@ public final class DataDirectory implements AutoCloseable {
   private static final String LIFE_TEMPORARY = "life.new";
   private static final String LOG = "log";
   private static final String STATE = "state";
+  private static final String SUPERSEDED = "superseded";
 
   /** There as long as the directory is being filled with data that was made elsewhere. */
   private static final String FILLING = "filling";
@@ -188,6 +190,24 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
+  /**
+   * Durably records that this directory belongs to a mistaken bootstrap, so that it cannot be
+   * opened again.
+   */
+  public void markSuperseded(String reason) {
+    try {
+      Files.writeString(
+          directory.resolve(SUPERSEDED),
+          reason + "\n",
+          StandardOpenOption.CREATE,
+          StandardOpenOption.TRUNCATE_EXISTING,
+          StandardOpenOption.SYNC);
+      Directories.sync(directory);
+    } catch (IOException e) {
+      throw translate(directory, e);
+    }
+  }
+
   /** Where the directory is. */
   public Path path() {
     return directory;
@@ -276,6 +296,14 @@ public final class DataDirectory implements AutoCloseable {
           "data directory "
               + directory
               + " holds an incomplete restore from a backup; restore it again");
+    }
+    Path superseded = directory.resolve(SUPERSEDED);
+    if (Files.exists(superseded)) {
+      throw new StorageException(
+          StorageException.Kind.FOREIGN,
+          Files.readString(superseded).strip()
+              + ". To read its data first, isolate the node and delete "
+              + superseded);
     }
     Path file = directory.resolve(IDENTITY);
     if (Files.exists(file)) {

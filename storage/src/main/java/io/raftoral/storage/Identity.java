@@ -45,7 +45,12 @@ public record Identity(
   public static final int MAX_NAME_LENGTH = 200;
 
   private static final String MAGIC = "raftoral-identity ";
-  private static final int VERSION = 1;
+
+  /**
+   * Version 2 lets a later member have the name of an initial one. Other directories keep version
+   * 1, so that older releases open them.
+   */
+  private static final int VERSION = 2;
 
   /** Of a cluster that was founded without a backup. */
   public Identity(
@@ -68,7 +73,7 @@ public record Identity(
       members.put(member.getKey(), member.getValue());
     }
     Long listed = members.get(node);
-    if (listed != null && listed != nodeId) {
+    if (listed != null && listed != nodeId && nodeId <= Collections.max(members.values())) {
       throw new IllegalArgumentException(
           "node '"
               + node
@@ -78,6 +83,14 @@ public record Identity(
               + listed);
     }
     initialMembers = Collections.unmodifiableSortedMap(members);
+  }
+
+  /**
+   * Returns whether this node is an initial member, as opposed to a later member that may have
+   * reused the name of one.
+   */
+  public boolean isInitialMember() {
+    return initialMembers.getOrDefault(node, 0L) == nodeId;
   }
 
   /** The same with another origin. */
@@ -168,7 +181,8 @@ public record Identity(
 
   /** Writes the file so that a crash at any point leaves no file or the whole one. */
   void write(Path file) throws IOException {
-    StringBuilder lines = new StringBuilder(MAGIC + VERSION + "\n");
+    boolean reusedName = initialMembers.containsKey(node) && !isInitialMember();
+    StringBuilder lines = new StringBuilder(MAGIC + (reusedName ? VERSION : 1) + "\n");
     lines.append("cluster ").append(cluster).append('\n');
     lines.append("node ").append(nodeId).append(' ').append(node).append('\n');
     initialMembers.forEach(

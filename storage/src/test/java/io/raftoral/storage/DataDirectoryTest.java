@@ -58,7 +58,8 @@ class DataDirectoryTest {
 
   @Test
   void keepsNamesThatNeedCare() {
-    Identity odd = new Identity("Laden Süd 二", "n 1", 7, new TreeMap<>(Map.of("n 1", 7L, "crc32c 9", 8L)));
+    Identity odd =
+        new Identity("Laden Süd 二", "n 1", 7, new TreeMap<>(Map.of("n 1", 7L, "crc32c 9", 8L)));
     DataDirectory.open(directory, odd).close();
     DataDirectory.open(directory, odd).close();
     assertThat(DataDirectory.readIdentity(directory)).isEqualTo(odd);
@@ -104,7 +105,8 @@ class DataDirectoryTest {
         .isInstanceOf(StorageException.class)
         .hasMessageContaining("belongs to node 'n1' of cluster 'shop'")
         .hasMessageContaining("not to node 'n2' of cluster 'shop'");
-    assertRefused(Kind.FOREIGN, directory, () -> DataDirectory.open(directory, identity("shop2", "n1", 1)));
+    assertRefused(
+        Kind.FOREIGN, directory, () -> DataDirectory.open(directory, identity("shop2", "n1", 1)));
     DataDirectory.open(directory, N1).close();
   }
 
@@ -125,7 +127,8 @@ class DataDirectoryTest {
     try (DataDirectory data = DataDirectory.open(directory, N1)) {
       assertThat(data.identity()).isEqualTo(restored);
     }
-    assertRefused(Kind.FOREIGN, directory, () -> DataDirectory.fill(directory, restored, data -> {}));
+    assertRefused(
+        Kind.FOREIGN, directory, () -> DataDirectory.fill(directory, restored, data -> {}));
   }
 
   @Test
@@ -186,7 +189,7 @@ class DataDirectoryTest {
   @Test
   void aNewerFormatIsRefusedEvenIfItsChecksumIsOfAnotherKind() throws IOException {
     DataDirectory.open(directory, N1).close();
-    Files.writeString(directory.resolve("identity"), "raftoral-identity 2\nsomething else\n");
+    Files.writeString(directory.resolve("identity"), "raftoral-identity 3\nsomething else\n");
     assertRefused(Kind.NEWER_FORMAT, directory, () -> DataDirectory.open(directory, N1));
   }
 
@@ -199,7 +202,8 @@ class DataDirectoryTest {
       byte[] bad = good.clone();
       bad[bit / 8] ^= (byte) (1 << (bit % 8));
       Files.write(file, bad);
-      assertThatThrownBy(() -> DataDirectory.readIdentity(directory)).isInstanceOf(StorageException.class);
+      assertThatThrownBy(() -> DataDirectory.readIdentity(directory))
+          .isInstanceOf(StorageException.class);
     }
     Random random = new Random(1);
     for (int i = 0; i < 50; i++) {
@@ -220,9 +224,11 @@ class DataDirectoryTest {
 
   @Test
   void namesThatCannotBeStoredAreRefused() {
-    assertThatThrownBy(() -> identity("a\nb", "n1", 1)).isInstanceOf(IllegalArgumentException.class);
+    assertThatThrownBy(() -> identity("a\nb", "n1", 1))
+        .isInstanceOf(IllegalArgumentException.class);
     assertThatThrownBy(() -> identity(" ", "n1", 1)).isInstanceOf(IllegalArgumentException.class);
-    assertThatThrownBy(() -> identity("shop", "n1", 0)).isInstanceOf(IllegalArgumentException.class);
+    assertThatThrownBy(() -> identity("shop", "n1", 0))
+        .isInstanceOf(IllegalArgumentException.class);
     assertThatThrownBy(() -> identity("shop", "n1", 2)).hasMessageContaining("listed");
   }
 
@@ -233,7 +239,8 @@ class DataDirectoryTest {
     Files.createFile(directory.resolve("state.created"));
     DataDirectory.open(directory, N1).close();
     Files.delete(directory.resolve("log.created"));
-    assertRefused(Kind.DAMAGED, directory.resolve("log.created"), () -> DataDirectory.open(directory, N1));
+    assertRefused(
+        Kind.DAMAGED, directory.resolve("log.created"), () -> DataDirectory.open(directory, N1));
     Files.delete(directory.resolve("state.created"));
     DataDirectory.open(directory, N1).close();
   }

@@ -6,7 +6,12 @@ import io.raftoral.proto.v1.Member;
 import io.raftoral.proto.v1.Role;
 import io.raftoral.proto.v1.Welcome;
 import io.raftoral.transport.tls.CertificateIdentity;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -80,6 +85,58 @@ final class Handshake {
         .setMaxBodyBytes(self.limits().requests().maxBodyBytes())
         .setOrigin(self.origin())
         .build();
+  }
+
+  /**
+   * Reports a peer's Hello to {@code observer}, and checks it.
+   *
+   * @param sourceHost the address from which the connection came
+   */
+  static void receiveHello(
+      Hello hello,
+      String sourceHost,
+      TransportConfig self,
+      SortedMap<Long, PeerAddress> peers,
+      HandshakeObserver observer)
+      throws ProtocolException {
+    if (hello.getRole() == Role.ROLE_PEER
+        && hello.getCluster().equals(self.cluster())
+        && hello.getTargetName().equals(self.node())
+        && hello.getMembersCount() <= MAX_MEMBERS) {
+      observer.helloReceived(describe(hello, sourceHost));
+    }
+    try {
+      checkHello(hello, self, peers);
+    } catch (ProtocolException refusal) {
+      if (refusal.code() == CloseCode.CLOSE_CODE_UNKNOWN_NODE && observer.expectsUnknownNodes()) {
+        // Every release retries this code promptly.
+        throw new ProtocolException(
+            CloseCode.CLOSE_CODE_OVERLOADED,
+            self.node() + " has no data and does not know " + hello.getNodeName() + " yet");
+      }
+      throw refusal;
+    }
+  }
+
+  private static HandshakeObserver.PeerHello describe(Hello hello, String sourceHost)
+      throws ProtocolException {
+    checkName(hello.getNodeName());
+    checkName(hello.getOrigin());
+    Map<Long, String> members = new TreeMap<>();
+    Set<NetworkAddress> addresses = new LinkedHashSet<>();
+    for (Member member : hello.getMembersList()) {
+      checkName(member.getName());
+      if (members.put(member.getId(), member.getName()) == null
+          && member.getId() == hello.getNodeId()) {
+        checkName(member.getHost());
+        addresses.add(new NetworkAddress(member.getHost(), member.getPort()));
+      }
+    }
+    addresses.add(new NetworkAddress(sourceHost, hello.getListenPort()));
+    addresses.removeIf(
+        address -> address.host().isEmpty() || address.port() < 1 || address.port() > 65_535);
+    return new HandshakeObserver.PeerHello(
+        hello.getNodeName(), hello.getOrigin(), members, List.copyOf(addresses));
   }
 
   /** Checks the Hello of the connecting side: the acceptor's side. */

@@ -125,7 +125,11 @@ final class InboundConnection extends Connection {
       throw new ProtocolException(
           CloseCode.CLOSE_CODE_CERTIFICATE, "a Hello before the certificate was checked");
     }
-    Handshake.checkHello(hello, node.config, node.peers);
+    String sourceHost =
+        channel.remoteAddress() instanceof InetSocketAddress from
+            ? from.getAddress().getHostAddress()
+            : "";
+    Handshake.receiveHello(hello, sourceHost, node.config, node.peers, node.observer);
     TransportLimits limits = node.config.limits();
     if (hello.getRole() == Role.ROLE_PEER) {
       node.admitPeer(this, hello);

@@ -16,12 +16,14 @@ import java.net.BindException;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 import java.nio.channels.UnresolvedAddressException;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -52,6 +54,7 @@ public final class NettyTransport implements Transport, AutoCloseable {
   private final TransportConfig config;
   private final TransportStats stats = new TransportStats(this::queuedBytes);
   private volatile LongSupplier wallClock = System::currentTimeMillis;
+  private volatile HandshakeObserver observer = HandshakeObserver.NONE;
 
   /** What there is between start and close, and what is left of it then. */
   private volatile @Nullable NodeContext running;
@@ -82,6 +85,7 @@ public final class NettyTransport implements Transport, AutoCloseable {
     EventLoop loop = EventLoops.create("raftoral-io-" + config.node());
     try {
       NodeContext node = new NodeContext(config, stats, loop, receiver, requests, wallClock);
+      node.observer = observer;
       InetSocketAddress bound = listen(node);
       localAddress = bound;
       node.listenPort = bound.getPort();
@@ -264,6 +268,23 @@ public final class NettyTransport implements Transport, AutoCloseable {
    */
   public RequestChannel controlChannel(long id) {
     return channel(new NodeContext.Lane(id, true));
+  }
+
+  /**
+   * Sends one request, on a connection of its own, to a node of this cluster that need not be a
+   * known member.
+   */
+  public synchronized CompletableFuture<byte[]> requestOnce(
+      NetworkAddress address, byte[] body, Duration timeout) {
+    NodeContext node = running;
+    return node == null || ended
+        ? CompletableFuture.failedFuture(notRunning())
+        : node.requestOnce(address, body, timeout);
+  }
+
+  /** Sets the observer of handshakes. Must be called before {@link #start}. */
+  public void observeHandshakes(HandshakeObserver newObserver) {
+    observer = newObserver;
   }
 
   private RequestChannel channel(NodeContext.Lane lane) {

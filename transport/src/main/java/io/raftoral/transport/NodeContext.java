@@ -11,6 +11,7 @@ import io.raftoral.proto.v1.Member;
 import io.raftoral.raft.driver.Transport;
 import io.raftoral.transport.tls.CertificateIdentity;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -18,6 +19,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -92,6 +94,9 @@ final class NodeContext {
   /** What the others are told about this node. */
   volatile NodeCondition condition = NodeCondition.SILENT;
 
+  /** Set before the node listens. */
+  volatile HandshakeObserver observer = HandshakeObserver.NONE;
+
   /** Where this node listens. */
   volatile int listenPort;
 
@@ -147,6 +152,29 @@ final class NodeContext {
           return new NettyRequestChannel(
               loop, channels, () -> {}, resolver, hello, config.security(), config.limits());
         });
+  }
+
+  /** See {@link NettyTransport#requestOnce}. */
+  CompletableFuture<byte[]> requestOnce(NetworkAddress address, byte[] body, Duration timeout) {
+    if (!mayCall(PeerAddressResolver.isLoopback(address.host()))) {
+      return CompletableFuture.failedFuture(
+          new RequestFailedException(
+              RequestFailedException.Reason.UNREACHABLE,
+              address + " is not a loopback address, and TLS is not configured",
+              false));
+    }
+    Hello hello =
+        Handshake.clientHello(config.cluster(), config.node()).toBuilder().setControl(true).build();
+    NettyRequestChannel channel =
+        new NettyRequestChannel(
+            loop,
+            channels,
+            () -> {},
+            new PeerAddressResolver(address.host(), address.port()),
+            hello,
+            config.security(),
+            config.limits());
+    return channel.request(body, timeout).whenComplete((response, failure) -> channel.close());
   }
 
   /** Both channels to a member. */

@@ -413,6 +413,7 @@ final class PeerLink extends DialedLink {
       // Removed, or not known there yet: then the other side connects as soon as it knows, which
       // ends the pause.
       backoff.beyond(STRANGER_PAUSE_MS);
+      node.observer.refusedAsUnknown(address);
     } else if (code != null && LASTING.contains(code) && !resolver.isElsewhere(target)) {
       backoff.toLongest();
     }

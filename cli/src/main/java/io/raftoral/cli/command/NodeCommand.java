@@ -6,6 +6,7 @@ import io.raftoral.examples.service.FileLedger;
 import io.raftoral.examples.service.HttpLedger;
 import io.raftoral.examples.service.Ledger;
 import io.raftoral.proto.log.QueuedLog;
+import io.raftoral.raft.BootstrapPolicy;
 import io.raftoral.workflow.AesGcm;
 import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.LogStoreType;
@@ -76,6 +77,27 @@ public final class NodeCommand implements Callable<Integer> {
         "The host:port of one reachable member is enough."
       })
   private @Nullable String join;
+
+  @Option(
+      names = "--addresses",
+      paramLabel = "LIST",
+      description =
+          "Override members' addresses on this node, after they have moved: n4=host:port,n5=host:port.")
+  private @Nullable String addresses;
+
+  @Option(
+      names = "--bootstrap",
+      converter = BootstrapArgument.class,
+      paramLabel = "POLICY",
+      description =
+          "Which initial members must be running and empty to create a new cluster: majority (default), all or never.")
+  private BootstrapPolicy bootstrap = BootstrapPolicy.MAJORITY;
+
+  @Option(
+      names = "--bootstrap-wait",
+      paramLabel = "TIME",
+      description = "How long an empty node first listens for an existing cluster (default: 2s).")
+  private @Nullable Duration bootstrapWait;
 
   @Option(
       names = "--data",
@@ -236,6 +258,13 @@ public final class NodeCommand implements Callable<Integer> {
     if (join != null) {
       builder.join(join);
     }
+    if (addresses != null) {
+      builder.addresses(addresses);
+    }
+    builder.bootstrap(bootstrap);
+    if (bootstrapWait != null) {
+      builder.bootstrapWait(bootstrapWait);
+    }
     if (advertise != null) {
       builder.advertise(advertise);
     }
@@ -333,6 +362,18 @@ public final class NodeCommand implements Callable<Integer> {
           .findFirst()
           .orElseThrow(
               () -> new TypeConversionException("'" + text + "' is not off, report or enforce"));
+    }
+  }
+
+  /** Reads a policy in either case. */
+  static final class BootstrapArgument implements ITypeConverter<BootstrapPolicy> {
+    @Override
+    public BootstrapPolicy convert(String text) {
+      return Stream.of(BootstrapPolicy.values())
+          .filter(policy -> policy.name().equalsIgnoreCase(text))
+          .findFirst()
+          .orElseThrow(
+              () -> new TypeConversionException("'" + text + "' is not majority, all or never"));
     }
   }
 }

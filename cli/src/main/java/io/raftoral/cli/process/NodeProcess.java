@@ -66,6 +66,8 @@ public final class NodeProcess implements AutoCloseable {
             "-Xmx" + heapMb + "m",
             "--enable-native-access=ALL-UNNAMED",
             "--sun-misc-unsafe-memory-access=allow",
+            // These clusters are always new.
+            "-Dio.raftoral.bootstrapWaitMs=0",
             "-cp",
             System.getProperty("java.class.path"),
             MAIN,

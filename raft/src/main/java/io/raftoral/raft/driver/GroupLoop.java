@@ -47,6 +47,10 @@ final class GroupLoop {
   private final Compaction compaction;
   private final SnapshotSender sender;
   private final CommitNews news;
+  private final BootstrapControl bootstrap;
+
+  /** Whether the log was still empty when it was last checked. */
+  private boolean empty = true;
 
   /** The snapshot that this node is receiving. */
   private @Nullable SnapshotReceiver receiver;
@@ -69,7 +73,14 @@ final class GroupLoop {
   /** In the driver's list of groups that have something to write. */
   boolean waitsToWrite;
 
-  GroupLoop(long id, GroupConfig config, GroupLog log, StateMachine machine, DriverContext driver) {
+  GroupLoop(
+      long id,
+      GroupConfig config,
+      GroupLog log,
+      StateMachine machine,
+      BootstrapControl bootstrap,
+      DriverContext driver) {
+    this.bootstrap = bootstrap;
     this.id = id;
     this.driver = driver;
     this.machine = machine;
@@ -108,7 +119,16 @@ final class GroupLoop {
     this.sender = new SnapshotSender(this, driver, core);
     this.role = new RoleChange(persistence.hardState().term(), Message.NOBODY, false);
     this.alone = isAlone(persistence.confState());
+    refreshBootstrap();
     leadIfAlone();
+  }
+
+  private void refreshBootstrap() {
+    core.configureBootstrap(bootstrap.policy(), bootstrap.membersChanged());
+    if (empty && core.status().lastIndex() > 0) {
+      empty = false;
+      bootstrap.logStarted();
+    }
   }
 
   private boolean isAlone(ConfState members) {
@@ -137,6 +157,9 @@ final class GroupLoop {
   // Inputs of peers, and of time.
 
   void step(Message message) {
+    if (empty) {
+      refreshBootstrap();
+    }
     switch (message) {
       case Message.AppendAccepted accepted -> {
         sender.acknowledged(accepted.from(), accepted.matchIndex());
@@ -203,6 +226,7 @@ final class GroupLoop {
   }
 
   void tick() {
+    refreshBootstrap();
     core.tick();
     leadIfAlone();
     reads.tick();

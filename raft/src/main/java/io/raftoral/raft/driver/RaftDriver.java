@@ -1,5 +1,6 @@
 package io.raftoral.raft.driver;
 
+import io.raftoral.raft.BootstrapPolicy;
 import io.raftoral.raft.RaftInvariantViolation;
 import io.raftoral.raft.driver.Inbox.Input;
 import io.raftoral.raft.driver.Inbox.Quota;
@@ -83,6 +84,15 @@ public final class RaftDriver implements Transport.Receiver {
    * @throws DriverException if the log and the state are inconsistent
    */
   public Group open(long group, GroupConfig groupConfig, StateMachine machine) {
+    return open(group, groupConfig, machine, () -> BootstrapPolicy.MAJORITY);
+  }
+
+  /**
+   * Opens a group as {@link #open(long, GroupConfig, StateMachine)} does, and lets {@code
+   * bootstrap} restrict when it is bootstrapped.
+   */
+  public Group open(
+      long group, GroupConfig groupConfig, StateMachine machine, BootstrapControl bootstrap) {
     long node = context.node;
     if (started) {
       throw new IllegalStateException(
@@ -104,7 +114,8 @@ public final class RaftDriver implements Transport.Receiver {
           "group " + group + " is already open, or its ID is not positive");
     }
     context.clock.prepare(groupConfig.raft().electionTicks());
-    GroupLoop loop = new GroupLoop(group, groupConfig, log.open(group), machine, context);
+    GroupLoop loop =
+        new GroupLoop(group, groupConfig, log.open(group), machine, bootstrap, context);
     GroupLoop[] more = Arrays.copyOf(groups, groups.length + 1);
     more[groups.length] = loop;
     Arrays.sort(more, Comparator.comparingLong(GroupLoop::id));

@@ -1,5 +1,6 @@
 package io.raftoral.workflow;
 
+import io.raftoral.raft.BootstrapPolicy;
 import io.raftoral.workflow.base.Texts;
 import io.raftoral.workflow.lint.LintPolicy;
 import java.lang.reflect.Constructor;
@@ -34,6 +35,9 @@ public final class NodeBuilder {
   private @Nullable HostPort advertise;
   private @Nullable SortedMap<String, HostPort> peers;
   private List<HostPort> join = List.of();
+  private SortedMap<String, HostPort> addressOverrides = new TreeMap<>();
+  private BootstrapPolicy bootstrap = BootstrapPolicy.MAJORITY;
+  private @Nullable Duration bootstrapWait;
   private @Nullable Path dataDir;
   private @Nullable TlsSource tls;
   private boolean insecure;
@@ -148,6 +152,50 @@ public final class NodeBuilder {
       parsed.add(HostPort.parse("join", address.substring(address.indexOf('=') + 1).strip()));
     }
     join = parsed;
+    return this;
+  }
+
+  /**
+   * Overrides the addresses of any members locally, as {@code n4=host:port,n5=host:port}. This
+   * reconnects a cluster whose members have moved, and needs no quorum.
+   */
+  public NodeBuilder addresses(String members) {
+    SortedMap<String, HostPort> parsed = new TreeMap<>();
+    for (String member : items("addresses", members)) {
+      int equals = member.indexOf('=');
+      if (equals < 0) {
+        throw new ConfigurationException("addresses: \"" + member + "\" is not name=host:port");
+      }
+      HostPort address = HostPort.parse("addresses", member.substring(equals + 1));
+      if (address.port() == 0
+          || parsed.containsValue(address)
+          || parsed.put(Names.check("node", member.substring(0, equals).strip()), address)
+              != null) {
+        throw new ConfigurationException(
+            "addresses: \"" + member + "\" has port 0, or repeats a name or an address");
+      }
+    }
+    addressOverrides = parsed;
+    return this;
+  }
+
+  /**
+   * Sets when this node may help to create a new cluster if its directory is empty. The default is
+   * {@link BootstrapPolicy#MAJORITY}. A node that uses {@link #join} never does.
+   */
+  public NodeBuilder bootstrap(BootstrapPolicy policy) {
+    bootstrap = Objects.requireNonNull(policy, "policy");
+    return this;
+  }
+
+  /**
+   * Sets how long an initial member with an empty directory listens for an existing cluster before
+   * it helps to create one: zero to one hour. The default is 2 s, or the system property {@code
+   * io.raftoral.bootstrapWaitMs}. A sole initial member waits in {@link #start}. Shorten it only in
+   * tests.
+   */
+  public NodeBuilder bootstrapWait(Duration wait) {
+    bootstrapWait = Objects.requireNonNull(wait, "wait");
     return this;
   }
 
@@ -569,7 +617,7 @@ public final class NodeBuilder {
             : new TreeMap<>();
     HostPort address =
         required(listen, "listen", "the address to listen on, such as 127.0.0.1:7101");
-    HostPort own = members.get(name);
+    HostPort own = addressOverrides.getOrDefault(name, members.get(name));
     if (advertise != null && own != null && !advertise.equals(own)) {
       throw new ConfigurationException(
           "advertise: "
@@ -610,7 +658,10 @@ public final class NodeBuilder {
                 clientInterceptors,
                 valueCodec,
                 safeMode,
-                replayCheck));
+                replayCheck,
+                bootstrap,
+                bootstrapWait,
+                addressOverrides));
     started = node;
     return node;
   }

@@ -1,5 +1,6 @@
 package io.raftoral.workflow;
 
+import io.raftoral.raft.BootstrapPolicy;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collections;
@@ -41,6 +42,9 @@ import org.jspecify.annotations.Nullable;
  * @param valueCodec encodes values for storage; null to store them unencoded
  * @param safeMode see {@code NodeBuilder.safeMode}
  * @param replayCheck see {@code NodeBuilder.replayCheck}
+ * @param bootstrap see {@code NodeBuilder.bootstrap}
+ * @param bootstrapWait see {@code NodeBuilder.bootstrapWait}; null for the default
+ * @param addresses local overrides of members' addresses
  */
 public record NodeSettings(
     String cluster,
@@ -69,7 +73,10 @@ public record NodeSettings(
     List<ClientInterceptor> clientInterceptors,
     @Nullable ValueCodec valueCodec,
     boolean safeMode,
-    ReplayCheck replayCheck) {
+    ReplayCheck replayCheck,
+    BootstrapPolicy bootstrap,
+    @Nullable Duration bootstrapWait,
+    SortedMap<String, HostPort> addresses) {
 
   /**
    * The maximum number of initial members. More voters would slow every commit without a practical
@@ -132,6 +139,11 @@ public record NodeSettings(
     }
     checkPorts(name, listen, advertise, peers, join);
     checkPrivacy(tls, insecure, listen, advertise, peers, join);
+    addresses = Collections.unmodifiableSortedMap(new TreeMap<>(addresses));
+    checkPrivacy(tls, insecure, listen, advertise, addresses, List.of());
+    if (bootstrapWait != null) {
+      checkRange("bootstrapWait", bootstrapWait, Duration.ZERO, Duration.ofHours(1));
+    }
     checkTypes(types);
     checkRange("electionTimeout", electionTimeout, MIN_ELECTION_TIMEOUT, MAX_ELECTION_TIMEOUT);
     checkRange("clientTimeout", clientTimeout, Duration.ofMillis(1), Duration.ofDays(365));

@@ -735,12 +735,23 @@ public interface RaftoralClient extends AutoCloseable {
 
   /**
    * Permanently removes a node from the cluster, even if it is down. Stop the node afterwards; its
-   * data directory cannot be reused. A leader transfers leadership before removing itself. Removing
-   * a node again has no effect.
+   * data directory cannot be reused, but its name can. A leader transfers leadership before
+   * removing itself. Removing a node again has no effect.
    *
    * @throws RefusedException if too many of the remaining nodes are unresponsive to form a majority
    */
   void removeNode(String name);
+
+  /**
+   * Changes the address at which other nodes and clients reach a member, before or after it is
+   * restarted there. The change needs a quorum; without one, use {@link NodeBuilder#addresses}.
+   *
+   * @throws RefusedException if the address is in use, or the other voters could not form a
+   *     majority
+   */
+  default void updateAddress(String name, String address) {
+    throw new UnsupportedOperationException(getClass().getName() + " cannot change addresses");
+  }
 
   /**
    * Lets a node take work although its {@linkplain ReplayCheck#ENFORCE replay check} has failed.

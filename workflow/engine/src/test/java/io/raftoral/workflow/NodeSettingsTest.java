@@ -3,6 +3,7 @@ package io.raftoral.workflow;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.raftoral.raft.BootstrapPolicy;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -152,6 +153,9 @@ class NodeSettingsTest {
         List.of(),
         null,
         false,
-        ReplayCheck.REPORT);
+        ReplayCheck.REPORT,
+        BootstrapPolicy.MAJORITY,
+        null,
+        new TreeMap<>());
   }
 }

@@ -185,6 +185,7 @@ public final class ClientCodec {
       case Request.ChangeMember change ->
           out.setChangeMember(
               ClientProto.ChangeMember.newBuilder()
+                  .setMemberId(change.memberId())
                   .setKind(ClusterCodec.kind(change.kind()))
                   .setNode(change.node())
                   .setAddress(change.address())
@@ -374,7 +375,8 @@ public final class ClientCodec {
                   ClusterCodec.kind(in.getChangeMember().getKind()),
                   in.getChangeMember().getNode(),
                   in.getChangeMember().getAddress(),
-                  in.getChangeMember().getVote());
+                  in.getChangeMember().getVote(),
+                  in.getChangeMember().getMemberId());
           case ASK_MEMBERS -> new Request.AskMembers(in.getAskMembers().getNewest());
           case ASK_CLUSTER -> new Request.AskCluster(in.getAskCluster().getBrief());
           case ASK_NODE -> new Request.AskNode(in.getAskNode().getBrief());

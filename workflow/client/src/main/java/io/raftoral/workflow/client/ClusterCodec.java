@@ -33,6 +33,7 @@ final class ClusterCodec {
 
   static ClientProto.MemberChange kind(Request.ChangeMember.Kind kind) {
     return switch (kind) {
+      case MOVE -> ClientProto.MemberChange.MEMBER_CHANGE_MOVE;
       case ADD -> ClientProto.MemberChange.MEMBER_CHANGE_ADD;
       case PROMOTE -> ClientProto.MemberChange.MEMBER_CHANGE_PROMOTE;
       case REMOVE -> ClientProto.MemberChange.MEMBER_CHANGE_REMOVE;
@@ -42,6 +43,7 @@ final class ClusterCodec {
   static Request.ChangeMember.Kind kind(ClientProto.MemberChange kind)
       throws InvalidProtocolBufferException {
     return switch (kind) {
+      case MEMBER_CHANGE_MOVE -> Request.ChangeMember.Kind.MOVE;
       case MEMBER_CHANGE_ADD -> Request.ChangeMember.Kind.ADD;
       case MEMBER_CHANGE_PROMOTE -> Request.ChangeMember.Kind.PROMOTE;
       case MEMBER_CHANGE_REMOVE -> Request.ChangeMember.Kind.REMOVE;
@@ -60,7 +62,8 @@ final class ClusterCodec {
               .setId(node.id())
               .setName(node.name())
               .setAddress(node.address())
-              .setStanding(node.standing().name()));
+              .setStanding(node.standing().name())
+              .setMoved(node.moved()));
     }
     return out.putAllFounders(new TreeMap<>(members.founders()))
         .setOrigin(members.origin())
@@ -72,7 +75,11 @@ final class ClusterCodec {
     for (ClientProto.Member node : in.getNodesList()) {
       nodes.add(
           new Roster.Node(
-              node.getId(), node.getName(), node.getAddress(), standing(node.getStanding())));
+              node.getId(),
+              node.getName(),
+              node.getAddress(),
+              standing(node.getStanding()),
+              node.getMoved()));
     }
     Map<String, Long> founders = new TreeMap<>(in.getFoundersMap());
     return new Answer.Members(new Roster(in.getRevision(), nodes), founders, in.getOrigin());

@@ -479,12 +479,28 @@ public final class ProtocolClient implements RaftoralClient {
 
   @Override
   public void addNode(String name, String address, boolean vote) {
+    changeMember(Request.ChangeMember.Kind.ADD, name, memberAddress(name, address), vote);
+  }
+
+  @Override
+  public void updateAddress(String name, String address) {
+    changeMember(Request.ChangeMember.Kind.MOVE, name, memberAddress(name, address), false);
+  }
+
+  /** Resolves the name first, so that a late retry cannot affect a successor with the same name. */
+  private void changeMember(
+      Request.ChangeMember.Kind kind, String name, String address, boolean vote) {
+    long id =
+        expected(Answer.Members.class, send(new Request.AskMembers(true))).roster().latestId(name);
+    accepted(new Request.ChangeMember(kind, name, address, vote, id));
+  }
+
+  private static String memberAddress(String name, String address) {
     HostPort parsed = HostPort.parse("address of " + Names.check("node", name), address);
     if (parsed.port() == 0) {
       throw new ConfigurationException("address of " + name + ": cannot connect to port 0");
     }
-    accepted(
-        new Request.ChangeMember(Request.ChangeMember.Kind.ADD, name, parsed.toString(), vote));
+    return parsed.toString();
   }
 
   @Override
@@ -494,7 +510,7 @@ public final class ProtocolClient implements RaftoralClient {
 
   @Override
   public void removeNode(String name) {
-    accepted(new Request.ChangeMember(Request.ChangeMember.Kind.REMOVE, name, "", false));
+    changeMember(Request.ChangeMember.Kind.REMOVE, name, "", false);
   }
 
   @Override

@@ -588,11 +588,18 @@ public sealed interface Request {
   /**
    * Changes who is a member of the cluster.
    *
-   * @param address of a node that is added, empty for others
+   * @param address of a node that is added or moved, empty for others
    * @param vote whether a node that is added is to vote once it has caught up
+   * @param memberId the latest ID with that name when the request was first made, or 0
    */
-  record ChangeMember(ChangeMember.Kind kind, String node, String address, boolean vote)
+  record ChangeMember(
+      ChangeMember.Kind kind, String node, String address, boolean vote, long memberId)
       implements Command {
+    /** Creates a request without a member ID. */
+    public ChangeMember(ChangeMember.Kind kind, String node, String address, boolean vote) {
+      this(kind, node, address, vote, 0);
+    }
+
     /** What becomes of the node. */
     public enum Kind {
       /** It is known from now on, and follows as soon as it is started. */
@@ -600,7 +607,9 @@ public sealed interface Request {
       /** It votes, if it has caught up. */
       PROMOTE,
       /** It is no member any more. */
-      REMOVE
+      REMOVE,
+      /** Its address changes. */
+      MOVE
     }
 
     @Override
@@ -619,6 +628,7 @@ public sealed interface Request {
         case ADD -> "the addition of node " + node;
         case PROMOTE -> "the promotion of node " + node;
         case REMOVE -> "the removal of node " + node;
+        case MOVE -> "the address change of node " + node;
       };
     }
   }

@@ -6,6 +6,7 @@ import io.raftoral.raft.membership.ConfState;
 import io.raftoral.workflow.engine.WorkflowEngine;
 import io.raftoral.workflow.engine.state.codec.CommandCodec;
 import io.raftoral.workflow.engine.state.model.Command;
+import io.raftoral.workflow.wire.Format;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -39,5 +40,10 @@ record EngineMembership(WorkflowEngine engine) implements ReplicatedMembership {
   @Override
   public void transferLeadership(long node) {
     engine.transferLeadership(node);
+  }
+
+  @Override
+  public boolean supportsMovesAndReuse() {
+    return engine.views().format() >= Format.FIFTH;
   }
 }

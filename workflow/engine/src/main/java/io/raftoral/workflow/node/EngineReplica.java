@@ -3,7 +3,6 @@ package io.raftoral.workflow.node;
 import io.raftoral.node.ClusterMember;
 import io.raftoral.node.MemberChanges;
 import io.raftoral.proto.log.QueuedLog;
-import io.raftoral.raft.RoleName;
 import io.raftoral.raft.Status;
 import io.raftoral.raft.driver.Group;
 import io.raftoral.raft.driver.Group.ReadListener;
@@ -309,6 +308,12 @@ final class EngineReplica implements Replica {
   }
 
   @Override
+  public Answer.Members appliedMembers() {
+    return new Answer.Members(
+        members.confirmedRoster(engine.roster()), identity.initialMembers(), identity.origin());
+  }
+
+  @Override
   public CompletableFuture<Answer> await(Request.Wait wait) {
     if (!resultsDiffer || !(wait instanceof Request.AwaitEnd await)) {
       return engine.waits().await(wait);
@@ -413,7 +418,7 @@ final class EngineReplica implements Replica {
         self.name(),
         self.address().toString(),
         true,
-        role(raft, self.id()),
+        ClusterMember.displayedRole(raft),
         raft.term(),
         members.nameOf(raft.leader()),
         engineStatus.active(),
@@ -460,26 +465,5 @@ final class EngineReplica implements Replica {
                 + " s, and "
                 + QueuedLog.dropped()
                 + " lines were dropped: check for a full disk or a stalled log consumer");
-  }
-
-  /**
-   * Returns the role to display. A node that does not know yet that it votes is a learner: its vote
-   * cannot be relied on.
-   */
-  private static String role(Status raft, long self) {
-    boolean votes =
-        raft.confState().voters().contains(self)
-            || raft.confState().votersOutgoing().contains(self);
-    return votes && !raft.amnesic() || raft.role() == RoleName.LEADER
-        ? name(raft.role())
-        : "learner";
-  }
-
-  private static String name(RoleName role) {
-    return switch (role) {
-      case LEADER -> "leader";
-      case FOLLOWER -> "follower";
-      case PRE_CANDIDATE, CANDIDATE -> "candidate";
-    };
   }
 }

@@ -154,13 +154,14 @@ final class Members extends MemberTable {
                 reachability.failed(node, failure);
               }
             })
-        .thenApply(
-            reply -> {
-              try {
-                return ClientCodec.decodeReply(reply).answer();
-              } catch (InvalidProtocolBufferException unreadable) {
-                throw new CompletionException(unreadable);
-              }
-            });
+        .thenApply(Members::decodeAnswer);
+  }
+
+  static Answer decodeAnswer(byte[] reply) {
+    try {
+      return ClientCodec.decodeReply(reply).answer();
+    } catch (InvalidProtocolBufferException unreadable) {
+      throw new CompletionException(unreadable);
+    }
   }
 }

@@ -1,5 +1,6 @@
 package io.raftoral.workflow.node;
 
+import io.raftoral.node.ClusterLocator;
 import io.raftoral.node.MemberChangeException;
 import io.raftoral.node.MemberChanges;
 import io.raftoral.node.MembershipRefresher;
@@ -7,6 +8,7 @@ import io.raftoral.node.NodeIdentity;
 import io.raftoral.proto.Roster;
 import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.transport.NettyTransport;
+import io.raftoral.transport.NetworkAddress;
 import io.raftoral.transport.PeerAddress;
 import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.NodeListener;
@@ -15,11 +17,13 @@ import io.raftoral.workflow.RaftoralException;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.base.Futures;
 import io.raftoral.workflow.client.Certificates;
+import io.raftoral.workflow.client.ClientCodec;
 import io.raftoral.workflow.client.Deadline;
 import io.raftoral.workflow.client.RemoteClient;
 import io.raftoral.workflow.client.Requester;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Request;
+import java.time.Duration;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
@@ -33,8 +37,9 @@ record MembershipRequests(
     Members members,
     NettyTransport transport,
     RequestServer server,
-    RequestThreads threads)
-    implements MembershipRefresher.Node {
+    RequestThreads threads,
+    RosterFile rosterFile)
+    implements MembershipRefresher.Node, ClusterLocator.Environment {
   private static final Logger log = QueuedLog.of(MembershipRequests.class);
 
   /**
@@ -103,9 +108,11 @@ record MembershipRequests(
   static CompletableFuture<Answer> execute(MemberChanges changes, Request.ChangeMember change) {
     CompletableFuture<@Nullable Void> done =
         switch (change.kind()) {
-          case ADD -> changes.add(change.node(), change.address(), change.vote());
+          case ADD ->
+              changes.add(change.node(), change.memberId(), change.address(), change.vote());
           case PROMOTE -> changes.promote(change.node());
-          case REMOVE -> changes.remove(change.node());
+          case REMOVE -> changes.remove(change.node(), change.memberId());
+          case MOVE -> changes.move(change.node(), change.memberId(), change.address());
         };
     CompletableFuture<Answer> answer = new CompletableFuture<>();
     Futures.whenDone(
@@ -137,7 +144,31 @@ record MembershipRequests(
 
   @Override
   public void updatePeers(SortedMap<Long, PeerAddress> peers) {
+    rosterFile.write(members.replicatedRoster());
     transport.updatePeers(peers);
+  }
+
+  @Override
+  public CompletableFuture<NodeIdentity.ClusterInfo> fetch(
+      NetworkAddress address, boolean linearizable, Duration timeout) {
+    byte[] request =
+        ClientCodec.encode(new ClientCodec.Call(new Request.AskMembers(linearizable), false));
+    return transport
+        .requestOnce(address, request, timeout)
+        .thenApply(Members::decodeAnswer)
+        .thenApply(
+            answer -> {
+              if (answer instanceof Answer.Members known) {
+                return new NodeIdentity.ClusterInfo(
+                    known.roster(), known.founders(), known.origin());
+              }
+              throw new RefusedException(RefusedException.Code.UNAVAILABLE, answer.toString());
+            });
+  }
+
+  @Override
+  public void markSuperseded(String reason) {
+    rosterFile.directory().markSuperseded(reason);
   }
 
   @Override
@@ -151,7 +182,7 @@ record MembershipRequests(
             + String.join(", ", remainingMembers)
             + ": connect to one of them, and stop this node; its data directory "
             + settings.dataDir()
-            + " is no longer needed, and its name is not used again";
+            + " cannot be used again. To reuse its name, add it and start it with join and an empty directory";
     log.warn("This {}", message);
     server.stop(message);
     listener.removed(settings.name());

@@ -1,5 +1,7 @@
 package io.raftoral.workflow.node;
 
+import io.raftoral.node.BootstrapGuard;
+import io.raftoral.node.ClusterLocator;
 import io.raftoral.node.MemberChanges;
 import io.raftoral.node.MembershipRefresher;
 import io.raftoral.node.NodeAssembly;
@@ -133,7 +135,8 @@ final class NodeComponents {
       settings.types().forEach(NodeComponents::preloadCodeIdentity);
       engine.clock().enableSkewCheck();
       logStore.onSync(engine.latencies()::logSynced);
-      Roster known = engine.roster();
+      RosterFile rosterFile = new RosterFile(directory);
+      Roster known = rosterFile.newest(engine.roster());
       Roster founders = known.revision() == 0 ? self.roster().get() : known;
       members =
           new Members(
@@ -144,6 +147,10 @@ final class NodeComponents {
               founders,
               this::channel,
               this::controlChannel);
+      if (founders.revision() > known.revision()) {
+        rosterFile.write(founders);
+      }
+      members.overrideAddresses(Members.addresses(settings.addresses()));
       NodeAssembly.Options options = options(settings);
       replication = assembly.openReplication(storage, options, members, engine, onFailure);
       transport = replication.transport();
@@ -225,15 +232,28 @@ final class NodeComponents {
               settings.maxConcurrentRequests(),
               maxWaits,
               engine.latencies());
+      MembershipRequests requests =
+          new MembershipRequests(
+              settings, listener, members, transport, server, requestThreads, rosterFile);
+      MembershipRefresher refresher =
+          new MembershipRefresher(members, membership, requestThreads::schedule, requests);
+      replication
+          .bootstrap()
+          .reportTo(
+              new ClusterLocator(
+                  directory.identity(),
+                  members,
+                  membership,
+                  refresher,
+                  group,
+                  requestThreads::schedule,
+                  requests));
       transport.start(driver, server);
       if (settings.owners().equals(Owners.EVERY_NODE)) {
         transport.connectAhead();
       }
       members.listensOn(transport.localAddress().getPort());
-      MembershipRequests requests =
-          new MembershipRequests(settings, listener, members, transport, server, requestThreads);
-      MembershipRefresher refresher =
-          new MembershipRefresher(members, membership, requestThreads::schedule, requests);
+      replication.bootstrap().listening(requestThreads::schedule);
       engine.onRosterChanged(() -> refresher.learned(engine.roster()));
       clock.start();
       replication.host().start(driver);
@@ -245,6 +265,7 @@ final class NodeComponents {
           .start(!settings.join().isEmpty());
       new RejoinLogger(members, group, requestThreads).scheduleCheck();
       refresher.start();
+      replication.bootstrap().awaitIfAlone();
       complete = true;
     } catch (StorageException | TransportException | DriverException | IOException e) {
       throw new ConfigurationException("node " + settings.name() + ": " + e.getMessage(), e);
@@ -378,6 +399,17 @@ final class NodeComponents {
         Certificates.security(settings.tls(), settings.insecure()),
         TransportLimits.defaults().withMaxClients(settings.maxClients()),
         settings.electionTimeout(),
-        settings.logBytes());
+        settings.logBytes(),
+        bootstrap(settings));
+  }
+
+  private static BootstrapGuard.Settings bootstrap(NodeSettings settings) {
+    if (!settings.join().isEmpty()) {
+      return BootstrapGuard.Settings.JOINING;
+    }
+    // No member of an existing cluster can be dialing a port that has just been chosen.
+    return BootstrapGuard.Settings.of(
+        settings.bootstrap(),
+        settings.listen().port() == 0 ? Duration.ZERO : settings.bootstrapWait());
   }
 }

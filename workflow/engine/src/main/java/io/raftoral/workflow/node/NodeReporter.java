@@ -73,7 +73,9 @@ final class NodeReporter {
     if (engine.views().nodes().stream()
         .anyMatch(
             announced ->
-                announced.node() == node && announced.types().equals(announcement.types()))) {
+                announced.node() == node
+                    && announced.name().equals(name)
+                    && announced.types().equals(announcement.types()))) {
       threads.schedule(LOCAL_CHECK_INTERVAL_MS, () -> announce(retries));
       return;
     }

@@ -61,7 +61,7 @@ final class ReadRequests {
       case Request.AcceptBuild accept -> acceptBuild(accept, pending);
       case Request.AskMembers ask -> {
         if (ask.newest()) {
-          read(pending, replica::members);
+          read(pending, replica::appliedMembers);
         } else {
           pending.answer().complete(replica.members());
         }

@@ -99,6 +99,11 @@ interface Replica {
   /** Returns the members according to the locally applied state. */
   Answer.Members members();
 
+  /** Like {@link #members}, but only from the applied state, for linearizable reads. */
+  default Answer.Members appliedMembers() {
+    return members();
+  }
+
   /** Completes when this node has applied every command that was acknowledged before this call. */
   CompletableFuture<@Nullable Void> readBarrier();
 

@@ -7,11 +7,13 @@ import static org.awaitility.Awaitility.await;
 import io.raftoral.workflow.Backup;
 import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.EffectBody;
+import io.raftoral.workflow.NodeBuilder;
 import io.raftoral.workflow.QueueDescription;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.QueuePlace;
 import io.raftoral.workflow.QueueWait;
+import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.RefusedException;
@@ -120,6 +122,30 @@ class BackupTest {
         new ArrayList<>(KEYS.getOrDefault("under way", new ConcurrentLinkedQueue<>()));
     assertThat(keys).hasSize(3);
     assertThat(keys.get(1)).isEqualTo(keys.get(2)).isNotEqualTo(keys.getFirst());
+  }
+
+  @Test
+  void clusterRestoredUnderOtherNodeNamesStartsWorkflows() {
+    Path file = directory.resolve("backup");
+    try (TestCluster old = cluster("old", 3).startAll()) {
+      old.leader().client().start(TWO_EFFECTS, "before", 1);
+      old.leader().client().backup(file, false);
+    }
+    NodeBuilder builder =
+        Raftoral.node("r1")
+            .listen("127.0.0.1:0")
+            .peers("r1=127.0.0.1:0")
+            .dataDir(directory.resolve("r1"))
+            .electionTimeout(TestCluster.ELECTION_TIMEOUT)
+            .register(TWO_EFFECTS);
+    builder.restore(file);
+    try (RaftoralNode node = builder.start()) {
+      node.client().start(TWO_EFFECTS, "after", 1);
+      for (String id : List.of("before", "after")) {
+        node.client().handle(id).signal("go", 1);
+        assertThat(node.client().handle(id, Integer.class).result()).isEqualTo(3);
+      }
+    }
   }
 
   /** Pays in a place of the queue "bank". */
@@ -244,7 +270,13 @@ class BackupTest {
       RaftoralClient client = restored.node("n1").client();
       client.handle("1").signal("go", 1);
       assertThat(client.handle("1", Integer.class).result()).isEqualTo(3);
-      assertThat(restored.node("n3").status().appliedIndex()).isZero();
+      await()
+          .atMost(Duration.ofMinutes(1))
+          .untilAsserted(
+              () ->
+                  assertThat(restored.node("n3").health().failure())
+                      .contains("was restored from backup", "join"));
+      assertThat(restored.node("n3").health().appliedIndex()).isZero();
 
       Path newer = directory.resolve("newer");
       client.backup(newer, false);

@@ -77,8 +77,7 @@ class MembershipTest {
         awaitRole(client, "n4", "follower");
         client.removeNode(dead.name());
         client.removeNode(dead.name());
-        assertThatThrownBy(() -> client.addNode(dead.name(), "127.0.0.1:1"))
-            .hasMessageContaining("was removed");
+
         assertThat(client.clusterStatus().nodes())
             .extracting(NodeStatus::node)
             .contains("n4")

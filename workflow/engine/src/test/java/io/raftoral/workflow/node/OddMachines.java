@@ -2,6 +2,7 @@ package io.raftoral.workflow.node;
 
 import static org.awaitility.Awaitility.await;
 
+import io.raftoral.raft.BootstrapPolicy;
 import io.raftoral.transport.testing.FreePorts;
 import io.raftoral.workflow.HostPort;
 import io.raftoral.workflow.LogStoreType;
@@ -71,7 +72,10 @@ final class OddMachines implements AutoCloseable {
                   List.of(),
                   null,
                   false,
-                  ReplayCheck.REPORT);
+                  ReplayCheck.REPORT,
+                  BootstrapPolicy.MAJORITY,
+                  null,
+                  new TreeMap<>());
           nodes.put(name, RunningNode.start(settings, machines.apply(name)));
         });
   }

@@ -1,0 +1,196 @@
+package io.raftoral.node;
+
+import io.raftoral.proto.Roster;
+import io.raftoral.proto.log.QueuedLog;
+import io.raftoral.raft.BootstrapPolicy;
+import io.raftoral.raft.driver.BootstrapControl;
+import io.raftoral.storage.Identity;
+import io.raftoral.transport.HandshakeObserver;
+import io.raftoral.transport.NetworkAddress;
+import io.raftoral.transport.PeerAddress;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+
+/**
+ * Decides whether a node without data may help to bootstrap a cluster. The node first listens,
+ * because the members of an existing cluster keep dialing it. Any evidence of such a cluster
+ * forbids a bootstrap for the rest of the process's lifetime, and is passed to the {@link
+ * ClusterLocator}. Thread-safe.
+ */
+public final class BootstrapGuard implements BootstrapControl, HandshakeObserver {
+  private static final Logger log = QueuedLog.of(BootstrapGuard.class);
+  private static final long REMINDER_MS = 15_000;
+
+  private final Identity identity;
+  private final MemberTable members;
+  private final Settings settings;
+  private final Map<Long, String> initialMembers = new TreeMap<>();
+  private final AtomicBoolean evidence = new AtomicBoolean();
+  private final CountDownLatch listened;
+  private volatile boolean empty = true;
+  private volatile @Nullable ClusterLocator locator;
+
+  /**
+   * How a node bootstraps.
+   *
+   * @param initialWait how long an empty node listens before it campaigns or votes
+   */
+  public record Settings(BootstrapPolicy policy, Duration initialWait) {
+    /** The settings of a node that joins an existing cluster. */
+    public static final Settings JOINING = new Settings(BootstrapPolicy.NEVER, Duration.ZERO);
+
+    /** Twice the longest interval at which members redial. */
+    private static final long DEFAULT_WAIT_MS = 2_000;
+
+    /**
+     * Returns the settings of an initial member; a null {@code initialWait} selects the default.
+     */
+    public static Settings of(BootstrapPolicy policy, @Nullable Duration initialWait) {
+      return new Settings(
+          policy,
+          initialWait != null
+              ? initialWait
+              : Duration.ofMillis(
+                  Math.max(0, Long.getLong("io.raftoral.bootstrapWaitMs", DEFAULT_WAIT_MS))));
+    }
+  }
+
+  /** Creates the guard; {@code members} must already contain the stored roster, if there is one. */
+  public BootstrapGuard(Identity identity, MemberTable members, Settings settings) {
+    this.identity = identity;
+    this.members = members;
+    this.settings = settings;
+    identity.initialMembers().forEach((name, id) -> initialMembers.put(id, name));
+    listened = new CountDownLatch(settings.initialWait().isZero() ? 0 : 1);
+  }
+
+  /** Sets the receiver of evidence. Must be called before the transport starts. */
+  public void reportTo(ClusterLocator newLocator) {
+    locator = newLocator;
+  }
+
+  /** Starts the initial wait. Must be called after the port has been bound. */
+  public void listening(NodeTimer timer) {
+    timer.schedule(settings.initialWait().toMillis(), listened::countDown);
+    timer.schedule(settings.initialWait().toMillis() + REMINDER_MS, () -> remind(timer));
+  }
+
+  /**
+   * Blocks a sole initial member during its initial wait, because callers expect a single node to
+   * be usable once it has started.
+   */
+  public void awaitIfAlone() {
+    if (empty
+        && initialMembers.size() == 1
+        && !hasEvidence()
+        && settings.policy() != BootstrapPolicy.NEVER) {
+      try {
+        var ignored = listened.await(settings.initialWait().toMillis(), TimeUnit.MILLISECONDS);
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+      }
+    }
+  }
+
+  private void remind(NodeTimer timer) {
+    if (empty) {
+      log.warn("Node {} has no data yet: {}", identity.node(), waitingFor());
+      timer.schedule(REMINDER_MS, () -> remind(timer));
+    }
+  }
+
+  private String waitingFor() {
+    if (hasEvidence()) {
+      return "the cluster already exists, so it waits to catch up from the leader. If most members have lost their data, restore a backup";
+    }
+    return switch (settings.policy()) {
+      case NEVER ->
+          "it waits to catch up from a leader, because it joins or its bootstrap policy is NEVER";
+      case ALL ->
+          "it waits to catch up from a leader, or for all of "
+              + initialMembers.values()
+              + " to bootstrap a cluster (policy ALL)";
+      case MAJORITY ->
+          "it waits to catch up from a leader, or for a majority of "
+              + initialMembers.values()
+              + " to bootstrap a cluster";
+    };
+  }
+
+  @Override
+  public BootstrapPolicy policy() {
+    return listened.getCount() > 0 || hasEvidence() ? BootstrapPolicy.NEVER : settings.policy();
+  }
+
+  private boolean hasEvidence() {
+    return evidence.get() || members.roster().revision() > 0;
+  }
+
+  @Override
+  public boolean membersChanged() {
+    for (Roster.Node node : members.roster().nodes()) {
+      if (initialMembers.containsKey(node.id()) == (node.standing() == Roster.Standing.REMOVED)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  @Override
+  public void logStarted() {
+    empty = false;
+  }
+
+  @Override
+  public boolean expectsUnknownNodes() {
+    return empty;
+  }
+
+  @Override
+  public void helloReceived(PeerHello hello) {
+    boolean sameOrigin = hello.origin().equals(identity.origin());
+    if (empty && !(sameOrigin && hello.members().equals(initialMembers))) {
+      noteEvidence(
+          hello.name()
+              + (sameOrigin
+                  ? " has the members " + hello.members().values()
+                  : " has another origin"));
+      locate(hello.name(), hello.addresses());
+    } else if (sameOrigin
+        && hello.members().keySet().stream().anyMatch(id -> members.roster().node(id).isEmpty())) {
+      locate(hello.name(), hello.addresses());
+    }
+  }
+
+  @Override
+  public void refusedAsUnknown(PeerAddress peer) {
+    if (empty) {
+      noteEvidence(peer.name() + " does not count it as a member");
+      locate(peer.name(), List.of(new NetworkAddress(peer.host(), peer.port())));
+    }
+  }
+
+  private void noteEvidence(String what) {
+    boolean first = !evidence.getAndSet(true);
+    listened.countDown();
+    if (first && settings.policy() != BootstrapPolicy.NEVER) {
+      log.warn(
+          "Node {} has no data, but will not bootstrap cluster {}: {}",
+          identity.node(),
+          identity.cluster(),
+          what);
+    }
+  }
+
+  private void locate(String sender, List<NetworkAddress> addresses) {
+    Objects.requireNonNull(locator).locate(sender, addresses, () -> empty);
+  }
+}

@@ -1,0 +1,249 @@
+package io.raftoral.node;
+
+import io.raftoral.proto.log.QueuedLog;
+import io.raftoral.raft.driver.Group;
+import io.raftoral.raft.message.Message;
+import io.raftoral.storage.Identity;
+import io.raftoral.transport.NetworkAddress;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+
+/**
+ * Fetches the roster from a node that knows other members than this one, and either adopts it or
+ * stops this node. A node with data accepts only a roster that a quorum confirms, so a leftover
+ * node of an earlier cluster cannot affect it. Thread-safe.
+ */
+public final class ClusterLocator {
+  private static final Logger log = QueuedLog.of(ClusterLocator.class);
+  private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(3);
+
+  /** The minimum interval between lookups at one sender. */
+  private static final long PAUSE_MS = 250;
+
+  private final Identity identity;
+  private final MemberTable members;
+  private final ReplicatedMembership state;
+  private final MembershipRefresher refresher;
+  private final Group group;
+  private final NodeTimer timer;
+  private final Environment environment;
+
+  /** The senders with a lookup in flight. */
+  private final Set<String> pending = ConcurrentHashMap.newKeySet();
+
+  /** The operations that differ between kinds of node. */
+  public interface Environment {
+    /**
+     * Requests the roster of the node at {@code address}. The future fails if the request is
+     * rejected.
+     */
+    CompletableFuture<NodeIdentity.ClusterInfo> fetch(
+        NetworkAddress address, boolean linearizable, Duration timeout);
+
+    /** Durably prevents this node from starting again with its current data. */
+    void markSuperseded(String reason);
+  }
+
+  /** Creates the locator. */
+  public ClusterLocator(
+      Identity identity,
+      MemberTable members,
+      ReplicatedMembership state,
+      MembershipRefresher refresher,
+      Group group,
+      NodeTimer timer,
+      Environment environment) {
+    this.identity = identity;
+    this.members = members;
+    this.state = state;
+    this.refresher = refresher;
+    this.group = group;
+    this.timer = timer;
+    this.environment = environment;
+  }
+
+  /** Starts a lookup. One that fails is not retried, because a refused sender dials again. */
+  void locate(String sender, List<NetworkAddress> addresses, BooleanSupplier empty) {
+    if (!addresses.isEmpty() && pending.size() < MemberChanges.MAX_MEMBERS && pending.add(sender)) {
+      timer.schedule(0, () -> new Lookup(sender, addresses, empty).fetch(0, true));
+    }
+  }
+
+  /**
+   * Tries each address of a sender. A node without data falls back to an unconfirmed roster,
+   * because the others may have no quorum without it. By then, the leader of a healthy cluster has
+   * contacted it.
+   */
+  private final class Lookup {
+    private final String sender;
+    private final List<NetworkAddress> addresses;
+    private final BooleanSupplier empty;
+
+    Lookup(String sender, List<NetworkAddress> addresses, BooleanSupplier empty) {
+      this.sender = sender;
+      this.addresses = addresses;
+      this.empty = empty;
+    }
+
+    void fetch(int address, boolean linearizable) {
+      var ignored =
+          environment
+              .fetch(addresses.get(address), linearizable, REQUEST_TIMEOUT)
+              .whenComplete(
+                  (info, failure) ->
+                      timer.schedule(
+                          0,
+                          failure == null
+                              ? () -> fetched(info, linearizable)
+                              : () -> failed(address, linearizable, failure)));
+    }
+
+    private void fetched(NodeIdentity.ClusterInfo info, boolean linearizable) {
+      finish();
+      if (empty.getAsBoolean()) {
+        join(sender, info);
+      } else if (linearizable) {
+        compare(sender, info);
+      }
+    }
+
+    private void failed(int address, boolean linearizable, Throwable failure) {
+      if (address + 1 < addresses.size()) {
+        fetch(address + 1, linearizable);
+      } else if (linearizable && empty.getAsBoolean()) {
+        fetch(0, false);
+      } else {
+        finish();
+        logFailure(sender, failure);
+      }
+    }
+
+    private void finish() {
+      timer.schedule(PAUSE_MS, () -> pending.remove(sender));
+    }
+  }
+
+  private void logFailure(String sender, Throwable failure) {
+    if (state.leader() != Message.NOBODY && members.roster().revision() == 0) {
+      log.warn(
+          "Node {}: {} has members that this cluster never had, and no quorum confirms them ({}). If this cluster was"
+              + " bootstrapped after disks were lost, that node has the earlier data: back it up. Otherwise stop it",
+          identity.node(),
+          sender,
+          failure.getMessage());
+    } else {
+      log.debug("Node {} cannot fetch the members from {}", identity.node(), sender, failure);
+    }
+  }
+
+  /** Handles the response on a node without data. */
+  private void join(String sender, NodeIdentity.ClusterInfo info) {
+    if (state.leader() != Message.NOBODY) {
+      return; // The roster arrives through the log.
+    }
+    String conflict = conflict(sender, info);
+    if (conflict == null) {
+      refresher.learned(info.roster());
+    } else if (members.roster().revision() == 0 && identity.origin().isEmpty()) {
+      // A node that has already found its cluster ignores nodes of other clusters, and members that
+      // lag.
+      stop("this node has no data and cannot join", conflict);
+    }
+  }
+
+  /** Returns why this node is not a member of the sender's cluster; null if it is. */
+  private @Nullable String conflict(String sender, NodeIdentity.ClusterInfo info) {
+    String rejoin = "empty its data directory and start it with join instead of peers";
+    if (!info.origin().equals(identity.origin())) {
+      return sender
+          + " was restored from backup "
+          + info.origin()
+          + ", but "
+          + identity.node()
+          + " was not. If the restored cluster has a leader, "
+          + rejoin
+          + "; otherwise restore the same backup on it";
+    }
+    if (!info.initialMembers().equals(identity.initialMembers())) {
+      return "the initial members are "
+          + new TreeSet<>(info.initialMembers().keySet())
+          + " on "
+          + sender
+          + ", but "
+          + identity.initialMembers().keySet()
+          + " on "
+          + identity.node()
+          + ". List the same names in peers on all initial members, and use join on later members. Empty the data directory of the node that you correct";
+    }
+    if (info.roster()
+        .member(identity.node())
+        .filter(node -> node.id() == identity.nodeId())
+        .isEmpty()) {
+      return "the initial member "
+          + identity.node()
+          + " was removed from the cluster. Add it again unless that has been done, "
+          + rejoin;
+    }
+    return null;
+  }
+
+  /**
+   * Handles a linearizable response on a node with data. Usually this node has just missed a
+   * membership change. If it belongs to another bootstrap, adopting the roster admits the other
+   * leader, and the Raft core detects the conflict within a few election timeouts. The read detects
+   * it at once: within one cluster, a later linearizable read cannot return an older roster.
+   */
+  private void compare(String sender, NodeIdentity.ClusterInfo info) {
+    if (info.roster().revision() == 0 || conflict(sender, info) != null) {
+      return;
+    }
+    refresher.learned(info.roster());
+    group.read(
+        new Group.ReadListener() {
+          @Override
+          public void confirmed(long index) {
+            var ignored =
+                state
+                    .whenApplied(index)
+                    .thenRun(() -> timer.schedule(0, () -> stopIfUnchanged(sender)));
+          }
+
+          @Override
+          public void failed() {
+            // Without a quorum this node acknowledges nothing.
+          }
+        });
+  }
+
+  /**
+   * Of two clusters, the one whose quorum is a majority of the initial members is the later one: a
+   * bootstrap needs such a majority to be empty.
+   */
+  private void stopIfUnchanged(String sender) {
+    if (state.roster().revision() == 0) {
+      String reason =
+          identity.node()
+              + " bootstrapped a second cluster while the original cluster of "
+              + sender
+              + " was unreachable. Writes that it"
+              + " acknowledged since then are not in the original cluster. Start it with an empty data directory,"
+              + " and set the bootstrap policy to NEVER";
+      try {
+        environment.markSuperseded(reason);
+      } finally {
+        stop("the cluster exists twice", reason);
+      }
+    }
+  }
+
+  private void stop(String what, String reason) {
+    group.fail(what, new IllegalStateException(reason));
+  }
+}

@@ -1,0 +1,216 @@
+package io.raftoral.server;
+
+import static io.raftoral.server.TestServers.assertNotApplied;
+import static io.raftoral.server.TestServers.bytes;
+import static io.raftoral.server.TestServers.contents;
+import static io.raftoral.server.TestServers.eventually;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.raftoral.raft.BootstrapPolicy;
+import io.raftoral.server.NotAppliedException.Reason;
+import io.raftoral.storage.DataDirectory;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Lost disks, reused names and changed addresses, on real servers. */
+class ServerBootstrapTest {
+  @TempDir Path root;
+
+  private void wipe(TestServers servers, String name) {
+    servers.get(name).close();
+    try (Stream<Path> files = Files.walk(root.resolve(name))) {
+      for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
+        Files.delete(file);
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** Starts the initial members, commits the command "a", and adds voters. */
+  private static void grow(TestServers servers, String... names) {
+    servers.startAll(builder -> builder.bootstrap(BootstrapPolicy.ALL));
+    servers.get("n1").submit(bytes("a")).join();
+    for (String name : names) {
+      servers.get("n1").addVoter(name, servers.address(name)).join();
+      awaitVoter(servers.start(name));
+    }
+    Stream.of(names).forEach(name -> contents(servers.get(name)));
+  }
+
+  private static void awaitVoter(RaftServer server) {
+    eventually().until(() -> server.status().voters().contains(server.status().name()));
+  }
+
+  private static void awaitFailure(TestServers servers, String name, String reason) {
+    eventually()
+        .untilAsserted(
+            () ->
+                assertThat(servers.events)
+                    .anyMatch(
+                        event -> event.startsWith(name + " failed") && event.contains(reason)));
+  }
+
+  /** Evidence ends the wait, so its length only guards against a slow machine. */
+  private static RaftServerBuilder listening(RaftServerBuilder builder) {
+    return builder.bootstrapWait(Duration.ofMinutes(1));
+  }
+
+  @Test
+  void wipedSoleInitialMemberCatchesUp() {
+    try (TestServers servers = new TestServers(root, 1)) {
+      grow(servers, "n2", "n3");
+      wipe(servers, "n1");
+      servers.start("n1", ServerBootstrapTest::listening).submit(bytes("b")).join();
+      assertThat(contents(servers.get("n1"))).isEqualTo("a,b");
+      assertThat(contents(servers.get("n3"))).isEqualTo("a,b");
+    }
+  }
+
+  @Test
+  void wipedMajorityOfInitialMembersCatchesUpAfterTheThirdHasRestarted() {
+    try (TestServers servers = new TestServers(root, 3)) {
+      grow(servers, "n4", "n5");
+      contents(servers.get("n3"));
+      servers.get("n3").close();
+      wipe(servers, "n1");
+      wipe(servers, "n2");
+      CompletableFuture<byte[]> write =
+          servers
+              .start("n1", builder -> listening(builder).requestTimeout(Duration.ofMinutes(2)))
+              .submit(bytes("b"));
+      servers.start("n2", ServerBootstrapTest::listening);
+      eventually().until(() -> Files.exists(root.resolve("n1/server/roster")));
+      assertThat(write).isNotDone();
+      servers.start("n3");
+      write.join();
+      Stream.of("n1", "n2", "n3")
+          .forEach(name -> assertThat(contents(servers.get(name))).isEqualTo("a,b"));
+    }
+  }
+
+  @Test
+  void mistakenBootstrapStopsForGoodWhenTheOriginalClusterReturns() {
+    try (TestServers servers = new TestServers(root, 1)) {
+      grow(servers, "n2", "n3");
+      wipe(servers, "n1");
+      servers.get("n2").close();
+      servers.get("n3").close();
+      servers.start("n1").submit(bytes("lost")).join();
+      servers.start("n2");
+      servers.start("n3");
+      awaitFailure(servers, "n1", "bootstrapped a second cluster");
+      assertThatThrownBy(() -> servers.start("n1"))
+          .hasMessageContaining("bootstrapped a second cluster");
+      wipe(servers, "n1");
+      assertThat(contents(servers.start("n1", builder -> builder.bootstrap(BootstrapPolicy.NEVER))))
+          .isEqualTo("a");
+    }
+  }
+
+  @Test
+  void policyNeverRejectsWritesWithoutACluster() {
+    try (TestServers servers = new TestServers(root, 1)) {
+      RaftServer server =
+          servers.start(
+              "n1",
+              builder ->
+                  builder.bootstrap(BootstrapPolicy.NEVER).requestTimeout(Duration.ofMillis(300)));
+      assertNotApplied(server.submit(bytes("a")), Reason.UNAVAILABLE, "leader");
+      assertThat(server.status().term()).isZero();
+    }
+  }
+
+  @Test
+  void serverWithALongerPeerListStopsInsteadOfBootstrapping() {
+    try (TestServers servers = new TestServers(root, 1)) {
+      grow(servers);
+      String peers =
+          Stream.of("n1", "n2", "n3")
+              .map(name -> name + "=" + servers.address(name))
+              .collect(Collectors.joining(","));
+      servers.start("n2", builder -> listening(builder).join().peers(peers));
+      awaitFailure(servers, "n2", "the initial members are [n1] on n1");
+      assertThat(contents(servers.get("n1"))).isEqualTo("a");
+    }
+  }
+
+  @Test
+  void nameOfAnInitialMemberIsReusedAtAnotherAddress() {
+    try (TestServers servers = new TestServers(root, 3)) {
+      grow(servers);
+      RaftServer first = servers.get("n1");
+      first.removeMember("n3").join();
+      wipe(servers, "n3");
+      String address = servers.address("successor");
+      first.addVoter("n3", address).join();
+      for (int start = 0; start < 2; start++) {
+        try (RaftServer successor =
+            RaftServer.builder("n3")
+                .listen(address)
+                .join(servers.address("n1"))
+                .dataDir(root.resolve("n3"))
+                .stateMachine(new Journal())
+                .electionTimeout(Duration.ofMillis(500))
+                .requestTimeout(Duration.ofMinutes(1))
+                .start()) {
+          awaitVoter(successor);
+          assertThat(contents(successor)).isEqualTo("a");
+        }
+      }
+      assertThat(DataDirectory.readIdentity(root.resolve("n3")).nodeId()).isEqualTo(4);
+    }
+  }
+
+  @Test
+  void clusterThatMovedEntirelyReconnectsAndStoresTheNewAddresses() {
+    try (TestServers servers = new TestServers(root, 1)) {
+      grow(servers, "n2", "n3");
+      List<String> names = List.of("n1", "n2", "n3");
+      names.forEach(name -> servers.get(name).close());
+      String moved =
+          names.stream()
+              .map(name -> name + "=" + servers.address("new " + name))
+              .collect(Collectors.joining(","));
+      names.forEach(
+          name ->
+              servers.start(
+                  name,
+                  builder -> builder.listen(servers.address("new " + name)).addresses(moved)));
+      names.forEach(
+          name -> servers.get("n2").updateAddress(name, servers.address("new " + name)).join());
+      assertNotApplied(
+          servers.get("n2").updateAddress("n1", servers.address("new n3")),
+          Reason.INVALID_REQUEST,
+          "is the address of n3");
+      names.forEach(name -> contents(servers.get(name)));
+
+      names.forEach(name -> servers.get(name).close());
+      names.forEach(
+          name -> servers.start(name, builder -> builder.listen(servers.address("new " + name))));
+      names.forEach(name -> assertThat(contents(servers.get(name))).isEqualTo("a"));
+    }
+  }
+
+  @Test
+  void moveThatWouldCostTheQuorumIsRejected() {
+    try (TestServers servers = new TestServers(root, 2)) {
+      grow(servers);
+      assertNotApplied(
+          servers.get("n1").updateAddress("n2", servers.address("elsewhere")),
+          Reason.INVALID_REQUEST,
+          "no majority");
+    }
+  }
+}

@@ -1,0 +1,40 @@
+package io.raftoral.transport;
+
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Receives what handshakes reveal about the cluster, including handshakes that fail. Called on an
+ * I/O thread; must not block.
+ */
+public interface HandshakeObserver {
+  /** Ignores everything. */
+  HandshakeObserver NONE = new HandshakeObserver() {};
+
+  /**
+   * The Hello of an authenticated node that has this cluster's name and dialed this node by name.
+   *
+   * @param origin the backup that the sender's cluster was restored from, empty if none
+   * @param members the names of the sender's members, by ID
+   * @param addresses where the sender may be reachable, most likely first
+   */
+  record PeerHello(
+      String name, String origin, Map<Long, String> members, List<NetworkAddress> addresses) {}
+
+  /**
+   * Called before the sender is admitted or refused, and so before any of its messages is
+   * delivered.
+   */
+  default void helloReceived(PeerHello hello) {}
+
+  /** A peer has refused this node because it is not a member. */
+  default void refusedAsUnknown(PeerAddress peer) {}
+
+  /**
+   * Returns whether unknown nodes should keep dialing at the normal rate, instead of backing off
+   * for up to a minute.
+   */
+  default boolean expectsUnknownNodes() {
+    return false;
+  }
+}

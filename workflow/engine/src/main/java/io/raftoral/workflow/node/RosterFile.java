@@ -1,0 +1,65 @@
+package io.raftoral.workflow.node;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.raftoral.proto.Directories;
+import io.raftoral.proto.Roster;
+import io.raftoral.proto.log.QueuedLog;
+import io.raftoral.proto.v1.WorkflowProto;
+import io.raftoral.storage.DataDirectory;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import org.slf4j.Logger;
+
+/**
+ * The newest roster that a node has seen. The state store is flushed rarely, and a node that has
+ * lost its data learns the roster before it has any state.
+ */
+record RosterFile(DataDirectory directory) {
+  private static final Logger log = QueuedLog.of(RosterFile.class);
+
+  private Path path() {
+    return directory.path().resolve("roster");
+  }
+
+  /**
+   * Returns the stored roster if it is newer than {@code applied}, and otherwise {@code applied}.
+   */
+  Roster newest(Roster applied) throws IOException {
+    if (!Files.exists(path())) {
+      return applied;
+    }
+    try {
+      Roster stored =
+          Roster.decode(
+              WorkflowProto.Roster.parseFrom(Files.readAllBytes(path())),
+              IllegalArgumentException::new);
+      return stored.revision() > applied.revision() ? stored : applied;
+    } catch (InvalidProtocolBufferException | IllegalArgumentException e) {
+      throw new IOException(
+          path() + " is unreadable; delete it, and the node fetches the members again", e);
+    }
+  }
+
+  /**
+   * Replaces the file atomically. A failure is only logged, because the log also contains the
+   * roster.
+   */
+  synchronized void write(Roster roster) {
+    Path temporary = directory.path().resolve("roster.new");
+    try {
+      Files.write(
+          temporary,
+          roster.encode().toByteArray(),
+          StandardOpenOption.CREATE,
+          StandardOpenOption.TRUNCATE_EXISTING,
+          StandardOpenOption.SYNC);
+      Files.move(temporary, path(), StandardCopyOption.ATOMIC_MOVE);
+      Directories.sync(directory.path());
+    } catch (IOException e) {
+      log.warn("Cannot store the members in {}", path(), e);
+    }
+  }
+}
