@@ -20,6 +20,7 @@ import io.raftoral.workflow.ScheduleOptions;
 import io.raftoral.workflow.ScheduleTiming;
 import io.raftoral.workflow.Schedules;
 import io.raftoral.workflow.StartOptions;
+import io.raftoral.workflow.TaskType;
 import io.raftoral.workflow.VariableCondition.Comparison;
 import io.raftoral.workflow.Verified;
 import io.raftoral.workflow.Workflow;
@@ -29,9 +30,8 @@ import io.raftoral.workflow.WorkflowInterceptor;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.Replicated;
-import io.raftoral.workflow.annotation.Retry;
-import io.raftoral.workflow.annotation.SideEffect;
 import io.raftoral.workflow.annotation.Signal;
+import io.raftoral.workflow.annotation.Update;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -179,38 +179,47 @@ interface WorkflowsPage {
     }
   }
 
-  default void signalAnotherWorkflow(
-      WorkflowContext context, RaftoralClient client, String orderId, Parcel parcel) {
-    context
-        .sideEffect(
-            "notify-order",
-            Void.class,
-            effect -> {
-              client.handle(orderId, String.class).signal("shipped", effect.operationKey(), parcel);
-              return null;
-            })
-        .withRetry(RetryPolicy.exponential(10, Duration.ofSeconds(1)))
-        .call();
+  default void signalAnotherWorkflow(WorkflowContext context, String orderId, Parcel parcel) {
+    context.signal(orderId, "shipped", parcel);
+    context.cancel("reminder-" + orderId, "the order has shipped");
   }
 
   @DistributedWorkflow
   class Shipment {
-    private final RaftoralClient client;
-
-    Shipment(RaftoralClient client) {
-      this.client = client;
-    }
-
     public void run(String orderId, Parcel parcel) {
-      notifyOrder(orderId, parcel);
+      Workflow.find(Checkout.class, orderId).signal(Checkout::shipped, parcel);
+    }
+  }
+
+  @DistributedWorkflow
+  class Basket {
+    @Replicated private int items;
+
+    public void run(String customer) {
+      Workflow.sleep(Duration.ofDays(1));
     }
 
-    @SideEffect(retry = @Retry(attempts = 10, backoff = "1s"))
-    private void notifyOrder(String orderId, Parcel parcel) {
-      client
-          .find(Checkout.class, orderId)
-          .signal(Checkout::shipped, Workflow.operationKey(), parcel);
+    @Update
+    public int add(String item) {
+      return ++items;
     }
+  }
+
+  default int updateWithStart(RaftoralClient client, String customer, String item) {
+    int items =
+        client.startAndUpdate(Basket::run, "basket-" + customer, customer, Basket::add, item);
+    return items;
+  }
+
+  String sendMail(String address, String key);
+
+  default void jobs(NodeBuilder builder, RaftoralClient client, String address) {
+    TaskType<String, String> welcome =
+        TaskType.of("welcome", String.class, String.class)
+            .withRetry(RetryPolicy.exponential(10, Duration.ofSeconds(1)));
+    builder.register(welcome.asJob((to, effect) -> sendMail(to, effect.operationKey())));
+
+    client.startJob(welcome, "welcome-" + address, address);
   }
 
   @DistributedWorkflow(name = "ShippedCheckout")

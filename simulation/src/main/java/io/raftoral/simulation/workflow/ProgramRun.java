@@ -61,6 +61,9 @@ final class ProgramRun {
     if (program.startsWith(TaskProgram.PREFIX)) {
       return TaskProgram.run(context, program);
     }
+    if (program.startsWith(FamilyWorkload.PROGRAM)) {
+      return FamilyWorkload.run(context, Program.type(version, outside), program);
+    }
     if (program.startsWith(CompletionWorkload.PROGRAM)) {
       return CompletionWorkload.run(context, program);
     }

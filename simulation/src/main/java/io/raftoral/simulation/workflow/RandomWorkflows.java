@@ -95,6 +95,7 @@ public final class RandomWorkflows implements EngineSetup {
   private @Nullable QueueWorkload queue;
   private @Nullable QueueWatch queueWatch;
   private @Nullable CompletionWorkload completions;
+  private @Nullable FamilyWorkload family;
   private @Nullable TaskWorkload tasks;
   private final SimRandom random;
   private final RollingUpgrade upgrade;
@@ -206,6 +207,9 @@ public final class RandomWorkflows implements EngineSetup {
         && world.random("has completions").chance(0.2)) {
       completions = new CompletionWorkload(scene, upgrade::version);
     }
+    if (count > 0 && !ofQueues && !chronicle.forgets() && world.random("has family").chance(0.3)) {
+      family = new FamilyWorkload(scene, upgrade::version);
+    }
     if (count > 0 && !ofQueues && !chronicle.forgets() && world.random("has tasks").chance(0.4)) {
       tasks =
           new TaskWorkload(
@@ -316,6 +320,9 @@ public final class RandomWorkflows implements EngineSetup {
     String waiting = queue == null ? null : queue.waitsFor();
     if (waiting == null && deployments != null) {
       waiting = deployments.waitsFor();
+    }
+    if (waiting == null && family != null) {
+      waiting = family.waitsFor();
     }
     if (waiting == null && tasks != null) {
       waiting = tasks.waitsFor();

@@ -2,7 +2,9 @@ package io.raftoral.simulation.junit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftoral.workflow.AesGcm;
 import io.raftoral.workflow.ChildWorkflow;
+import io.raftoral.workflow.EncryptionKeys;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.Workflow;
@@ -114,6 +116,7 @@ class WorkflowMessagesTest {
           .register(Tree.class)
           .register(Player.class)
           .register(sender, collector)
+          .valueCodec(AesGcm.of(EncryptionKeys.NONE.withEncrypting("k1", new byte[32])))
           .build();
 
   private String run(WorkflowCode<String, String> senderCode) {

@@ -51,6 +51,7 @@ class LanguageTest {
           TaskProgram.class,
           ProgramRun.class,
           CompletionWorkload.class,
+          FamilyWorkload.class,
           RandomWorkflows.class,
           EffectLedger.class);
 

@@ -1,5 +1,6 @@
 package io.raftoral.workflow;
 
+import io.raftoral.workflow.base.LibraryCode;
 import java.lang.reflect.Type;
 import java.util.Optional;
 import org.jspecify.annotations.NonNull;
@@ -63,11 +64,13 @@ public final class TaskType<I extends @Nullable Object, O extends @Nullable Obje
     RetryPolicy policy = requireJobRetry();
     TypeRef<O> result = TypeRef.of(resultType);
     return jobType(
-        (context, input) ->
-            context
-                .sideEffect(name, result, effect -> body.run(input, effect))
-                .withRetry(policy)
-                .call());
+        new JobCode<>(
+            body.getClass(),
+            (context, input) ->
+                context
+                    .sideEffect(name, result, effect -> body.run(input, effect))
+                    .withRetry(policy)
+                    .call()));
   }
 
   /**
@@ -75,12 +78,24 @@ public final class TaskType<I extends @Nullable Object, O extends @Nullable Obje
    */
   public WorkflowType<@NonNull I, O> asJob() {
     RetryPolicy policy = requireJobRetry();
-    return jobType((context, input) -> context.task(this, input).withRetry(policy).call());
+    Class<?> caller =
+        StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE).getCallerClass();
+    return jobType(
+        new JobCode<>(
+            caller, (context, input) -> context.task(this, input).withRetry(policy).call()));
   }
 
   WorkflowType<@NonNull I, O> jobType(WorkflowCode<@NonNull I, O> code) {
     return WorkflowType.of(
         name, 1, TypeRef.<@NonNull I>of(inputType), TypeRef.<O>of(resultType), code);
+  }
+
+  private record JobCode<I, O extends @Nullable Object>(Class<?> definedBy, WorkflowCode<I, O> code)
+      implements WorkflowCode<I, O>, LibraryCode {
+    @Override
+    public O run(WorkflowContext context, I input) throws Exception {
+      return code.run(context, input);
+    }
   }
 
   private RetryPolicy requireJobRetry() {

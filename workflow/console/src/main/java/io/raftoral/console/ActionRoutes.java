@@ -404,7 +404,8 @@ final class ActionRoutes {
                 counts[0]++;
               } else if (entry.kind().equals("signal") || entry.kind().equals("update")) {
                 counts[2]++;
-              } else if (entry.kind().equals("effect") || entry.kind().equals("child-start")) {
+              } else if (List.of("effect", "child-start", "signal-sent", "cancel-sent")
+                  .contains(entry.kind())) {
                 counts[1]++;
                 if (again.size() < MAX_LISTED) {
                   again.add(

@@ -5,7 +5,9 @@ import java.lang.classfile.ClassModel;
 import java.lang.classfile.ClassTransform;
 import java.lang.classfile.CodeBuilder;
 import java.lang.classfile.CodeModel;
+import java.lang.classfile.CodeTransform;
 import java.lang.classfile.Instruction;
+import java.lang.classfile.Label;
 import java.lang.classfile.MethodModel;
 import java.lang.classfile.MethodTransform;
 import java.lang.classfile.Opcode;
@@ -101,6 +103,13 @@ sealed interface Patch {
 
   /** Inside the method, a field of type long is set to a constant. */
   record Sets(String className, String method, String field, long value) implements Patch {}
+
+  /**
+   * If the method throws {@code exception}, it first calls a void method of this object with a
+   * string.
+   */
+  record CallsOnThrow(String className, String method, String exception, String callee)
+      implements Patch {}
 
   /** The method, which returns nothing, does nothing. */
   record Skips(String className, String method) implements Patch {}
@@ -198,6 +207,23 @@ sealed interface Patch {
               InvokeInstruction.class,
               call -> call.name().equalsString(p.callee()),
               (builder, call) -> builder.pop2());
+      case CallsOnThrow p ->
+          ClassTransform.transformingMethodBodies(
+              method -> method.methodName().equalsString(p.method()),
+              CodeTransform.endHandler(
+                  code -> {
+                    changes.incrementAndGet();
+                    Label handler = code.newBoundLabel();
+                    code.exceptionCatch(
+                            code.startLabel(), handler, handler, ClassDesc.of(p.exception()))
+                        .aload(0)
+                        .ldc("planted")
+                        .invokevirtual(
+                            ClassDesc.of(p.className()),
+                            p.callee(),
+                            MethodTypeDesc.of(ConstantDescs.CD_void, ConstantDescs.CD_String))
+                        .athrow();
+                  }));
       case CallsOther p ->
           replacing(
               p.method(),

@@ -101,6 +101,16 @@ public enum PlantedBug {
   FOREIGN_OUTCOMES_COUNT_AS_OWN(
       "an outcome of another thread confirms one's own",
       new CallAnswers(Names.REPLICA + "RunHost", "onOutcomesApplied", "hasAuthor", 1)),
+  PARENT_DOES_NOT_AWAIT_COMPENSATION(
+      "a cancelled parent throws before its child has compensated",
+      new Returns(Names.ENGINE + "operation.ChildWait", "defersCancel", 0)),
+  LOST_RACE_CANCELS_CHILD(
+      "a branch that loses a race cancels the child that it awaits",
+      new Patch.CallsOnThrow(
+          Names.ENGINE + "operation.Children$Child",
+          "result",
+          "io.raftoral.workflow.WorkflowCancelledException",
+          "cancel")),
   COMPLETION_MATCHED_BY_NAME(
       "a completion accepts the response to any completion with its name",
       new CallAnswers("io.raftoral.workflow.wire.CompletionToken", "signal", "id", 0)),

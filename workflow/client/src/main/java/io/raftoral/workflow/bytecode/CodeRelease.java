@@ -1,5 +1,6 @@
 package io.raftoral.workflow.bytecode;
 
+import io.raftoral.workflow.base.LibraryCode;
 import io.raftoral.workflow.base.Texts;
 import java.io.IOException;
 import java.net.URISyntaxException;
@@ -15,8 +16,9 @@ import java.util.zip.ZipEntry;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The release of an application, as the jar with a class of it says: its {@code Implementation-Version}, which build tools and Spring Boot
- * write, its module's version, the one that Maven leaves in each jar, or the one in its name. Classes without a jar have a hash of their
+ * The release of an application, as the jar with a class of it says: its {@code
+ * Implementation-Version}, which build tools and Spring Boot write, its module's version, the one
+ * that Maven leaves in each jar, or the one in its name. Classes without a jar have a hash of their
  * code, which changes when that does.
  */
 public final class CodeRelease {
@@ -24,7 +26,8 @@ public final class CodeRelease {
   static final int MAX_CHARS = 64;
 
   /** Where Maven leaves what it has built; a jar that holds others has several of them. */
-  private static final Pattern MAVEN = Pattern.compile("META-INF/maven/[^/]+/[^/]+/pom\\.properties");
+  private static final Pattern MAVEN =
+      Pattern.compile("META-INF/maven/[^/]+/[^/]+/pom\\.properties");
 
   /** {@code shop-1.4.2-SNAPSHOT.jar} */
   private static final Pattern IN_NAME = Pattern.compile(".*?-(\\d[\\w.+-]*)\\.jar");
@@ -39,20 +42,31 @@ public final class CodeRelease {
 
   private CodeRelease() {}
 
-  /** The release of the code that an object runs; never empty. Reads files when it is asked for the first time. */
+  /**
+   * The release of the code that an object runs; never empty. Reads files when it is asked for the
+   * first time.
+   */
   public static String of(Object code) {
+    if (code instanceof LibraryCode supplied) {
+      return KNOWN.get(supplied.definedBy());
+    }
     return KNOWN.get(code instanceof CodePrint.Written written ? written.type() : code.getClass());
   }
 
   private static String compute(Class<?> type) {
     String version = known(type.getPackage().getImplementationVersion());
     if (version.isEmpty()) {
-      version = type.getModule().isNamed() ? type.getModule().getDescriptor().rawVersion().orElse("") : "";
+      version =
+          type.getModule().isNamed()
+              ? type.getModule().getDescriptor().rawVersion().orElse("")
+              : "";
     }
     if (version.isEmpty()) {
       version = known(ofJar(type.getProtectionDomain().getCodeSource()));
     }
-    return version.isEmpty() ? "code " + HexFormat.of().toHexDigits(CodePrint.ofClass(type)) : Texts.storable(Texts.start(version, MAX_CHARS));
+    return version.isEmpty()
+        ? "code " + HexFormat.of().toHexDigits(CodePrint.ofClass(type))
+        : Texts.storable(Texts.start(version, MAX_CHARS));
   }
 
   private static String known(@Nullable String version) {
@@ -60,7 +74,9 @@ public final class CodeRelease {
   }
 
   private static @Nullable String ofJar(@Nullable CodeSource source) {
-    if (source == null || source.getLocation() == null || !source.getLocation().getProtocol().equals("file")) {
+    if (source == null
+        || source.getLocation() == null
+        || !source.getLocation().getProtocol().equals("file")) {
       return null;
     }
     try {
@@ -74,7 +90,12 @@ public final class CodeRelease {
 
   static @Nullable String ofJar(Path file) throws IOException {
     try (JarFile jar = new JarFile(file.toFile())) {
-      List<String> built = jar.stream().map(ZipEntry::getName).filter(name -> MAVEN.matcher(name).matches()).limit(2).toList();
+      List<String> built =
+          jar.stream()
+              .map(ZipEntry::getName)
+              .filter(name -> MAVEN.matcher(name).matches())
+              .limit(2)
+              .toList();
       if (built.size() == 1) {
         Properties properties = new Properties();
         properties.load(jar.getInputStream(jar.getEntry(built.getFirst())));

@@ -59,19 +59,62 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class ClientCodecTest {
   private static final RunSummary RUNNING =
-      new RunSummary("order ö 1", 7, "order", 2, RunStatus.RUNNING, Instant.ofEpochMilli(1_700_000_000_123L), null, 3);
+      new RunSummary(
+          "order ö 1",
+          7,
+          "order",
+          2,
+          RunStatus.RUNNING,
+          Instant.ofEpochMilli(1_700_000_000_123L),
+          null,
+          3);
   private static final RunSummary ENDED =
       new RunSummary(
-          "o2", 8, "order", 2, RunStatus.COMPLETED, Instant.ofEpochMilli(5), Instant.ofEpochMilli(6), 50_000, null, 9);
+          "o2",
+          8,
+          "order",
+          2,
+          RunStatus.COMPLETED,
+          Instant.ofEpochMilli(5),
+          Instant.ofEpochMilli(6),
+          50_000,
+          null,
+          9);
   private static final RunActivity ACTIVITY =
       new RunActivity(
-          "4.1.", "effect", "charge", 2, Instant.ofEpochMilli(5), Instant.ofEpochMilli(6), "n1", Instant.ofEpochMilli(3), "no",
-          Instant.ofEpochMilli(4), "{\"copied\": 7}");
+          "4.1.",
+          "effect",
+          "charge",
+          2,
+          Instant.ofEpochMilli(5),
+          Instant.ofEpochMilli(6),
+          "n1",
+          Instant.ofEpochMilli(3),
+          "no",
+          Instant.ofEpochMilli(4),
+          "{\"copied\": 7}");
   private static final RunDivergence DIVERGENCE =
       new RunDivergence(
-          "n2", Instant.ofEpochMilli(5), new RunProblem(RunProblem.Kind.DIVERGED, "m", 3, "e", "a", "l", List.of()));
+          "n2",
+          Instant.ofEpochMilli(5),
+          new RunProblem(RunProblem.Kind.DIVERGED, "m", 3, "e", "a", "l", List.of()));
   private static final NodeStatus NODE =
-      new NodeStatus("n1", "127.0.0.1:7101", true, "leader", 4, "n1", true, 10, 9, 8, "abc", 2, 1, 0, List.of("no room"));
+      new NodeStatus(
+          "n1",
+          "127.0.0.1:7101",
+          true,
+          "leader",
+          4,
+          "n1",
+          true,
+          10,
+          9,
+          8,
+          "abc",
+          2,
+          1,
+          0,
+          List.of("no room"));
   private static final NodeStatus LOST =
       new NodeStatus("n2", "127.0.0.1:7102", false, "", 0, null, false, 0, 0, 0, "", 0, 0);
 
@@ -102,7 +145,14 @@ class ClientCodecTest {
                     Stream.of(VariableCondition.Comparison.values())
                         .map(comparison -> new VariableCondition("b", comparison, "\"x\""))
                         .toList())),
-        new Request.ListRuns(RunFilter.ALL.withStuckFor(Duration.ofMinutes(5)).withWorkflowId("id").withDiverged().withNewest().withChanged("sms").withUnchanged("mail")),
+        new Request.ListRuns(
+            RunFilter.ALL
+                .withStuckFor(Duration.ofMinutes(5))
+                .withWorkflowId("id")
+                .withDiverged()
+                .withNewest()
+                .withChanged("sms")
+                .withUnchanged("mail")),
         new Request.History("id", "00ff"),
         new Request.History("id", "", 7),
         new Request.Replicas("id", Decision.NONE, true),
@@ -115,7 +165,12 @@ class ClientCodecTest {
         new ChangeSchedule("s", ChangeSchedule.Kind.BACKFILL, 1, 2, "r", "3f-1"),
         new ChangeSchedule("s", ChangeSchedule.Kind.DELETE, "r"),
         new Request.AskSchedules(""),
-        new Request.PutQueue("q", QueueLimits.atMost(50).withRate(200, Duration.ofSeconds(1)).withRunningPerKey(1), true, "r", "1-2"),
+        new Request.PutQueue(
+            "q",
+            QueueLimits.atMost(50).withRate(200, Duration.ofSeconds(1)).withRunningPerKey(1),
+            true,
+            "r",
+            "1-2"),
         new Request.ChangeQueue("q", Request.ChangeQueue.Kind.PURGE, "r", "1-2"),
         new Request.AskQueues("q"),
         new Request.Restart("id", 7, 2, "r"),
@@ -155,27 +210,60 @@ class ClientCodecTest {
   @ValueSource(longs = {0, 7_000})
   void startsWithASignalSurviveTheWire(long delayMs) throws Exception {
     Request.Start start =
-        new Request.Start("order", 3, "id", "1".getBytes(StandardCharsets.UTF_8), 5_000, Map.of("tenant", "blue"), delayMs);
+        new Request.Start(
+            "order",
+            3,
+            "id",
+            "1".getBytes(StandardCharsets.UTF_8),
+            5_000,
+            Map.of("tenant", "blue"),
+            delayMs);
     Request.StartAgain again =
-        new Request.StartAgain(start, "r", IdReuse.IF_FAILED, "pay", "7".getBytes(StandardCharsets.UTF_8));
+        new Request.StartAgain(
+            start, "r", IdReuse.IF_FAILED, "pay", "7".getBytes(StandardCharsets.UTF_8));
 
-    ClientCodec.Call call = ClientCodec.decodeCall(ClientCodec.encode(new ClientCodec.Call(again, false)));
+    ClientCodec.Call call =
+        ClientCodec.decodeCall(ClientCodec.encode(new ClientCodec.Call(again, false)));
 
     assertThat(call.request()).usingRecursiveComparison().isEqualTo(again);
+  }
+
+  @Test
+  void updateWithStartIsOfAKindThatOlderReleasesRefuse() throws Exception {
+    byte[] json = "1".getBytes(StandardCharsets.UTF_8);
+    Request.StartAgain sent =
+        new Request.StartAgain(
+            new Request.Start("order", 3, "id", json),
+            "r",
+            IdReuse.NEVER,
+            "add",
+            json,
+            false,
+            QueueEntry.in("q"),
+            true);
+    byte[] bytes = ClientCodec.encode(new ClientCodec.Call(sent, false));
+    assertThat(ClientCodec.decodeCall(bytes).request()).usingRecursiveComparison().isEqualTo(sent);
+    assertThat(ClientProto.Request.parseFrom(bytes).hasStartAndUpdate()).isTrue();
   }
 
   @Test
   void startsIntoQueuesAreOfAKindThatOlderReleasesRefuse() throws Exception {
     Request.Start start = new Request.Start("order", 3, "id", "1".getBytes(StandardCharsets.UTF_8));
     QueueEntry entry = QueueEntry.in("q").withKey("k").withPriority(2).withDeduplicationKey("d");
-    Request.StartAgain queued = new Request.StartAgain(start, "r", IdReuse.NEVER, "", new byte[0], false, entry);
+    Request.StartAgain queued =
+        new Request.StartAgain(start, "r", IdReuse.NEVER, "", new byte[0], false, entry);
     byte[] bytes = ClientCodec.encode(new ClientCodec.Call(queued, false));
-    assertThat(ClientCodec.decodeCall(bytes).request()).usingRecursiveComparison().isEqualTo(queued);
-    assertThat(ClientProto.Request.parseFrom(bytes).getBodyCase()).isEqualTo(ClientProto.Request.BodyCase.START_QUEUED);
+    assertThat(ClientCodec.decodeCall(bytes).request())
+        .usingRecursiveComparison()
+        .isEqualTo(queued);
+    assertThat(ClientProto.Request.parseFrom(bytes).getBodyCase())
+        .isEqualTo(ClientProto.Request.BodyCase.START_QUEUED);
 
     ClientProto.Request nonsense =
         ClientProto.Request.newBuilder()
-            .setStartQueued(ClientProto.StartAgain.newBuilder().setQueue(WorkflowProto.QueueEntry.newBuilder().setQueue("q").setPriority(77)))
+            .setStartQueued(
+                ClientProto.StartAgain.newBuilder()
+                    .setQueue(WorkflowProto.QueueEntry.newBuilder().setQueue("q").setPriority(77)))
             .build();
     assertThatThrownBy(() -> ClientCodec.decodeCall(nonsense.toByteArray()))
         .isInstanceOf(InvalidProtocolBufferException.class)
@@ -185,7 +273,8 @@ class ClientCodecTest {
   @Test
   void startsSurviveTheWire() throws Exception {
     byte[] input = "{\"a\":1}".getBytes(StandardCharsets.UTF_8);
-    byte[] bytes = ClientCodec.encode(new ClientCodec.Call(new Request.Start("order", 3, "id", input), false));
+    byte[] bytes =
+        ClientCodec.encode(new ClientCodec.Call(new Request.Start("order", 3, "id", input), false));
     ClientCodec.Call call = ClientCodec.decodeCall(bytes);
     assertThat(call.forwarded()).isFalse();
     assertThat(call.request())
@@ -207,7 +296,8 @@ class ClientCodecTest {
           List.of("java.lang.Exception"),
           new Result.Origin(
               List.of("shop.Bank.charge(Bank.java:7)"),
-              new Result.Failure("java.net.ConnectException", "refused", List.of("java.io.IOException")),
+              new Result.Failure(
+                  "java.net.ConnectException", "refused", List.of("java.io.IOException")),
               List.of(new Result.Failure("shop.NoRefund", "", List.of())),
               new TreeMap<>(Map.of("code", "51"))));
 
@@ -217,11 +307,25 @@ class ClientCodecTest {
     variables.put("a", "\"x\"");
     RunDescription full =
         new RunDescription(
-            ENDED, "{}", "7", "E", "", variables,
-            List.of(new RunDescription.Checkpoint(1, "EFFECT", "charge", "\"v\"", 4)), "stuck", FAILURE.trace(),
-            List.of(ACTIVITY), Map.of("tenant", "blue"), 7, List.of(DIVERGENCE), List.of("pay"), "parent", "n2",
+            ENDED,
+            "{}",
+            "7",
+            "E",
+            "",
+            variables,
+            List.of(new RunDescription.Checkpoint(1, "EFFECT", "charge", "\"v\"", 4)),
+            "stuck",
+            FAILURE.trace(),
+            List.of(ACTIVITY),
+            Map.of("tenant", "blue"),
+            7,
+            List.of(DIVERGENCE),
+            List.of("pay"),
+            "parent",
+            "n2",
             List.of(new RunAction(Instant.ofEpochMilli(5), "signal", "pay", "mia")));
-    RunDescription bare = new RunDescription(RUNNING, "null", null, null, null, Map.of(), List.of(), null);
+    RunDescription bare =
+        new RunDescription(RUNNING, "null", null, null, null, Map.of(), List.of(), null);
     return Stream.of(
         new Answer.Started(1L << 40),
         new Answer.Failed(RunStatus.FAILED, "java.lang.IllegalStateException", "no"),
@@ -232,21 +336,38 @@ class ClientCodecTest {
         new Answer.Listed(new RunPage(List.of(RUNNING, ENDED), "next")),
         new Answer.Listed(new RunPage(List.of(), ""), SearchConditions.FIRST),
         new Answer.Told(
-            new HistoryPage(List.of(new HistoryEntry("3.1.", 2, Instant.ofEpochMilli(9), "now", "n", "v", 4)), "aa")),
+            new HistoryPage(
+                List.of(new HistoryEntry("3.1.", 2, Instant.ofEpochMilli(9), "now", "n", "v", 4)),
+                "aa")),
         new Answer.Replicas(
             List.of(
                 new RunReplica("n1", RunReplica.State.ASLEEP, null),
-                new RunReplica("n3", RunReplica.State.ACTIVE, null, List.of(new RunThread(ACTIVITY, List.of("a", "b")))),
+                new RunReplica(
+                    "n3",
+                    RunReplica.State.ACTIVE,
+                    null,
+                    List.of(new RunThread(ACTIVITY, List.of("a", "b")))),
                 new RunReplica(
                     "n2",
                     RunReplica.State.BLOCKED,
-                    new RunProblem(RunProblem.Kind.DIVERGED, "m", 3, "e", "a", "l", List.of("s", "t"))))),
+                    new RunProblem(
+                        RunProblem.Kind.DIVERGED, "m", 3, "e", "a", "l", List.of("s", "t"))))),
         new Answer.Queues(
             List.of(
                 new QueueDescription(
-                    "q", QueueLimits.NONE, true, false, Instant.ofEpochMilli(1), 2, 3, 4, 0.5, Instant.ofEpochMilli(5),
+                    "q",
+                    QueueLimits.NONE,
+                    true,
+                    false,
+                    Instant.ofEpochMilli(1),
+                    2,
+                    3,
+                    4,
+                    0.5,
+                    Instant.ofEpochMilli(5),
                     List.of(new QueuePlace("w", 6, "e", "k", Instant.ofEpochMilli(7))),
-                    List.of(new QueueWait("v", 8, "f", "l", 9, Instant.ofEpochMilli(10))), "1-2"))),
+                    List.of(new QueueWait("v", 8, "f", "l", 9, Instant.ofEpochMilli(10))),
+                    "1-2"))),
         new Answer.Schedules(List.of(SCHEDULE)),
         new Answer.Members(
             new Roster(
@@ -271,8 +392,10 @@ class ClientCodecTest {
   @Test
   void variablesKeepTheirOrder() throws Exception {
     Answer answer = answers().filter(Answer.Described.class::isInstance).findFirst().orElseThrow();
-    Answer back = ClientCodec.decodeReply(ClientCodec.encode(new ClientCodec.Reply(answer, ""))).answer();
-    assertThat(((Answer.Described) back).description().variables().keySet()).containsExactly("z", "a");
+    Answer back =
+        ClientCodec.decodeReply(ClientCodec.encode(new ClientCodec.Reply(answer, ""))).answer();
+    assertThat(((Answer.Described) back).description().variables().keySet())
+        .containsExactly("z", "a");
   }
 
   @ParameterizedTest
@@ -290,7 +413,8 @@ class ClientCodecTest {
             .setRefused(ClientProto.Refused.newBuilder().setCodeValue(4711).setMessage("?"))
             .build()
             .toByteArray();
-    assertThat(ClientCodec.decodeReply(bytes).answer()).isEqualTo(new Answer.Refused(Refusal.OUTCOME_UNKNOWN, "?"));
+    assertThat(ClientCodec.decodeReply(bytes).answer())
+        .isEqualTo(new Answer.Refused(Refusal.OUTCOME_UNKNOWN, "?"));
   }
 
   @Test
@@ -304,12 +428,14 @@ class ClientCodecTest {
             .setListRuns(ClientProto.ListRuns.newBuilder().setPageSize(-1))
             .build()
             .toByteArray();
-    assertThatThrownBy(() -> ClientCodec.decodeCall(hugePage)).hasMessageContaining("page size must be 1 to 1000");
+    assertThatThrownBy(() -> ClientCodec.decodeCall(hugePage))
+        .hasMessageContaining("page size must be 1 to 1000");
     byte[] hugeVersion =
         ClientProto.Request.newBuilder()
             .setStart(ClientProto.Start.newBuilder().setVersion(-1))
             .build()
             .toByteArray();
-    assertThatThrownBy(() -> ClientCodec.decodeCall(hugeVersion)).hasMessageContaining("version is out of range");
+    assertThatThrownBy(() -> ClientCodec.decodeCall(hugeVersion))
+        .hasMessageContaining("version is out of range");
   }
 }

@@ -1,0 +1,110 @@
+package io.raftoral.simulation.junit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.raftoral.workflow.ConfigurationException;
+import io.raftoral.workflow.EffectContext;
+import io.raftoral.workflow.QueueEntry;
+import io.raftoral.workflow.QueueLimits;
+import io.raftoral.workflow.RaftoralClient;
+import io.raftoral.workflow.RefusedException;
+import io.raftoral.workflow.RetryPolicy;
+import io.raftoral.workflow.StartOptions;
+import io.raftoral.workflow.TaskType;
+import io.raftoral.workflow.WorkflowFailedException;
+import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.bytecode.CodeRelease;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+class JobsTest {
+  private static final RetryPolicy RETRY = RetryPolicy.exponential(3, Duration.ofSeconds(1));
+  private static final TaskType<String, String> MAIL =
+      TaskType.of("mail", String.class, String.class).withRetry(RETRY);
+  private static final TaskType<String, String> REMOTE_MAIL =
+      TaskType.of("remote-mail", String.class, String.class).withRetry(RETRY);
+
+  private final Set<String> keys = new HashSet<>();
+  private final WorkflowType<String, String> job = MAIL.asJob(this::send);
+
+  @RegisterExtension
+  final SimulatedCluster cluster =
+      SimulatedCluster.of(3)
+          .register(job, REMOTE_MAIL.asJob())
+          .worker(worker -> worker.handle(REMOTE_MAIL, this::send))
+          .reset(keys::clear)
+          .build();
+
+  private String send(String to, EffectContext effect) throws IOException {
+    keys.add(effect.operationKey());
+    if (effect.attempt() < 2 || to.isEmpty()) {
+      throw new IOException("attempt " + effect.attempt() + " failed");
+    }
+    return "sent to " + to;
+  }
+
+  @Test
+  void jobIsRetriedUnderOneKeyWithACrashAtEveryStep() {
+    cluster
+        .everyStepOf(job, "m", "ann")
+        .withCheck(
+            _ -> {
+              assertThat(cluster.client().startJob(MAIL, "m", "ann").result())
+                  .isEqualTo("sent to ann");
+              assertThat(keys).hasSize(1);
+            })
+        .survives(Disaster.LEADER_CRASH);
+  }
+
+  @Test
+  void jobRunsOnAWorker() {
+    assertThat(cluster.client().startJob(REMOTE_MAIL, "m", "ann").result())
+        .isEqualTo("sent to ann");
+  }
+
+  @Test
+  void jobFailsWithItsLastAttempt() {
+    assertThatThrownBy(() -> cluster.client().startJob(MAIL, "m", "").result())
+        .isInstanceOf(WorkflowFailedException.class)
+        .hasMessageContaining("attempt 3 failed");
+  }
+
+  @Test
+  void jobBelongsToTheReleaseOfTheApplication() {
+    assertThat(CodeRelease.of(job.code())).isEqualTo(CodeRelease.of(this));
+    assertThat(CodeRelease.of(REMOTE_MAIL.asJob().code())).isEqualTo(CodeRelease.of(this));
+  }
+
+  @Test
+  void jobNeedsARetryPolicy() {
+    assertThatThrownBy(() -> TaskType.of("once", String.class, String.class).asJob(this::send))
+        .isInstanceOf(ConfigurationException.class)
+        .hasMessageContaining("withRetry");
+  }
+
+  @Test
+  void queueDuplicateNamesTheRunThatHoldsTheKeyWithACrashAtEveryStep() {
+    cluster
+        .everyStepOf(job, "bystander", "ann")
+        .withRequests(
+            client -> {
+              client.queues().put("q", QueueLimits.NONE);
+              client.queues().pause("q");
+              RaftoralClient queued =
+                  client.with(
+                      StartOptions.DEFAULT.withQueue(
+                          QueueEntry.in("q").withDeduplicationKey("bob")));
+              long holder = queued.startJob(MAIL, "first", "bob").describe().summary().run();
+              assertThatThrownBy(() -> queued.startJob(MAIL, "second", "bob"))
+                  .isInstanceOf(RefusedException.class)
+                  .hasMessageEndingWith(
+                      "deduplication key: workflow \"first\" (run " + holder + ")");
+            })
+        .survives(Disaster.COLD_RESTART);
+  }
+}
