@@ -5,20 +5,22 @@ import java.util.Deque;
 import java.util.Iterator;
 
 /**
- * When the log of one group is compacted, and how far: up to the least of where the state machine stood when it was last
- * told to make its state durable, less the tail that is kept for followers that are a little behind; what it does hold
- * durably; and the snapshots that followers are receiving, who need what comes after them. When only the durable index
- * holds it back, the state machine is asked for it again with each batch.
+ * When the log of one group is compacted, and how far: up to the least of where the state machine
+ * stood when it was last told to make its state durable, less the tail that is kept for followers
+ * that are a little behind; what it does hold durably; and the snapshots that followers are
+ * receiving, who need what comes after them. When only the durable index holds it back, the state
+ * machine is asked for it again with each batch.
  *
- * <p>Nothing holds more of the log than its bound: the tail has {@code keepEntries}, but not more than {@code snapshotBytes};
- * and a snapshot whose followers are so slow that {@value #MAX_HELD} times as much has come after it {@linkplain
- * #holdsTooMuch is given up} for a newer one.
+ * <p>The tail has {@code keepEntries} entries, but not more than {@code snapshotBytes}.
  */
 final class Compaction {
-  /** How much log may wait for the followers that receive a snapshot, in {@code snapshotBytes}. */
-  static final int MAX_HELD = 16;
+  /** A log that is held for long has its marks thinned out beyond this number. */
+  private static final int MAX_MARKS = 1024;
 
-  /** Marks in so many bytes of log as {@code snapshotBytes}: how exactly the bounds in bytes are kept. */
+  /**
+   * Marks in so many bytes of log as {@code snapshotBytes}: how exactly the bounds in bytes are
+   * kept.
+   */
   private static final int MARKS = 16;
 
   private final long snapshotEntries;
@@ -71,10 +73,29 @@ final class Compaction {
     Mark last = marks.peekLast();
     if (last == null || bytes - last.bytes() >= snapshotBytes / MARKS) {
       marks.add(new Mark(lastIndex, bytes));
+      if (marks.size() > MAX_MARKS) {
+        thinMarks();
+      }
     }
   }
 
-  /** Whether the state machine is to be told to make its state durable; from then on it has been, until {@link #flushed}. */
+  /** Spaces the older marks evenly, and keeps those that delimit the tail. */
+  private void thinMarks() {
+    long spacing = (bytes - marks.getFirst().bytes()) / (MAX_MARKS / 2) + 1;
+    long next = 0;
+    for (int left = marks.size(); left > 0; left--) {
+      Mark mark = marks.removeFirst();
+      if (left <= 2 * MARKS || mark.bytes() >= next) {
+        marks.add(mark);
+        next = mark.bytes() + spacing;
+      }
+    }
+  }
+
+  /**
+   * Whether the state machine is to be told to make its state durable; from then on it has been,
+   * until {@link #flushed}.
+   */
   boolean isDue() {
     if (flushing || entriesSince < snapshotEntries && bytesSince < snapshotBytes) {
       return false;
@@ -97,11 +118,16 @@ final class Compaction {
     durableIndex = Math.max(durableIndex, index);
   }
 
-  /** The state was replaced by a snapshot that ends at {@code index}, durably; the log begins anew after it. */
+  /**
+   * The state was replaced by a snapshot that ends at {@code index}, durably; the log begins anew
+   * after it.
+   */
   void restored(long index) {
     durable(index);
     applied = Math.max(applied, index);
     compacted = Math.max(compacted, index);
+    marks.clear();
+    compactedBytes = bytes;
     entriesSince = 0;
     bytesSince = 0;
   }
@@ -125,7 +151,9 @@ final class Compaction {
     }
     compactedBytes = bytesUpTo(to);
     compacted = to;
-    for (Mark first = marks.peekFirst(); first != null && first.index() < to; first = marks.peekFirst()) {
+    for (Mark first = marks.peekFirst();
+        first != null && first.index() < to;
+        first = marks.peekFirst()) {
       marks.removeFirst();
     }
     return to;
@@ -148,16 +176,35 @@ final class Compaction {
     return before;
   }
 
-  /** Whether more of the log waits for those who need what comes after {@code heldFrom} than is good for the disk. */
-  boolean holdsTooMuch(long heldFrom) {
-    return heldFrom < newestBefore(MAX_HELD * snapshotBytes);
+  /** Returns the approximate size of the applied entries after {@code index}. */
+  long bytesAfter(long index) {
+    return bytes - bytesUpTo(index);
+  }
+
+  /** Returns whether a hold prevents compaction, and keeps more than {@code maxBytes}. */
+  boolean holdsTooMuch(long heldFrom, long maxBytes) {
+    return heldFrom < Math.min(wanted(), durableIndex) && bytesAfter(heldFrom) > maxBytes;
+  }
+
+  /**
+   * Returns whether {@code index} is in the newer half of the tail. A follower at its edge would
+   * drop out of it with the next burst.
+   */
+  boolean isWellWithinTail(long index, long commit) {
+    return index >= Math.max(commit - keepEntries / 2, newestBefore(snapshotBytes / 2));
+  }
+
+  long appliedIndex() {
+    return applied;
   }
 
   private long wanted() {
     return Math.max(goal - keepEntries, Math.min(goal, newestBefore(snapshotBytes)));
   }
 
-  /** The newest marked index after which at least so many bytes were applied; 0 if there is none. */
+  /**
+   * The newest marked index after which at least so many bytes were applied; 0 if there is none.
+   */
   private long newestBefore(long tailBytes) {
     for (Iterator<Mark> newest = marks.descendingIterator(); newest.hasNext(); ) {
       Mark mark = newest.next();

@@ -261,7 +261,8 @@ public record DriverConfig(
    *     further requests wait. The first chunk in a tick is always sent
    * @param retryTicks the number of ticks after which a missing chunk is requested again
    * @param timeoutTicks the number of ticks after which the leader resends an unacknowledged
-   *     snapshot, and a receiver abandons a transfer that makes no progress
+   *     snapshot and releases the log for an unresponsive follower, and a receiver abandons a
+   *     transfer that makes no progress
    */
   public record SnapshotTransfer(
       int partBytes, long bytesPerTick, int retryTicks, int timeoutTicks) {

@@ -81,6 +81,10 @@ final class DriverContext {
     }
   }
 
+  long maxHeldBytes() {
+    return log.maxHeldBytes();
+  }
+
   void runApply(long group, Runnable task) {
     if (!halted) {
       host.runApply(group, task);

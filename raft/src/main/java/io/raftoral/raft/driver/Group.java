@@ -120,6 +120,11 @@ public interface Group {
    */
   void status(Consumer<Status> consumer);
 
+  /** Returns the state of this node's outgoing snapshot transfers as of the last tick. */
+  default TransferStatus transfers() {
+    return TransferStatus.NONE;
+  }
+
   /**
    * Receives the result of proposing a command, exactly once per command. Callbacks must be fast
    * and must not block. They run on the loop thread, except for rejections because the queue is

@@ -30,6 +30,8 @@ final class GroupHandle implements Group {
   private final DriverContext driver;
   private final int maxCommandBytes;
 
+  private volatile TransferStatus transfers = TransferStatus.NONE;
+
   final Quota proposals;
   final Quota reads;
 
@@ -215,6 +217,15 @@ final class GroupHandle implements Group {
   @Override
   public void fail(String what, Throwable cause) {
     driver.fail("group " + id() + ": " + what + ": " + cause, cause);
+  }
+
+  @Override
+  public TransferStatus transfers() {
+    return transfers;
+  }
+
+  void publishTransfers(TransferStatus current) {
+    transfers = current;
   }
 
   @Override

@@ -116,7 +116,7 @@ final class GroupLoop {
     this.confirmations = new Confirmations(driver, core, handle.confirmations);
     this.applying = new ApplyQueue(this, machine, driver);
     this.compaction = new Compaction(config, persistence.firstIndex(), applied.index());
-    this.sender = new SnapshotSender(this, driver, core);
+    this.sender = new SnapshotSender(this, driver, core, compaction);
     this.role = new RoleChange(persistence.hardState().term(), Message.NOBODY, false);
     this.alone = isAlone(persistence.confState());
     refreshBootstrap();
@@ -161,10 +161,9 @@ final class GroupLoop {
       refreshBootstrap();
     }
     switch (message) {
-      case Message.AppendAccepted accepted -> {
-        sender.acknowledged(accepted.from(), accepted.matchIndex());
-        core.step(message);
-      }
+      case Message.AppendAccepted ignored -> stepResponse(message);
+      case Message.AppendRejected ignored -> stepResponse(message);
+      case Message.HeartbeatResponse ignored -> stepResponse(message);
       case Message.InstallSnapshot install -> {
         if (SnapshotReceiver.isWorthFetching(install, core.status(), persistence)) {
           fetch(install);
@@ -182,6 +181,11 @@ final class GroupLoop {
       }
       default -> core.step(message);
     }
+  }
+
+  private void stepResponse(Message response) {
+    sender.responded(response.from());
+    core.step(response);
   }
 
   private void fetch(Message.InstallSnapshot install) {
@@ -231,7 +235,11 @@ final class GroupLoop {
     leadIfAlone();
     reads.tick();
     confirmations.tick();
-    sender.tick();
+    if (!sender.isIdle()) {
+      sender.tick();
+      compact();
+      handle.publishTransfers(sender.status());
+    }
     if (receiver != null && !receiver.tick()) {
       receiver = null;
     }
@@ -331,9 +339,6 @@ final class GroupLoop {
   }
 
   private void compact() {
-    if (compaction.holdsTooMuch(sender.heldFrom())) {
-      sender.closeView();
-    }
     long to = compaction.compactTo(sender.heldFrom());
     if (to > 0) {
       driver.compact(id, to);
@@ -578,6 +583,6 @@ final class GroupLoop {
   }
 
   private @Nullable Snapshot snapshotOrOrder() {
-    return sender.viewOrOrder(compaction.compacted());
+    return sender.viewOrOrder();
   }
 }

@@ -41,6 +41,15 @@ public interface LogStore {
    */
   void compact(long group, long index);
 
+  /**
+   * Returns how much log a group may currently keep for followers that catch up from a snapshot.
+   * Beyond that, the leader abandons the transfer and starts a new one. The driver polls this
+   * method during transfers, outside its loop, so it may block. The default is 1 GiB.
+   */
+  default long maxHeldBytes() {
+    return 1L << 30;
+  }
+
   /** Receives the result of an asynchronous write. */
   interface Completion {
     /** Called when all writes of the batch are on disk. */

@@ -1,6 +1,7 @@
 package io.raftoral.raft.driver;
 
 import io.raftoral.raft.RawNode;
+import io.raftoral.raft.Status;
 import io.raftoral.raft.driver.DriverConfig.SnapshotTransfer;
 import io.raftoral.raft.driver.StateMachine.SnapshotView;
 import io.raftoral.raft.message.Message;
@@ -16,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The snapshots that one group sends to its followers: a view of the state, opened when the core
- * first asks and closed when no follower has asked for a part of it for a while.
+ * first asks, and closed when no follower needs it or has asked for it for a while.
  *
  * <p>Parts are read off the loop, at most one for each follower at a time, and no faster than
  * {@link SnapshotTransfer#bytesPerTick()}. Confined to the loop, except for what it gives to {@link
@@ -24,12 +25,14 @@ import org.jspecify.annotations.Nullable;
  */
 final class SnapshotSender {
   private static final byte[] NO_DATA = {};
-  private static final long NONE = Long.MAX_VALUE;
+  private static final long NONE = LogHolds.NONE;
 
   private final GroupLoop group;
   private final DriverContext driver;
   private final RawNode core;
   private final SnapshotTransfer transfer;
+  private final Compaction compaction;
+  private final LogHolds holds;
 
   /** Followers that are being sent a snapshot; the one that was served last stands last. */
   private final Map<Long, Sent> sent = new LinkedHashMap<>();
@@ -46,7 +49,23 @@ final class SnapshotSender {
   /** What may still be sent in this tick, in bytes. */
   private long budget;
 
-  SnapshotSender(GroupLoop group, DriverContext driver, RawNode core) {
+  /**
+   * Holds the log for a snapshot that the core has asked for but not announced yet. Opening a view
+   * may take long.
+   */
+  private long reservedFrom = NONE;
+
+  /**
+   * The latest {@link LogStore#maxHeldBytes()}; unlimited until it has been measured for the
+   * current transfers.
+   */
+  private long maxHeldBytes = Long.MAX_VALUE;
+
+  private long nextMeasurementTick;
+
+  SnapshotSender(GroupLoop group, DriverContext driver, RawNode core, Compaction compaction) {
+    this.compaction = compaction;
+    this.holds = new LogHolds(driver, compaction);
     this.group = group;
     this.driver = driver;
     this.core = core;
@@ -69,14 +88,15 @@ final class SnapshotSender {
   /**
    * The snapshot that followers get; null if there is none, which is an order: {@link #openView}
    * has one made.
-   *
-   * @param compacted the last entry that is gone: a snapshot that ends before it is of no use
    */
-  @Nullable Snapshot viewOrOrder(long compacted) {
+  @Nullable Snapshot viewOrOrder() {
+    viewDeadline = deadline();
     SnapshotView current = view;
-    if (current != null && current.metadata().index() >= compacted) {
+    if (current != null && current.metadata().index() >= compaction.compacted()) {
+      reservedFrom = current.metadata().index();
       return new Snapshot(current.metadata(), NO_DATA);
     }
+    reservedFrom = Math.min(reservedFrom, compaction.appliedIndex());
     closeView();
     wanted = true;
     return null;
@@ -107,14 +127,29 @@ final class SnapshotSender {
 
   /** From which index on followers need the log. */
   long heldFrom() {
-    SnapshotView current = view;
-    return current == null ? NONE : current.metadata().index();
+    return Math.min(reservedFrom, holds.heldFrom());
+  }
+
+  /** A follower has responded to an append or a heartbeat. */
+  void responded(long node) {
+    holds.responded(node);
+  }
+
+  TransferStatus status() {
+    return holds.status();
+  }
+
+  /** Returns whether {@link #tick} has nothing to do. */
+  boolean isIdle() {
+    return view == null && reservedFrom == NONE && sent.isEmpty() && holds.isIdle();
   }
 
   /** The core told {@code node} of a snapshot. */
   void sent(long node, long index) {
     viewDeadline = deadline();
     sent.put(node, new Sent(index, viewDeadline));
+    holds.snapshotSent(node, index);
+    reservedFrom = NONE;
   }
 
   /** A follower asks for a part. What it asked for before is void. */
@@ -130,6 +165,7 @@ final class SnapshotSender {
       driver.droppedMessages.increment();
       return;
     }
+    holds.responded(request.from());
     one.wanted = request.cursor();
     one.deadline = deadline();
     viewDeadline = one.deadline;
@@ -217,16 +253,6 @@ final class SnapshotSender {
     serve();
   }
 
-  /** {@code node} holds the log up to {@code match}. */
-  void acknowledged(long node, long match) {
-    if (!sent.isEmpty()) {
-      Sent one = sent.get(node);
-      if (one != null && one.index <= match) {
-        sent.remove(node);
-      }
-    }
-  }
-
   /**
    * The snapshot to {@code node} is lost; the core tells it again. What was received is not lost
    * with it.
@@ -239,32 +265,74 @@ final class SnapshotSender {
 
   /** Time passes: a follower that is silent for too long is told again. */
   void tick() {
-    if (view == null && sent.isEmpty()) {
-      return;
-    }
     long tick = driver.clock.now();
     budget = Math.min(budget, 0) + transfer.bytesPerTick();
+    Status raft = core.status();
+    holds.update(raft);
+    limitHeldLog();
+    for (Status.Peer peer : raft.peers()) {
+      if (peer.replication() != Status.Replication.SNAPSHOT) {
+        sent.remove(peer.node());
+      }
+    }
     for (Iterator<Map.Entry<Long, Sent>> each = sent.entrySet().iterator(); each.hasNext(); ) {
       Map.Entry<Long, Sent> one = each.next();
-      if (one.getValue().deadline <= tick) {
+      if (one.getValue().deadline <= tick || !holds.contains(one.getKey())) {
         each.remove();
         core.reportSnapshot(one.getKey(), false);
       }
     }
-    if (sent.isEmpty() && viewDeadline <= tick) {
-      closeView();
+    if (viewDeadline <= tick) {
+      reservedFrom = NONE;
+      if (view != null && !holds.needsSnapshot(view.metadata().index())) {
+        closeView();
+      }
     }
     serve();
+  }
+
+  /** Abandons the oldest hold if the disk has no space for it. */
+  private void limitHeldLog() {
+    long from = heldFrom();
+    if (from == NONE) {
+      maxHeldBytes = Long.MAX_VALUE;
+      return;
+    }
+    if (nextMeasurementTick <= driver.clock.now()) {
+      nextMeasurementTick = Long.MAX_VALUE;
+      driver.runBackground(
+          group.id(),
+          () -> {
+            long bytes = driver.maxHeldBytes();
+            driver.inbox.call(
+                group,
+                () -> {
+                  maxHeldBytes = bytes;
+                  nextMeasurementTick = driver.clock.now() + transfer.retryTicks();
+                });
+          });
+    }
+    if (compaction.holdsTooMuch(from, maxHeldBytes)) {
+      holds.abandonForDiskSpace(from);
+      if (reservedFrom == from) {
+        reservedFrom = NONE;
+      }
+      if (view != null && view.metadata().index() <= from) {
+        closeView();
+      }
+    }
   }
 
   /** This node does not lead any more; what it sent is no concern of its core. */
   void leadershipLost() {
     sent.clear();
+    // The next tick releases the log.
+    viewDeadline = 0;
     closeView();
   }
 
   /** Lets go of the state. */
-  void closeView() {
+  private void closeView() {
     SnapshotView current = view;
     view = null;
     if (current != null) {

@@ -13,7 +13,10 @@ class CompactionTest {
   /** Compacts after 1 000 entries or 1 600 bytes, and keeps 100 entries. */
   private final Compaction compaction =
       new Compaction(
-          GroupConfig.defaults(1, List.of(1L), RandomGenerator.getDefault()).withCompaction(1_000, 1_600, 100), 1, 0);
+          GroupConfig.defaults(1, List.of(1L), RandomGenerator.getDefault())
+              .withCompaction(1_000, 1_600, 100),
+          1,
+          0);
 
   private void apply(long from, long to, long bytesEach) {
     for (long index = from; index <= to; index++) {
@@ -52,13 +55,12 @@ class CompactionTest {
   }
 
   @Test
-  void aSnapshotThatNobodyFinishesIsGivenUpWhenTooMuchWaitsForIt() {
-    apply(1, 16, 100);
-    assertThat(compaction.holdsTooMuch(10)).isFalse();
-    apply(17, 10 + 16 * Compaction.MAX_HELD, 100);
-    assertThat(compaction.holdsTooMuch(10)).isFalse();
-    apply(11 + 16 * Compaction.MAX_HELD, 11 + 16 * Compaction.MAX_HELD, 100);
-    assertThat(compaction.holdsTooMuch(10)).isTrue();
-    assertThat(compaction.holdsTooMuch(NOBODY)).isFalse();
+  void heldLogIsMeasuredAccuratelyWhenItIsVeryLong() {
+    apply(1, 100_000, 100);
+    assertThat(compaction.bytesAfter(50_000)).isBetween(5_000_000L, 5_050_000L);
+    assertThat(compaction.holdsTooMuch(10, 10_000_000)).isFalse();
+    assertThat(compaction.holdsTooMuch(10, 9_000_000)).isTrue();
+    assertThat(compaction.compactTo(NOBODY)).isEqualTo(100_000 - 16);
+    assertThat(compaction.holdsTooMuch(NOBODY, 0)).isFalse();
   }
 }

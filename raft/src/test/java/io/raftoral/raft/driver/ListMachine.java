@@ -11,9 +11,13 @@ import io.raftoral.raft.membership.ConfState;
 import io.raftoral.raft.message.SnapshotMetadata;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** A state machine whose state is the list of all commands. What it applied is volatile until {@link #flush()}. */
+/**
+ * A state machine whose state is the list of all commands. What it applied is volatile until {@link
+ * #flush()}.
+ */
 final class ListMachine implements StateMachine {
 
   /** State at one index. */
@@ -23,7 +27,10 @@ final class ListMachine implements StateMachine {
   private State durable;
   private State state;
 
-  /** Everything that happened to it, in order: commands, "leads 3", "follows 2 in 3", "voters [1, 2]", "restored 9". */
+  /**
+   * Everything that happened to it, in order: commands, "leads 3", "follows 2 in 3", "voters [1,
+   * 2]", "restored 9".
+   */
   final List<String> events = new ArrayList<>();
 
   /** How many entries each call of apply brought. */
@@ -34,6 +41,13 @@ final class ListMachine implements StateMachine {
 
   /** If not null, thrown by the next apply. */
   @Nullable RuntimeException failure;
+
+  Runnable beforeRestore = () -> {};
+
+  /** While true, views are captured at once but delivered by {@link #delayedViews}. */
+  boolean delaysViews;
+
+  final List<Runnable> delayedViews = new ArrayList<>();
 
   int viewsOpened;
   int viewsClosed;
@@ -112,7 +126,9 @@ final class ListMachine implements StateMachine {
   @Override
   public void roleChanged(RoleChange change) {
     events.add(
-        change.leads() ? "leads in " + change.term() : "follows " + change.leader() + " in " + change.term());
+        change.leads()
+            ? "leads in " + change.term()
+            : "follows " + change.leader() + " in " + change.term());
   }
 
   @Override
@@ -123,11 +139,22 @@ final class ListMachine implements StateMachine {
 
   @Override
   public void restore(SnapshotStaging staging) {
+    beforeRestore.run();
     ImageStaging image = (ImageStaging) staging;
     String text = new String(image.image(), UTF_8);
     state = new State(image.metadata(), text.isEmpty() ? List.of() : List.of(text.split("\n", -1)));
     events.add("restored " + state.at.index());
     flush();
+  }
+
+  @Override
+  public void openView(Consumer<SnapshotView> opened) {
+    SnapshotView view = view();
+    if (delaysViews) {
+      delayedViews.add(() -> opened.accept(view));
+    } else {
+      opened.accept(view);
+    }
   }
 
   @Override

@@ -16,10 +16,11 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A disk in memory on which a write is in flight until the test lets it finish. Power cuts lose what is in flight, and
- * what was written without sync after the last synced write.
+ * A disk in memory on which a write is in flight until the test lets it finish. Power cuts lose
+ * what is in flight, and what was written without sync after the last synced write.
  */
 final class TestDisk implements LogStore {
+  long maxHeldBytes = Long.MAX_VALUE;
 
   /** A call of {@link #write} that is not finished. */
   private record Pending(List<LogWrite> writes, Completion done) {}
@@ -55,6 +56,11 @@ final class TestDisk implements LogStore {
     this.writes++;
     this.groupsInLastWrite = writes.size();
     pending.add(new Pending(List.copyOf(writes), done));
+  }
+
+  @Override
+  public long maxHeldBytes() {
+    return maxHeldBytes;
   }
 
   @Override
@@ -146,7 +152,8 @@ final class TestDisk implements LogStore {
       if (!write.entries().isEmpty()) {
         int keep = (int) (write.entries().getFirst().index() - startIndex - 1);
         if (keep > entries.size() || keep < 0) {
-          throw new AssertionError("writing " + write.entries().getFirst() + " leaves a gap after " + lastIndex());
+          throw new AssertionError(
+              "writing " + write.entries().getFirst() + " leaves a gap after " + lastIndex());
         }
         entries.subList(keep, entries.size()).clear();
         entries.addAll(write.entries());

@@ -10,6 +10,8 @@ import io.raftoral.storage.log.LogBackend;
 import io.raftoral.storage.log.LogStats;
 import io.raftoral.storage.rocksdb.LogBackends;
 import io.raftoral.storage.rocksdb.LogStoreOptions;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -21,19 +23,23 @@ import java.util.function.UnaryOperator;
 /**
  * The logs of all groups of a node, in segments or in a RocksDB alone.
  *
- * <p>One platform thread, named {@code raftoral-log}, writes and syncs; calls into RocksDB would hold the carrier of a
- * virtual one. A lone small write may be done by the thread that brings it, if that can wait ({@link LentThread#takes}). {@link #open(long)}, {@link #write} and {@link #compact} and the logs themselves belong to the loop's
- * thread; the rest may be called from any.
+ * <p>One platform thread, named {@code raftoral-log}, writes and syncs; calls into RocksDB would
+ * hold the carrier of a virtual one. A lone small write may be done by the thread that brings it,
+ * if that can wait ({@link LentThread#takes}). {@link #open(long)}, {@link #write} and {@link
+ * #compact} and the logs themselves belong to the loop's thread; the rest may be called from any.
  */
 public final class DiskLogStore implements LogStore, AutoCloseable {
   /** Larger writes are the worker's: whoever brings them has more to do meanwhile. */
   private static final int MAX_LONE_BYTES = 16 << 10;
 
-  /** After a write that took longer than this, the worker alone writes, for so many times as long. */
+  /**
+   * After a write that took longer than this, the worker alone writes, for so many times as long.
+   */
   private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   private static final int WARY_TIMES = 20;
 
+  private final Path directory;
   private final LogBackend backend;
   private final GroupCommitLog log;
   private final Thread worker;
@@ -50,15 +56,16 @@ public final class DiskLogStore implements LogStore, AutoCloseable {
   private DiskLogStore(
       LogBackend backend,
       UnaryOperator<LogBackend> disk,
-      String where,
+      Path directory,
       boolean fresh,
       LogStoreOptions options) {
     this.backend = backend;
+    this.directory = directory;
     this.worker = Thread.ofPlatform().name("raftoral-log").daemon().unstarted(this::work);
     this.log =
         new GroupCommitLog(
             disk.apply(backend),
-            where,
+            directory.toString(),
             fresh,
             options.maxBatchBytes(),
             options.tailCacheBytes(),
@@ -66,18 +73,20 @@ public final class DiskLogStore implements LogStore, AutoCloseable {
   }
 
   /**
-   * Opens the store in {@code directory}, created if it was never there. What a store of the other type left there is taken
-   * over first, which may take seconds if the log is long.
+   * Opens the store in {@code directory}, created if it was never there. What a store of the other
+   * type left there is taken over first, which may take seconds if the log is long.
    *
-   * @throws io.raftoral.storage.StorageException if it is in use, damaged, of a newer format, or the disk fails
+   * @throws io.raftoral.storage.StorageException if it is in use, damaged, of a newer format, or
+   *     the disk fails
    */
   public static DiskLogStore open(Path directory, LogLayout type) {
     return open(directory, type, LogStoreOptions.DEFAULTS);
   }
 
   /**
-   * Like {@link #open(Path, LogLayout)}, but never waits for the disk. <b>For measuring what syncs cost, and for nothing
-   * else</b>: what this store acknowledges is gone after a power cut, votes included.
+   * Like {@link #open(Path, LogLayout)}, but never waits for the disk. <b>For measuring what syncs
+   * cost, and for nothing else</b>: what this store acknowledges is gone after a power cut, votes
+   * included.
    */
   public static DiskLogStore openWithoutSync(Path directory, LogLayout type) {
     return open(directory, type, LogStoreOptions.DEFAULTS, UnaryOperator.identity(), false);
@@ -93,22 +102,37 @@ public final class DiskLogStore implements LogStore, AutoCloseable {
    *
    * @param disk may put something that fails between the store and its files
    */
-  public static DiskLogStore open(Path directory, LogLayout type, LogStoreOptions options, UnaryOperator<LogBackend> disk) {
+  public static DiskLogStore open(
+      Path directory, LogLayout type, LogStoreOptions options, UnaryOperator<LogBackend> disk) {
     return open(directory, type, options, disk, true);
   }
 
   private static DiskLogStore open(
-      Path directory, LogLayout type, LogStoreOptions options, UnaryOperator<LogBackend> disk, boolean syncing) {
+      Path directory,
+      LogLayout type,
+      LogStoreOptions options,
+      UnaryOperator<LogBackend> disk,
+      boolean syncing) {
     LogBackends files = LogBackends.in(directory, options, syncing);
     LogBackend backend = files.open(type);
     try {
-      DiskLogStore store = new DiskLogStore(backend, disk, directory.toString(), !files.created(), options);
+      DiskLogStore store = new DiskLogStore(backend, disk, directory, !files.created(), options);
       files.markCreated();
       store.worker.start();
       return store;
     } catch (Throwable e) {
       backend.close();
       throw e;
+    }
+  }
+
+  /** Returns half of the free space, which leaves the rest for the state and its snapshots. */
+  @Override
+  public long maxHeldBytes() {
+    try {
+      return Files.getFileStore(directory).getUsableSpace() / 2;
+    } catch (IOException unknown) {
+      return LogStore.super.maxHeldBytes();
     }
   }
 
@@ -150,8 +174,9 @@ public final class DiskLogStore implements LogStore, AutoCloseable {
   }
 
   /**
-   * As if the process had been killed: what waits is forgotten, and once this returns nothing more is acknowledged. Logs
-   * that are still read throw {@code StorageException.Kind.CLOSED}. The directory may be opened again at once.
+   * As if the process had been killed: what waits is forgotten, and once this returns nothing more
+   * is acknowledged. Logs that are still read throw {@code StorageException.Kind.CLOSED}. The
+   * directory may be opened again at once.
    */
   public void abandon() {
     log.silence();
@@ -161,7 +186,8 @@ public final class DiskLogStore implements LogStore, AutoCloseable {
   private void stop() {
     stopping = true;
     LockSupport.unpark(worker);
-    // Called from an answer, this would wait for itself; the worker closes the database when it is done.
+    // Called from an answer, this would wait for itself; the worker closes the database when it is
+    // done.
     if (Thread.currentThread() != worker && !writing.isHeldByCurrentThread()) {
       joinUninterruptibly(worker);
     }
@@ -185,7 +211,8 @@ public final class DiskLogStore implements LogStore, AutoCloseable {
             return;
           }
           if (!stopping) {
-            // Looked at again, right before: the permit of the unpark that follows stopping may have been used up in
+            // Looked at again, right before: the permit of the unpark that follows stopping may
+            // have been used up in
             // between, by waiting for a lock.
             LockSupport.park(this);
           }
@@ -201,7 +228,10 @@ public final class DiskLogStore implements LogStore, AutoCloseable {
     }
   }
 
-  /** Writes what waits, on a thread that is not the worker's, if it is quickly done; else wakes the worker. */
+  /**
+   * Writes what waits, on a thread that is not the worker's, if it is quickly done; else wakes the
+   * worker.
+   */
   private void writeHere() {
     // A file is closed if the thread that writes it is interrupted.
     Thread.interrupted();
@@ -227,8 +257,8 @@ public final class DiskLogStore implements LogStore, AutoCloseable {
   }
 
   /**
-   * Writes what waits, syncs and answers; false if there is nothing. Where nothing more waits, this thread also does what
-   * follows from the answers. With the lock, which is given back before that.
+   * Writes what waits, syncs and answers; false if there is nothing. Where nothing more waits, this
+   * thread also does what follows from the answers. With the lock, which is given back before that.
    */
   private boolean writeAndUnlock() {
     LentThread lent = LentThread.current();
