@@ -1,0 +1,135 @@
+package io.raftoral.compatibility;
+
+import org.junit.jupiter.api.AfterEach;
+import java.util.ArrayList;
+import java.util.stream.Collectors;
+import io.raftoral.server.CommandContext;
+import java.time.Duration;
+import java.nio.file.Files;
+import io.raftoral.transport.testing.FreePorts;
+import java.io.IOException;
+import java.util.stream.IntStream;
+import java.util.List;
+import io.micrometer.core.instrument.MeterRegistry;
+import java.util.Optional;
+import java.nio.file.Path;
+import io.raftoral.server.RaftServer;
+import io.raftoral.server.RaftServerBuilder;
+import io.raftoral.server.RaftServerMetrics;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.Test;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static io.raftoral.compatibility.CountingServer.execute;
+import static org.awaitility.Awaitility.await;
+
+/** Standalone servers of this release in one cluster with a process that runs the jars of release 0.4.0. */
+class MixedServerClusterTest {
+  @TempDir Path root;
+
+  private final String peers = Stream.of("n1", "n2", "n3").map(name -> name + "=127.0.0.1:" + FreePorts.next()).collect(Collectors.joining(","));
+  private final List<RaftServer> servers = new ArrayList<>();
+  private final List<Process> processes = new ArrayList<>();
+
+  @AfterEach
+  void stopAll() {
+    processes.forEach(MixedServerClusterTest::kill);
+    servers.forEach(RaftServer::close);
+  }
+
+  private static void kill(Process process) { process.destroyForcibly().onExit().join(); }
+
+  private RaftServerBuilder builder(String name, String directory) { return CountingServer.builder(name, peers, root.resolve(directory)); }
+
+  private RaftServer start(RaftServerBuilder builder) {
+    servers.add(builder.start());
+    return servers.getLast();
+  }
+
+  private Process startOld(String name, String directory) throws IOException {
+    List<String> command = Jvm.command(Jvm.classPath(new Release("0.4.0")), Jvm.testClasses(), CountingServer.class.getName(), name, peers, root.resolve(directory).toString());
+    Process process = new ProcessBuilder(command).redirectError(root.resolve("old.log").toFile()).start();
+    processes.add(process);
+    assertThat(ask(process, "ready")).isEqualTo("ready");
+    return process;
+  }
+
+  private String ask(Process process, String line) throws IOException {
+    process.outputWriter(UTF_8).append(line).append('\n').flush();
+    Optional<String> response = process.inputReader(UTF_8).lines().filter(each -> each.startsWith("> ")).findFirst();
+    return response.isPresent() ? response.get().substring(2) : Files.readString(root.resolve("old.log"));
+  }
+
+  private static double format(RaftServer server) {
+    MeterRegistry registry = new SimpleMeterRegistry();
+    new RaftServerMetrics(server).bindTo(registry);
+    return registry.get("raftoral.server.format").gauge().value();
+  }
+
+  private static void submitLargeResults(RaftServer server, String prefix) {
+    IntStream.range(0, 33).forEach(i -> server.submit(prefix + i, new byte[] {1}).join());
+  }
+
+  @Test
+  void oldRulesApplyUntilTheLastMemberIsUpgraded() throws IOException {
+    Process old = startOld("n1", "n1");
+    RaftServer n2 = start(builder("n2", "n2"));
+    n2.transferLeadership("n1").join();
+    RaftServer n3 = start(builder("n3", "n3"));
+    execute(n2, "evicted");
+    n2.transferLeadership("n2").join();
+    submitLargeResults(n3, "first");
+    assertThat(ask(old, "evicted")).isEqualTo("done");
+    assertThat(List.of(ask(old, "count"), execute(n2, "count"), execute(n3, "count"))).as("both releases evict the same IDs").containsOnly("35");
+
+    kill(old);
+    n2.transferLeadership("n3").join();
+    execute(n2, "retained");
+    assertThat(format(n2)).as("a member that is down counts as old").isOne();
+
+    RaftServer n1 = start(builder("n1", "n1"));
+    await().atMost(Duration.ofSeconds(90)).until(() -> format(n1) == 2);
+    submitLargeResults(n1, "second");
+    execute(n1, "retained");
+    assertThat(servers).allSatisfy(server -> assertThat(execute(server, "count")).isEqualTo("69"));
+
+    n1.snapshot().join();
+    n1.close();
+    assertThatThrownBy(() -> startOld("n1", "n1")).hasMessageContaining("unknown to this release");
+  }
+
+  @Test
+  void releasesExchangeSnapshotsAndAServerCanBeRolledBack() throws IOException {
+    Process old = startOld("n1", "n1");
+    RaftServer n2 = start(builder("n2", "n2"));
+    n2.transferLeadership("n1").join();
+    execute(n2, "id");
+    for (int i = 0; i < 20; i++) {
+      n2.submit(new byte[20_000]).join();
+      n2.snapshot().join();
+    }
+    RaftServer n3 = start(builder("n3", "n3"));
+    assertThat(execute(n3, "restores")).isNotEqualTo("0");
+    execute(n3, "id");
+    n2.transferLeadership("n3").join();
+
+    kill(old);
+    old = startOld("n1", "new-disk");
+    assertThat(ask(old, "restores")).containsOnlyDigits().isNotEqualTo("0");
+    assertThat(ask(old, "id")).isEqualTo("done");
+    assertThat(ask(old, "count")).isEqualTo("21");
+
+    n2.close();
+    CountingServer needsTime = new CountingServer() {
+      @Override
+      public byte[] apply(byte[] command, CommandContext context) { return apply(command); }
+    };
+    RaftServer waiting = start(builder("n2", "n2").stateMachine(needsTime).requestTimeout(Duration.ofMillis(500)));
+    await().atMost(Duration.ofSeconds(90)).untilAsserted(() -> assertThatThrownBy(() -> execute(waiting, "timed")).hasMessageContaining("[n1] are down or run release 0.4.0"));
+    waiting.close();
+    assertThat(ask(startOld("n2", "n2"), "count")).isEqualTo("21");
+  }
+}
