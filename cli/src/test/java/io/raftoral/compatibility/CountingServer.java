@@ -1,19 +1,24 @@
 package io.raftoral.compatibility;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.raftoral.server.RaftServer;
+import io.raftoral.server.RaftServerBuilder;
+import io.raftoral.server.RaftStateMachine;
 import java.io.BufferedReader;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
-import java.time.Duration;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InputStreamReader;
 import java.io.OutputStream;
 import java.nio.file.Path;
-import io.raftoral.server.RaftServer;
-import io.raftoral.server.RaftServerBuilder;
-import io.raftoral.server.RaftStateMachine;
-import static java.nio.charset.StandardCharsets.UTF_8;
-/** A state machine that counts commands, and a process that runs it with only the API of release 0.4.0. A command's result has as many MiB as its first byte says. */
+import java.time.Duration;
+
+/**
+ * A state machine that counts commands, and a process that runs it with only the API of release
+ * 0.4.0. A command's result has as many MiB as its first byte says.
+ */
 class CountingServer implements RaftStateMachine {
   private long count;
   private int restores;
@@ -25,10 +30,14 @@ class CountingServer implements RaftStateMachine {
   }
 
   @Override
-  public byte[] query(byte[] query) { return String.valueOf(query.length == 0 ? count : restores).getBytes(UTF_8); }
+  public byte[] query(byte[] query) {
+    return String.valueOf(query.length == 0 ? count : restores).getBytes(UTF_8);
+  }
 
   @Override
-  public void writeSnapshot(OutputStream out) throws IOException { new DataOutputStream(out).writeLong(count); }
+  public void writeSnapshot(OutputStream out) throws IOException {
+    new DataOutputStream(out).writeLong(count);
+  }
 
   @Override
   public void restore(InputStream in) throws IOException {
@@ -37,10 +46,18 @@ class CountingServer implements RaftStateMachine {
   }
 
   static RaftServerBuilder builder(String name, String peers, Path directory) {
-    return RaftServer.builder(name).peers(peers).dataDir(directory).stateMachine(new CountingServer()).snapshotThresholdBytes(16 << 10).requestTimeout(Duration.ofSeconds(90));
+    return RaftServer.builder(name)
+        .peers(peers)
+        .dataDir(directory)
+        .stateMachine(new CountingServer())
+        .snapshotThresholdBytes(16 << 10)
+        .requestTimeout(Duration.ofSeconds(90));
   }
 
-  /** Executes {@code count}, {@code restores} or {@code ready}. Any other line is the request ID of a command. */
+  /**
+   * Executes {@code count}, {@code restores} or {@code ready}. Any other line is the request ID of
+   * a command.
+   */
   static String execute(RaftServer server, String line) {
     return switch (line) {
       case "ready" -> line;

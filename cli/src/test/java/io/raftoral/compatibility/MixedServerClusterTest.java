@@ -1,36 +1,43 @@
 package io.raftoral.compatibility;
 
-import org.junit.jupiter.api.AfterEach;
-import java.util.ArrayList;
-import java.util.stream.Collectors;
-import io.raftoral.server.CommandContext;
-import java.time.Duration;
-import java.nio.file.Files;
-import io.raftoral.transport.testing.FreePorts;
-import java.io.IOException;
-import java.util.stream.IntStream;
-import java.util.List;
-import io.micrometer.core.instrument.MeterRegistry;
-import java.util.Optional;
-import java.nio.file.Path;
-import io.raftoral.server.RaftServer;
-import io.raftoral.server.RaftServerBuilder;
-import io.raftoral.server.RaftServerMetrics;
-import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import java.util.stream.Stream;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.Test;
+import static io.raftoral.compatibility.CountingServer.execute;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static io.raftoral.compatibility.CountingServer.execute;
 import static org.awaitility.Awaitility.await;
 
-/** Standalone servers of this release in one cluster with a process that runs the jars of release 0.4.0. */
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.raftoral.server.CommandContext;
+import io.raftoral.server.RaftServer;
+import io.raftoral.server.RaftServerBuilder;
+import io.raftoral.server.RaftServerMetrics;
+import io.raftoral.transport.testing.FreePorts;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Standalone servers of this release in one cluster with a process that runs the jars of release
+ * 0.4.0.
+ */
 class MixedServerClusterTest {
   @TempDir Path root;
 
-  private final String peers = Stream.of("n1", "n2", "n3").map(name -> name + "=127.0.0.1:" + FreePorts.next()).collect(Collectors.joining(","));
+  private final String peers =
+      Stream.of("n1", "n2", "n3")
+          .map(name -> name + "=127.0.0.1:" + FreePorts.next())
+          .collect(Collectors.joining(","));
   private final List<RaftServer> servers = new ArrayList<>();
   private final List<Process> processes = new ArrayList<>();
 
@@ -40,9 +47,13 @@ class MixedServerClusterTest {
     servers.forEach(RaftServer::close);
   }
 
-  private static void kill(Process process) { process.destroyForcibly().onExit().join(); }
+  private static void kill(Process process) {
+    process.destroyForcibly().onExit().join();
+  }
 
-  private RaftServerBuilder builder(String name, String directory) { return CountingServer.builder(name, peers, root.resolve(directory)); }
+  private RaftServerBuilder builder(String name, String directory) {
+    return CountingServer.builder(name, peers, root.resolve(directory));
+  }
 
   private RaftServer start(RaftServerBuilder builder) {
     servers.add(builder.start());
@@ -50,8 +61,16 @@ class MixedServerClusterTest {
   }
 
   private Process startOld(String name, String directory) throws IOException {
-    List<String> command = Jvm.command(Jvm.classPath(new Release("0.4.0")), Jvm.testClasses(), CountingServer.class.getName(), name, peers, root.resolve(directory).toString());
-    Process process = new ProcessBuilder(command).redirectError(root.resolve("old.log").toFile()).start();
+    List<String> command =
+        Jvm.command(
+            Jvm.classPath(new Release("0.4.0")),
+            Jvm.testClasses(),
+            CountingServer.class.getName(),
+            name,
+            peers,
+            root.resolve(directory).toString());
+    Process process =
+        new ProcessBuilder(command).redirectError(root.resolve("old.log").toFile()).start();
     processes.add(process);
     assertThat(ask(process, "ready")).isEqualTo("ready");
     return process;
@@ -59,8 +78,11 @@ class MixedServerClusterTest {
 
   private String ask(Process process, String line) throws IOException {
     process.outputWriter(UTF_8).append(line).append('\n').flush();
-    Optional<String> response = process.inputReader(UTF_8).lines().filter(each -> each.startsWith("> ")).findFirst();
-    return response.isPresent() ? response.get().substring(2) : Files.readString(root.resolve("old.log"));
+    Optional<String> response =
+        process.inputReader(UTF_8).lines().filter(each -> each.startsWith("> ")).findFirst();
+    return response.isPresent()
+        ? response.get().substring(2)
+        : Files.readString(root.resolve("old.log"));
   }
 
   private static double format(RaftServer server) {
@@ -83,7 +105,9 @@ class MixedServerClusterTest {
     n2.transferLeadership("n2").join();
     submitLargeResults(n3, "first");
     assertThat(ask(old, "evicted")).isEqualTo("done");
-    assertThat(List.of(ask(old, "count"), execute(n2, "count"), execute(n3, "count"))).as("both releases evict the same IDs").containsOnly("35");
+    assertThat(List.of(ask(old, "count"), execute(n2, "count"), execute(n3, "count")))
+        .as("both releases evict the same IDs")
+        .containsOnly("35");
 
     kill(old);
     n2.transferLeadership("n3").join();
@@ -123,12 +147,21 @@ class MixedServerClusterTest {
     assertThat(ask(old, "count")).isEqualTo("21");
 
     n2.close();
-    CountingServer needsTime = new CountingServer() {
-      @Override
-      public byte[] apply(byte[] command, CommandContext context) { return apply(command); }
-    };
-    RaftServer waiting = start(builder("n2", "n2").stateMachine(needsTime).requestTimeout(Duration.ofMillis(500)));
-    await().atMost(Duration.ofSeconds(90)).untilAsserted(() -> assertThatThrownBy(() -> execute(waiting, "timed")).hasMessageContaining("[n1] are down or run release 0.4.0"));
+    CountingServer needsTime =
+        new CountingServer() {
+          @Override
+          public byte[] apply(byte[] command, CommandContext context) {
+            return apply(command);
+          }
+        };
+    RaftServer waiting =
+        start(builder("n2", "n2").stateMachine(needsTime).requestTimeout(Duration.ofMillis(500)));
+    await()
+        .atMost(Duration.ofSeconds(90))
+        .untilAsserted(
+            () ->
+                assertThatThrownBy(() -> execute(waiting, "timed"))
+                    .hasMessageContaining("[n1] are down or run release 0.4.0"));
     waiting.close();
     assertThat(ask(startOld("n2", "n2"), "count")).isEqualTo("21");
   }

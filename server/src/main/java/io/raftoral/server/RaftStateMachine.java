@@ -7,8 +7,8 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * The application state that a {@link RaftServer} replicates. Override one of the two {@code apply}
- * methods.
+ * The application state that a {@link RaftServer} replicates. Implement {@link
+ * ContextAwareStateMachine} to receive each command's sequence number and time.
  *
  * <p>Give each server a new, empty instance. On startup the server restores its latest snapshot and
  * applies the commands that follow it, so the state machine need not persist anything itself; one
@@ -29,10 +29,7 @@ public interface RaftStateMachine {
    *
    * @param command may be retained
    */
-  default byte[] apply(byte[] command) {
-    throw new UnsupportedOperationException(
-        getClass().getName() + " does not implement apply(command); call apply(command, context)");
-  }
+  byte[] apply(byte[] command);
 
   /**
    * Applies a command whose effect may also depend on its sequence number, term and time. The

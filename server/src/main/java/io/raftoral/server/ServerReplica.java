@@ -267,7 +267,7 @@ public final class ServerReplica {
 
   /** Returns whether {@code machine} overrides the {@code apply} method that receives a context. */
   public static boolean usesContext(RaftStateMachine machine) {
-    return ApplyMethods.usesContext(machine);
+    return StateMachineAdapter.usesContext(machine);
   }
 
   /** See {@link RaftServer#status}. */

@@ -31,6 +31,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -93,6 +94,7 @@ final class StateMachineAdapter implements StateMachine {
   private volatile long snapshotIndex;
   private volatile long snapshotBytes;
   private volatile boolean closed;
+  private volatile LongConsumer onDurable = index -> {};
   private volatile @Nullable PendingSnapshot pendingSnapshot;
   private volatile Thread caller = Thread.currentThread();
   private volatile @Nullable Observer observer;
@@ -137,7 +139,7 @@ final class StateMachineAdapter implements StateMachine {
     this.self = self;
     this.session = session;
     this.snapshotThresholdBytes = snapshotThresholdBytes;
-    usesContext = ApplyMethods.usesContext(application);
+    usesContext = usesContext(application);
     OptionalLong flushed = application.flush();
     onDisk = flushed.isPresent();
     if (onDisk && !usesContext) {
@@ -162,6 +164,18 @@ final class StateMachineAdapter implements StateMachine {
     }
     if (onDisk && !resumed) {
       storeCheckpoint();
+    }
+  }
+
+  static boolean usesContext(RaftStateMachine machine) {
+    try {
+      return machine
+              .getClass()
+              .getMethod("apply", byte[].class, CommandContext.class)
+              .getDeclaringClass()
+          != RaftStateMachine.class;
+    } catch (NoSuchMethodException e) {
+      throw new LinkageError(e.getMessage(), e);
     }
   }
 
@@ -382,15 +396,13 @@ final class StateMachineAdapter implements StateMachine {
     return snapshotIndex;
   }
 
-  /**
-   * Only schedules the snapshot. The driver polls {@link #durableIndex} until it can compact the
-   * log.
-   */
+  /** Only schedules the snapshot; {@link #commit} reports it. */
   @Override
-  public long makeDurable() {
+  public void requestDurable(LongConsumer durable) {
+    onDurable = durable;
     snapshotDue.set(true);
     observer().snapshotDue();
-    return snapshotIndex;
+    durable.accept(snapshotIndex);
   }
 
   /**
@@ -524,6 +536,7 @@ final class StateMachineAdapter implements StateMachine {
         snapshotIndex = index;
       }
     }
+    onDurable.accept(snapshotIndex);
   }
 
   /**

@@ -28,7 +28,7 @@ class OnDiskStateTest {
    * Counts commands. Only {@code flush} writes the file, so closing the server loses the later ones
    * like a crash.
    */
-  private static class FileCounter implements RaftStateMachine {
+  private static class FileCounter implements ContextAwareStateMachine {
     final List<String> calls = new CopyOnWriteArrayList<>();
     final Path file;
     long count;

@@ -14,7 +14,6 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.raftoral.server.NotAppliedException.Reason;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -201,8 +200,6 @@ class RaftServerTest {
       assertThatThrownBy(
               () -> servers.builder("n1").requestIdRetention(Duration.ofSeconds(31)).start())
           .hasMessageContaining("three times the requestTimeout");
-      assertThatThrownBy(() -> servers.builder("n1").stateMachine(new WithoutApply()).start())
-          .hasMessageContaining("must override apply");
 
       RaftServer server = servers.start("n1");
       assertThatThrownBy(() -> server.readLocal(new byte[0], 3))
@@ -227,7 +224,7 @@ class RaftServerTest {
   void retryIsNotAppliedAgainBehindLargeResultsOrManyCommands() {
     AtomicInteger applied = new AtomicInteger();
     RaftStateMachine machine =
-        new WithoutApply() {
+        new Journal() {
           @Override
           public byte[] apply(byte[] command) {
             applied.incrementAndGet();
@@ -260,18 +257,5 @@ class RaftServerTest {
               UnknownOutcomeException.class, e -> assertThat(e.isResultLost()).isTrue());
       assertThat(applied).hasValue(100_035);
     }
-  }
-
-  private static class WithoutApply implements RaftStateMachine {
-    @Override
-    public byte[] query(byte[] query) {
-      return query;
-    }
-
-    @Override
-    public void writeSnapshot(OutputStream out) {}
-
-    @Override
-    public void restore(InputStream in) {}
   }
 }

@@ -510,7 +510,10 @@ final class GroupLoop {
 
   /** In the background. */
   private void makeDurable() {
-    long index = machine.makeDurable();
+    machine.requestDurable(this::postDurable);
+  }
+
+  private void postDurable(long index) {
     driver.inbox.call(
         this,
         () -> {

@@ -5,6 +5,7 @@ import io.raftoral.raft.message.Message;
 import io.raftoral.raft.message.SnapshotMetadata;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 
 /**
  * The replicated state machine of a Raft group. It receives committed commands and this node's role
@@ -92,6 +93,15 @@ public interface StateMachine {
    */
   default long makeDurable() {
     return durableIndex();
+  }
+
+  /**
+   * The asynchronous form of {@link #makeDurable}, which the default calls. It must pass the
+   * durable index to {@code durable} at least once, and may do so again on any thread whenever the
+   * index advances.
+   */
+  default void requestDurable(LongConsumer durable) {
+    durable.accept(makeDurable());
   }
 
   /** Reads a command in place from a buffer that holds several commands. */

@@ -1,6 +1,7 @@
 package io.raftoral.simulation.server;
 
 import io.raftoral.server.CommandContext;
+import io.raftoral.server.ContextAwareStateMachine;
 import io.raftoral.server.RaftStateMachine;
 import java.io.IOException;
 import java.io.InputStream;
@@ -23,7 +24,7 @@ record ObservedStateMachine(
     RaftStateMachine application,
     SimulatedServer server,
     @Nullable Map<Integer, CommandContext> contexts)
-    implements RaftStateMachine {
+    implements ContextAwareStateMachine {
   /**
    * Longer than a step, so that a captured state that is not isolated from later commands is found.
    */

@@ -173,8 +173,8 @@ class ServerSimulationProperties {
             };
     List<ServerStep> steps = new ArrayList<>(Collections.nCopies(8, ServerStep.submit(1, KEY)));
     steps.add(ServerStep.crash(2, Duration.ofMillis(10)));
-steps.addAll(Collections.nCopies(40, ServerStep.submit(1, KEY)));
-steps.add(ServerStep.read(1, KEY));
+    IntStream.range(0, 40).forEach(i -> steps.add(ServerStep.submit(1 + i / 3 % 2, KEY)));
+    steps.add(ServerStep.read(1, KEY));
     assertThatThrownBy(() -> ServerSimulation.of(notCopying).run(steps).assertLinearizable())
         .hasMessageContaining("not linearizable");
   }

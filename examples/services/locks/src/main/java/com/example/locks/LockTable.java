@@ -1,22 +1,24 @@
 package com.example.locks;
 
-import java.util.Collection;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.raftoral.server.CommandContext;
-import java.util.Comparator;
+import io.raftoral.server.ContextAwareStateMachine;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.time.Instant;
+import java.util.Collection;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.io.OutputStream;
-import java.util.regex.Pattern;
-import io.raftoral.server.RaftStateMachine;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import static java.nio.charset.StandardCharsets.UTF_8;
+import java.util.regex.Pattern;
+
 /**
  * Locks with leases and fencing tokens. A query is a lock's name, and returns its latest lease.
  *
@@ -26,11 +28,14 @@ import static java.nio.charset.StandardCharsets.UTF_8;
  * release LOCK TOKEN          released, or lost
  * </pre>
  */
-public final class LockTable implements RaftStateMachine {
-  private static final Pattern COMMAND = Pattern.compile("acquire \\S{1,200} \\S{1,200} \\d{1,9}|renew \\S+ \\d{1,18} \\d{1,9}|release \\S+ \\d{1,18}");
+public final class LockTable implements ContextAwareStateMachine {
+  private static final Pattern COMMAND =
+      Pattern.compile(
+          "acquire \\S{1,200} \\S{1,200} \\d{1,9}|renew \\S+ \\d{1,18} \\d{1,9}|release \\S+ \\d{1,18}");
 
   private final Map<String, Lease> leases = new TreeMap<>();
-  private final TreeSet<Lease> byExpiry = new TreeSet<>(Comparator.comparing(Lease::expires).thenComparing(Lease::lock));
+  private final TreeSet<Lease> byExpiry =
+      new TreeSet<>(Comparator.comparing(Lease::expires).thenComparing(Lease::lock));
 
   private record Lease(String lock, String owner, long token, Instant expires) {}
 
@@ -51,14 +56,30 @@ public final class LockTable implements RaftStateMachine {
     String[] words = command.split(" ");
     Lease held = leases.get(words[1]);
     if (words[0].equals("acquire")) {
-      if (held != null) { return "held by " + held.owner(); }
-      add(new Lease(words[1], words[2], context.sequence(), context.time().plusMillis(Long.parseLong(words[3]))));
+      if (held != null) {
+        return "held by " + held.owner();
+      }
+      add(
+          new Lease(
+              words[1],
+              words[2],
+              context.sequence(),
+              context.time().plusMillis(Long.parseLong(words[3]))));
       return "granted " + context.sequence();
     }
-    if (held == null || held.token() != Long.parseLong(words[2])) { return "lost"; }
+    if (held == null || held.token() != Long.parseLong(words[2])) {
+      return "lost";
+    }
     remove(held);
-    if (words[0].equals("release")) { return "released"; }
-    add(new Lease(held.lock(), held.owner(), held.token(), context.time().plusMillis(Long.parseLong(words[3]))));
+    if (words[0].equals("release")) {
+      return "released";
+    }
+    add(
+        new Lease(
+            held.lock(),
+            held.owner(),
+            held.token(),
+            context.time().plusMillis(Long.parseLong(words[3]))));
     return "renewed";
   }
 
@@ -86,7 +107,9 @@ public final class LockTable implements RaftStateMachine {
   }
 
   @Override
-  public void writeSnapshot(OutputStream out) throws IOException { write(leases.values(), out); }
+  public void writeSnapshot(OutputStream out) throws IOException {
+    write(leases.values(), out);
+  }
 
   private static void write(Collection<Lease> all, OutputStream out) throws IOException {
     DataOutputStream data = new DataOutputStream(out);
@@ -105,7 +128,12 @@ public final class LockTable implements RaftStateMachine {
     leases.clear();
     byExpiry.clear();
     for (int left = data.readInt(); left > 0; left--) {
-      add(new Lease(data.readUTF(), data.readUTF(), data.readLong(), Instant.ofEpochMilli(data.readLong())));
+      add(
+          new Lease(
+              data.readUTF(),
+              data.readUTF(),
+              data.readLong(),
+              Instant.ofEpochMilli(data.readLong())));
     }
   }
 }
