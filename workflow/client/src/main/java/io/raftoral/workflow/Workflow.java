@@ -570,6 +570,15 @@ public final class Workflow {
   }
 
   /**
+   * Returns whether no signal or update handler is waiting, except the calling one. Handlers that
+   * still wait when the run ends are cancelled, so await this condition before returning or
+   * continuing as new.
+   */
+  public static boolean handlersFinished() {
+    return context().handlersFinished();
+  }
+
+  /**
    * Returns which version of a code change this run must execute; see {@link
    * WorkflowContext#version}.
    */

@@ -528,4 +528,13 @@ public interface WorkflowContext {
    * do not wait here, because they only pass assignments that are already committed.
    */
   void commit();
+
+  /**
+   * Returns whether no signal or update handler is waiting, except the calling one. Handlers that
+   * still wait when the run ends are cancelled, so await this condition before returning or
+   * continuing as new.
+   */
+  default boolean handlersFinished() {
+    return true;
+  }
 }

@@ -21,6 +21,7 @@ import io.raftoral.workflow.engine.index.RunIndex;
 import io.raftoral.workflow.engine.lifecycle.Runs;
 import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.Command.NodeTypes;
+import io.raftoral.workflow.engine.state.model.CooperativeTypes;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.Outcome.JournalEntry;
 import io.raftoral.workflow.engine.state.model.RunHead;
@@ -304,7 +305,7 @@ public final class EngineViews {
     for (StateReader.JournalPage.BranchEntry filled : page.entries()) {
       entries.add(
           new HistoryEntry(
-              filled.branch().label(),
+              branchOf(info, filled).label(),
               filled.entry().position(),
               Instant.ofEpochMilli(filled.entry().timeMs()),
               filled.entry().outcome().kind(),
@@ -329,6 +330,10 @@ public final class EngineViews {
         next.isEmpty() || capabilities.format() == Format.FIRST ? next : info.run() + "." + next);
   }
 
+  private static BranchPath branchOf(RunInfo info, StateReader.JournalPage.BranchEntry filled) {
+    return info.cooperative() ? filled.entry().tag().branch() : filled.branch();
+  }
+
   /**
    * Returns the idempotency key of a side effect; empty if the run that executed the effect is
    * unknown.
@@ -350,9 +355,13 @@ public final class EngineViews {
               : reader.info(info.workflowId(), executingRun.origin().restartOf());
     }
     Runs open = runs.get();
+    long keyPosition = filled.entry().tag().keyPosition();
     return executingRun == null || open == null
         ? ""
-        : open.operationKey(executingRun, filled.branch(), filled.entry().position());
+        : open.operationKey(
+            executingRun,
+            branchOf(info, filled),
+            keyPosition == 0 ? filled.entry().position() : keyPosition);
   }
 
   /** Formats an outcome's value for display. */
@@ -371,7 +380,7 @@ public final class EngineViews {
       case Outcome.Received r ->
           Payloads.text(r.entry().value())
               + (r.decodeError().isEmpty() ? "" : " (ignored: " + r.decodeError() + ")");
-      case Outcome.NothingReceived n -> "";
+      case Outcome.NothingReceived _, Outcome.EffectIntent _ -> "";
       case Outcome.Answered a -> displayValue(a.result());
       case Outcome.Cancelled c -> c.reason();
       case Outcome.Forked f -> f.children() + " branches";
@@ -526,6 +535,9 @@ public final class EngineViews {
             Stream.of(Format.announced(config.format())), capabilities.announced(config.sharing()));
     if (config.format() >= Format.FOURTH) {
       own = Stream.concat(own, deployments().announcement().stream());
+    }
+    if (config.format() >= Format.FIFTH) {
+      own = Stream.concat(own, types.cooperative().stream().map(CooperativeTypes::announcement));
     }
     return Stream.concat(config.format() < Format.THIRD ? own.limit(1) : own, types.all().stream())
         .toList();

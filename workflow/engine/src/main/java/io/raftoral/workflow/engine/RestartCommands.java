@@ -78,7 +78,8 @@ final class RestartCommands {
 
     void add(RunInfo source, BranchPath branch, JournalEntry entry) {
       ByteString encoded =
-          ByteString.copyFrom(OutcomeCodec.encode(reencryption.outcome(entry.outcome())));
+          ByteString.copyFrom(
+              OutcomeCodec.encode(reencryption.outcome(entry.outcome()), entry.tag()));
       timesMs.computeIfAbsent(branch, any -> new ArrayList<>()).add(entry.timeMs());
       outcomes.computeIfAbsent(branch, any -> new ArrayList<>()).add(encoded);
       addBytes(source, encoded.size());
@@ -164,7 +165,7 @@ final class RestartCommands {
     long signalCount =
         head.status().ended() ? Command.Restart.SOURCE_ENDED : head.requests().signals();
     JournalCopy copy = copyJournal(source, position, request.dropsSignals());
-    if (!isDuplicate && copy.forkedAt != JournalCopy.JOINED) {
+    if (!isDuplicate && !source.cooperative() && copy.forkedAt != JournalCopy.JOINED) {
       // The join would select its deciding branch again, among branches whose outcomes depend on
       // the old decision.
       throw RequestErrors.badRequest(

@@ -31,7 +31,7 @@ class PlantedDeploymentBugsIT {
     "a lost peer counts forever, engine.deploy.Peer#isWitness, 1, ReplayGateTest#theGateOpensWhenTheLastOldNodeIsLost",
     "a rollback is gated, engine.deploy.ReplayGate#isExempt, 0, ReplayGateTest#aRollbackPassesAlthoughItCannotReplayNewerRuns",
     "an unreadable last entry throws inside a saga, engine.replica.BranchBlocker#checkMayContinue, 0, UnreadableHistoryTest#aRunOfAnEarlierFormatIsNotCompensated",
-    "a renamed exception reaches the code, engine.operation.RetryLoop#checkRebuildable, 0, UnreadableHistoryTest#aRenamedExceptionBlocks",
+    "a renamed exception reaches the code, engine.operation.EffectRetries#checkRebuildable, 0, UnreadableHistoryTest#aRenamedExceptionBlocks",
     "a missing map key is ignored, payload.TypedValue#isEvolved, 1, ToleratedChangesTest#aMissingMapKeyBlocks",
     "the deadline is recomputed, engine.state.model.Outcome$TimerSet#deadlineMs, 9000000000000, ToleratedChangesTest#theRecordedDeadlineStands",
     "all entries count as another build's, engine.replica.BranchJournal#mayBeWrittenByThisCode, 0, ToleratedChangesTest#aNonDeterministicDurationIsReported",

@@ -55,10 +55,18 @@ class StuckCodeTest {
   }
 
   private static void awaitProblems(RaftoralNode node, String... kinds) {
-    await().atMost(TestCluster.PATIENCE).until(() -> node.health().problems().stream().map(NodeProblem::kind).toList().equals(List.of(kinds)));
+    await()
+        .atMost(TestCluster.PATIENCE)
+        .until(
+            () ->
+                node.health().problems().stream()
+                    .map(NodeProblem::kind)
+                    .toList()
+                    .equals(List.of(kinds)));
   }
 
-  private void startAndTerminate(RaftoralNode node, WorkflowType<String, String> type) throws InterruptedException {
+  private void startAndTerminate(RaftoralNode node, WorkflowType<String, String> type)
+      throws InterruptedException {
     WorkflowHandle<String> run = node.client().start(type, "w", "");
     entered.await();
     run.terminate("it is stuck");
@@ -80,8 +88,19 @@ class StuckCodeTest {
 
       awaitProblems(node, "leaked-threads");
       assertThat(node.health().available()).isTrue();
-      assertThat(node.status().warnings()).singleElement().asString().contains("leaked threads", "n1/w", "StuckCodeTest.java");
-      await().until(() -> meters.get("raftoral.health.problem").tags("kind", "leaked-threads", "severity", "degraded").gauge().value() == 1);
+      assertThat(node.status().warnings())
+          .singleElement()
+          .asString()
+          .contains("leaked threads", "n1/w", "StuckCodeTest.java");
+      await()
+          .until(
+              () ->
+                  meters
+                          .get("raftoral.health.problem")
+                          .tags("kind", "leaked-threads", "severity", "degraded")
+                          .gauge()
+                          .value()
+                      == 1);
 
       released.complete("");
       awaitProblems(node);
@@ -129,7 +148,8 @@ class StuckCodeTest {
   }
 
   @Test
-  void aRetryLoopThatCatchesEveryThrowableIsParkedAfterItsRunEnds() throws InterruptedException {
+  void aEffectRetriesThatCatchesEveryThrowableIsParkedAfterItsRunEnds()
+      throws InterruptedException {
     AtomicReference<Thread> thread = new AtomicReference<>(Thread.currentThread());
     WorkflowType<String, String> type =
         type(
@@ -149,27 +169,37 @@ class StuckCodeTest {
       RaftoralNode node = cluster.start("n1");
       startAndTerminate(node, type);
       awaitProblems(node, "leaked-threads");
-      await().atMost(TestCluster.PATIENCE).until(() -> thread.get().getState() == Thread.State.WAITING);
+      await()
+          .atMost(TestCluster.PATIENCE)
+          .until(() -> thread.get().getState() == Thread.State.WAITING);
     }
   }
 
   @Test
-  void inputsThatNeverDeserializeCostOneRequestThreadEachAndStopNoOtherRequest() throws InterruptedException {
-    WorkflowType<Input, String> type = WorkflowType.of("input", 1, Input.class, String.class, (_, _) -> "done");
+  void inputsThatNeverDeserializeCostOneRequestThreadEachAndStopNoOtherRequest()
+      throws InterruptedException {
+    WorkflowType<Input, String> type =
+        WorkflowType.of("input", 1, Input.class, String.class, (_, _) -> "done");
     try (TestCluster cluster = new TestCluster(directory, 1, type)) {
       cluster.others = (_, builder) -> builder.clientTimeout(Duration.ofSeconds(20));
       RaftoralNode node = cluster.start("n1");
       for (String id : List.of("a", "b")) {
-        Thread caller = Thread.ofPlatform().unstarted(() -> node.client().start(type, id, new Input(true)));
+        Thread caller =
+            Thread.ofPlatform().unstarted(() -> node.client().start(type, id, new Input(true)));
         caller.setUncaughtExceptionHandler((_, _) -> {});
         caller.start();
       }
       await().atMost(TestCluster.PATIENCE).until(() -> INPUTS_STUCK.get() == 2);
       assertThat(node.client().start(type, "c", new Input(false)).result()).isEqualTo("done");
-      await().atMost(TestCluster.PATIENCE).until(() -> node.health().problems().toString().contains("2 request threads"));
+      await()
+          .atMost(TestCluster.PATIENCE)
+          .until(() -> node.health().problems().toString().contains("2 request threads"));
 
-      try (RaftoralClient impatient = RaftoralClient.connect(ClientOptions.of(List.of(node.address())).withTimeout(Duration.ofSeconds(1)))) {
-        assertThatThrownBy(() -> impatient.start(type, "a", new Input(true))).isInstanceOf(RaftoralException.class);
+      try (RaftoralClient impatient =
+          RaftoralClient.connect(
+              ClientOptions.of(List.of(node.address())).withTimeout(Duration.ofSeconds(1)))) {
+        assertThatThrownBy(() -> impatient.start(type, "a", new Input(true)))
+            .isInstanceOf(RaftoralException.class);
       }
       assertThat(INPUTS_STUCK).hasValue(2);
 

@@ -1,6 +1,7 @@
 package io.raftoral.workflow.engine.cluster;
 
 import io.raftoral.workflow.ConfigurationException;
+import io.raftoral.workflow.Scheduling;
 import io.raftoral.workflow.SignalTypes;
 import io.raftoral.workflow.TypeDescription;
 import io.raftoral.workflow.WorkflowType;
@@ -36,6 +37,8 @@ public final class WorkflowTypes {
   /** The signals and updates observed at run time, for code that does not declare them. */
   private final Map<TypeVersion, SeenMessages> messages = new ConcurrentHashMap<>();
 
+  private final List<TypeVersion> cooperative;
+
   /** Identifies a variable across all runs of a type version. */
   private record VariableName(String type, int version, String variable) {}
 
@@ -52,6 +55,11 @@ public final class WorkflowTypes {
             "workflow type " + type.name() + " version " + type.version() + " is registered twice");
       }
     }
+    cooperative =
+        registered().stream()
+            .filter(WorkflowTypes::isCooperative)
+            .map(type -> new TypeVersion(type.name(), type.version()))
+            .toList();
   }
 
   /** The type of this name and version, 0 for the newest; null if it is not registered. */
@@ -177,6 +185,15 @@ public final class WorkflowTypes {
                 type.getValue().keySet().stream()
                     .map(version -> new TypeVersion(type.getKey(), version)))
         .toList();
+  }
+
+  /** Returns the type versions for which this node selects the cooperative scheduler. */
+  public List<TypeVersion> cooperative() {
+    return cooperative;
+  }
+
+  private static boolean isCooperative(WorkflowType<?, ?> type) {
+    return type.scheduling() == Scheduling.COOPERATIVE;
   }
 
   /** Returns the registered definitions, sorted by name and version. */

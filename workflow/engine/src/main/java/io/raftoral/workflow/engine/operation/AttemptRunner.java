@@ -218,7 +218,12 @@ final class AttemptRunner<T extends @Nullable Object> {
    */
   private Outcome run(EffectPermits.@Nullable PermitRequest asked, long waitedMs) {
     branch.journal().awaitOutputCommit();
-    if (options.delivery() == Delivery.AT_MOST_ONCE && !branch.effects().acquireExecutionRight()) {
+    if (branch.turn() != null && branch.scope().pendingCancel() != null) {
+      // A branch that took its turn in the meantime may have decided the join.
+      return cancelBeforeStart();
+    }
+    if (options.delivery() == Delivery.AT_MOST_ONCE
+        && !branch.effects().acquireExecutionRight(options.name())) {
       return toOutcome(verify());
     }
     String unreadable = context.payloads().unreadable(options.type());
@@ -477,7 +482,7 @@ final class AttemptRunner<T extends @Nullable Object> {
   /** Runs {@code work} on a separate thread while this thread handles signals and updates. */
   private void runOnSeparateThread(
       BranchEffects.RunningEffect running, boolean platform, Runnable work) {
-    InheritedVariables inherited = branch.scope().captureInheritedVariables();
+    InheritedVariables inherited = attempt.variables();
     branch
         .effects()
         .runOnSeparateThread(

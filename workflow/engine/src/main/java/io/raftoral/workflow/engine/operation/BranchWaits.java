@@ -1,6 +1,7 @@
 package io.raftoral.workflow.engine.operation;
 
 import io.raftoral.workflow.engine.replica.Branch;
+import io.raftoral.workflow.engine.replica.BranchTurn;
 import io.raftoral.workflow.engine.replica.Operation;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.Outcome.InboxEntry;
@@ -20,9 +21,6 @@ import org.jspecify.annotations.Nullable;
 final class BranchWaits {
   /** The deadline of a wait without a timer. */
   static final long NO_TIMER = RunHead.NEVER;
-
-  /** The start time of a wait that has not started. */
-  private static final long NOT_STARTED = -1;
 
   private final RunContext context;
   private final SignalDispatcher reception;
@@ -127,27 +125,68 @@ final class BranchWaits {
       Type type,
       Branch.AwaitedEvent waiting,
       BooleanSupplier done) {
-    long sinceMs = NOT_STARTED;
-    while (!done.getAsBoolean()) {
-      sinceMs = sinceMs == NOT_STARTED ? context.branch().journal().operationStartMs() : sinceMs;
-      Set<String> signals = context.branch().scope().handledNames();
-      if (!signal.isEmpty()) {
-        signals = new TreeSet<>(signals);
-        signals.add(signal);
-      }
-      Outcome outcome =
-          context
-              .branch()
-              .await(
-                  factory.create(signals, sinceMs),
-                  new SignalOrEvent(signals, signal, type, waiting));
-      if (!(outcome instanceof Outcome.Received received)
-          || received.entry().name().equals(signal)) {
-        return outcome;
-      }
-      reception.handle(received);
+    if (done.getAsBoolean()) {
+      return null;
     }
-    return null;
+    Branch branch = context.branch();
+    BranchTurn turn = branch.turn();
+    long sinceMs = branch.journal().operationStartMs();
+    // An effect's own thread must not touch the scheduler.
+    branch.scope().checkNotNested();
+    try {
+      boolean evaluated = true;
+      while (true) {
+        HandlerBranches.throwHandlerFailure(branch);
+        Set<String> signals = branch.scope().handledNames();
+        if (!signal.isEmpty()) {
+          signals = new TreeSet<>(signals);
+          signals.add(signal);
+        }
+        Operation operation = factory.create(signals, sinceMs);
+        if (turn != null
+            && evaluated
+            && operation instanceof Operation.Wait wait
+            && wait.purpose() == Operation.Purpose.CONDITION) {
+          turn.watch(done);
+        }
+        Outcome outcome =
+            branch.await(operation, new SignalOrEvent(signals, signal, type, waiting));
+        if (outcome instanceof Outcome.Received received
+            && !received.entry().name().equals(signal)) {
+          reception.handle(received);
+        } else if (outcome != null || branch.requireTurn().isConditionMet()) {
+          return outcome;
+        }
+        // After a cooperative handler, the scheduler decides when the condition is evaluated.
+        evaluated = turn == null || outcome == null && !branch.scope().hasHandlerFailure();
+        if (evaluated && done.getAsBoolean()) {
+          return null;
+        }
+      }
+    } finally {
+      if (turn != null) {
+        turn.unwatch();
+        turn.resume();
+      }
+    }
+  }
+
+  /** Waits for cooperative branches, the last of which interrupts the wait. */
+  void awaitBranches(BooleanSupplier ended) {
+    var _ = await(Operation.AwaitJoin::new, "", Void.class, () -> null, ended);
+  }
+
+  /** Waits for cancelled cooperative branches, and leaves all messages in the inbox meanwhile. */
+  void awaitWithoutHandlers(BooleanSupplier ended) {
+    Branch branch = context.branch();
+    BranchTurn turn = branch.requireTurn();
+    Operation operation = new Operation.AwaitJoin(Set.of(), branch.journal().operationStartMs());
+    while (!ended.getAsBoolean()) {
+      turn.watch(ended);
+      var _ = branch.await(operation, () -> null);
+    }
+    turn.unwatch();
+    turn.resume();
   }
 
   /** Waits for a signal or another event, whichever comes first. */

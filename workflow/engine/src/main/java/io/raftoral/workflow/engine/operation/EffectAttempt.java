@@ -1,5 +1,6 @@
 package io.raftoral.workflow.engine.operation;
 
+import io.raftoral.workflow.base.InheritedVariables;
 import io.raftoral.workflow.engine.replica.Branch;
 import io.raftoral.workflow.engine.replica.Incarnation;
 import io.raftoral.workflow.engine.replica.Operation;
@@ -55,8 +56,8 @@ final class EffectAttempt<T extends @Nullable Object> {
    */
   private final Result.@Nullable Failure failureToRepeat;
 
-  /** The exception that a signal handler threw during the attempt, if any. */
-  private @Nullable Throwable handlerFailure;
+  /** The variables as the body sees them, if other branches may assign them before it starts. */
+  private final @Nullable InheritedVariables variables;
 
   private @Nullable FailureHandling handling;
   private boolean ranHere;
@@ -92,6 +93,7 @@ final class EffectAttempt<T extends @Nullable Object> {
     firstPosition = before == null ? position : before.firstPosition;
     sinceMs = branch.journal().operationStartMs();
     signals = context.signals().canRunHandlers() ? branch.scope().handledNames() : Set.of();
+    variables = branch.turn() == null ? null : branch.scope().captureInheritedVariables();
     codec = new ResultCodec<>(context, "effect", options.name(), options.type());
   }
 
@@ -103,6 +105,11 @@ final class EffectAttempt<T extends @Nullable Object> {
   /** The key that all attempts of the effect share. */
   String operationKey() {
     return context.services().operationKey(context.info(), branch.path(), firstPosition);
+  }
+
+  /** The snapshot of the variables for a body that runs on a separate thread. */
+  InheritedVariables variables() {
+    return variables == null ? branch.scope().captureInheritedVariables() : variables;
   }
 
   /** Whether this incarnation produced the outcome. */
@@ -117,6 +124,7 @@ final class EffectAttempt<T extends @Nullable Object> {
 
   /** Runs or replays the attempt and returns its result. */
   Result perform() {
+    HandlerBranches.throwHandlerFailure(branch);
     Operation.Span span =
         new Operation.Span(
             sinceMs,
@@ -129,13 +137,17 @@ final class EffectAttempt<T extends @Nullable Object> {
             span,
             failing,
             number == 1 ? options.argumentPrints() : null);
-    Outcome.EffectDone done =
-        (Outcome.EffectDone) branch.perform(operation, this::execute, this::handleSignal);
+    Outcome.EffectDone done;
+    try {
+      done = (Outcome.EffectDone) branch.perform(operation, this::execute, this::handleSignal);
+    } catch (Throwable ended) {
+      // A cancellation takes precedence over the exception of a handler.
+      var _ = branch.scope().takeHandlerFailure();
+      throw ended;
+    }
     context.counts().add(done.counts());
     handling = done.handling();
-    if (handlerFailure != null) {
-      throw Interception.<RuntimeException>sneakyThrow(handlerFailure);
-    }
+    HandlerBranches.throwHandlerFailure(branch);
     return done.result();
   }
 
@@ -152,7 +164,7 @@ final class EffectAttempt<T extends @Nullable Object> {
     } catch (Incarnation.ThreadDiscarded discarded) {
       throw discarded;
     } catch (Throwable failed) {
-      handlerFailure = failed;
+      branch.scope().addHandlerFailure(failed);
     }
   }
 
@@ -166,13 +178,18 @@ final class EffectAttempt<T extends @Nullable Object> {
     while (true) {
       long seen = host.changeCount();
       boolean handles =
-          !signals.isEmpty() && handlerFailure == null && !branch.scope().isJournalFull();
+          !signals.isEmpty()
+              && !branch.scope().hasHandlerFailure()
+              && !branch.scope().isJournalFull();
       InboxEntry entry = handles ? context.signals().claimNext(signals) : null;
       if (entry != null) {
         Outcome.Received received =
             context.signals().receivedOutcome(entry, context.signals().handlerArgumentType(entry));
         branch.journal().produce(received);
         handleSignal(received);
+        if (branch.turn() != null) {
+          branch.requireTurn().yieldTurn();
+        }
       } else {
         branch.parkUntil(
             () -> condition.getAsBoolean() || host.changeCount() != seen,

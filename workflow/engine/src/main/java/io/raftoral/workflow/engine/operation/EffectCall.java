@@ -15,7 +15,7 @@ import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
-/** The options of a side effect call. {@link RetryLoop} executes it. */
+/** The options of a side effect call. {@link EffectRetries} executes it. */
 final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Recorder<T> {
   /** The value of a timeout that is not set. */
   static final long NO_LIMIT = FailureHandling.NO_DEADLINE;
@@ -188,7 +188,7 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentPrints.Rec
         arguments != null && context.services().capabilities().format() >= Format.THIRD
             ? arguments.apply(context.branch().incarnation().host().code().fingerprint())
             : null;
-    return new RetryLoop<>(
+    return new EffectRetries<>(
             context,
             new EffectOptions<T>(
                 name,

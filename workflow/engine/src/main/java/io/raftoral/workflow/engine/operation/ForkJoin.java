@@ -37,11 +37,10 @@ final class ForkJoin {
   /** The maximum number of branches in one fork. */
   static final int MAX_BRANCHES = 10_000;
 
-  private static final String LOST_RACE_REASON = "another branch was decisive";
-  private static final String HANDLER_FAILED_REASON =
-      "a signal's handler has failed in the branch above";
-  private static final int NO_DECIDING_BRANCH = -1;
-  private static final Result DONE = new Result.Value("null".getBytes(StandardCharsets.UTF_8));
+  static final String LOST_RACE_REASON = "another branch was decisive";
+  static final String HANDLER_FAILED_REASON = "a signal's handler has failed in the branch above";
+  static final int NO_DECIDING_BRANCH = -1;
+  static final Result DONE = new Result.Value("null".getBytes(StandardCharsets.UTF_8));
 
   private final RunContext context;
   private final Incarnation incarnation;
@@ -141,10 +140,14 @@ final class ForkJoin {
     if (callables.isEmpty()) {
       return List.of();
     }
+    if (context.info().cooperative()) {
+      return new CooperativeFork<T>(context, Outcome.Join.ALL, callables)
+          .run(Math.min(atOnce, MAX_BRANCHES));
+    }
     List<Task<T>> tasks = new ArrayList<>();
     int decidedBy = forkAndJoin(Outcome.Join.ALL, callables, tasks, Math.min(atOnce, MAX_BRANCHES));
     if (decidedBy != NO_DECIDING_BRANCH) {
-      throw toUnchecked(tasks.get(decidedBy));
+      throw toUnchecked(tasks.get(decidedBy).thrown);
     }
     List<T> values = new ArrayList<>();
     for (Task<T> task : tasks) {
@@ -160,11 +163,14 @@ final class ForkJoin {
       // The wording is fixed: workflow code may store this message, and replays must reproduce it.
       throw new IllegalArgumentException("there is no branch that could be decisive");
     }
+    if (context.info().cooperative() && callables.size() <= MAX_BRANCHES) {
+      return new CooperativeFork<T>(context, join, callables).run(MAX_BRANCHES).getFirst();
+    }
     List<Task<T>> tasks = new ArrayList<>();
     int decidedBy = forkAndJoin(join, callables, tasks, MAX_BRANCHES);
     Task<T> decisive = tasks.get(Math.max(0, decidedBy));
     if (decisive.failed()) {
-      throw toUnchecked(decisive);
+      throw toUnchecked(decisive.thrown);
     }
     return decisive.value;
   }
@@ -275,9 +281,7 @@ final class ForkJoin {
       task.thrown = thrown;
       result = context.toFailure(thrown);
     }
-    if (task.branch.journal().replayNext(new Operation.BranchEnd(result)) == null) {
-      task.branch.journal().produce(new Outcome.BranchEnded(result));
-    }
+    recordEnd(task.branch, result);
     task.branch.markFinished();
   }
 
@@ -330,8 +334,15 @@ final class ForkJoin {
     }
   }
 
-  private static RuntimeException toUnchecked(Task<?> task) {
-    return switch (task.thrown) {
+  /** Replays or records the end of a branch. */
+  static void recordEnd(Branch branch, Result result) {
+    if (branch.journal().replayNext(new Operation.BranchEnd(result)) == null) {
+      branch.journal().produce(new Outcome.BranchEnded(result));
+    }
+  }
+
+  static RuntimeException toUnchecked(@Nullable Throwable failure) {
+    return switch (failure) {
       case WorkflowCancelledException cancelled -> cancelled;
       case RuntimeException thrown -> thrown;
       case Error error -> throw error;

@@ -195,7 +195,7 @@ public final class RunCode implements RunProgram {
       if (info.origin().delayMs() > 0) {
         context.sleep(Duration.ofMillis(info.origin().delayMs()));
       }
-      O result = Interception.runBranch(context, () -> known.code().run(context, input));
+      O result = context.handlers().<O>runAndFinishHandlers(() -> known.code().run(context, input));
       byte[] json =
           payloads.encode("the result of " + info.workflowId(), known.resultType(), result);
       int max = services.config().limits().maxPayloadBytes();

@@ -18,6 +18,7 @@ import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.engine.replica.Branch;
 import io.raftoral.workflow.engine.replica.BranchJournal;
 import io.raftoral.workflow.engine.replica.BranchScope;
+import io.raftoral.workflow.engine.replica.BranchTurn;
 import io.raftoral.workflow.engine.replica.ContinueAsNew;
 import io.raftoral.workflow.engine.replica.EffectLookahead;
 import io.raftoral.workflow.engine.replica.Incarnation;
@@ -28,7 +29,6 @@ import io.raftoral.workflow.engine.replica.Suspension;
 import io.raftoral.workflow.engine.replica.WorkflowLog;
 import io.raftoral.workflow.engine.replica.YieldPoint;
 import io.raftoral.workflow.engine.runtime.ShortLock;
-import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.ChildPolicy;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.RunInfo;
@@ -134,7 +134,7 @@ public final class RunContext implements RunOfFormat {
     if (known == null) {
       Variable<T> variable = new Variable<>(this, branch, name, type, raw, initial);
       branch.scope().registerVariable(name, variable);
-      if (branch.path().equals(BranchPath.MAIN)) {
+      if (branch.scope().belongsToMain()) {
         services.capabilities().types().recordVariable(info, name, variable.encodingType());
       }
       return variable;
@@ -287,6 +287,12 @@ public final class RunContext implements RunOfFormat {
   }
 
   @Override
+  public boolean handlersFinished() {
+    BranchTurn turn = branch().turn();
+    return turn == null || turn.areOtherHandlersFinished();
+  }
+
+  @Override
   public <T> Completion<T> completion(String name, TypeRef<T> type) {
     return new SignalCompletion<>(this, name, type.type());
   }
@@ -383,7 +389,7 @@ public final class RunContext implements RunOfFormat {
   public <T> T continueAsNew(@Nullable Object input, ContinueOptions options) {
     Branch branch = branch();
     branch.scope().checkNotNested();
-    if (!branch.path().equals(BranchPath.MAIN)) {
+    if (!branch.scope().belongsToMain()) {
       throw new IllegalStateException(
           "only the main branch of " + info.workflowId() + " can continue as a new run");
     }
@@ -507,7 +513,7 @@ public final class RunContext implements RunOfFormat {
     checkName("effect", name);
     Branch branch = branch();
     branch.scope().checkNotNested();
-    if (branch.scope().runningHandler != null) {
+    if (branch.scope().runningHandler != null && !info.cooperative()) {
       throw new IllegalStateException(
           "nextEffectIs was called in a handler, which cannot call side effects");
     }
@@ -546,6 +552,10 @@ public final class RunContext implements RunOfFormat {
       }
       return children;
     }
+  }
+
+  HandlerBranches handlers() {
+    return new HandlerBranches(this);
   }
 
   SignalDispatcher signals() {
@@ -684,6 +694,10 @@ public final class RunContext implements RunOfFormat {
               + " was used on "
               + Thread.currentThread().getName()
               + "; workflow code has to stay on its own thread");
+    }
+    BranchTurn turn = branch.turn();
+    if (turn != null) {
+      turn.checkOwnCode();
     }
     return branch;
   }

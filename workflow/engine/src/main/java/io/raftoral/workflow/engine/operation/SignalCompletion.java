@@ -22,8 +22,8 @@ final class SignalCompletion<T> implements Completion<T> {
   private final Type responseType;
 
   /**
-   * Only the receiving branch may use this: whether another branch sees it would depend on thread
-   * timing.
+   * Unless branches take turns, only the receiving branch may use this: whether another branch sees
+   * it would depend on thread timing.
    */
   private volatile @Nullable Delivered delivered;
 
@@ -61,7 +61,7 @@ final class SignalCompletion<T> implements Completion<T> {
   private Optional<T> awaitResponse(@Nullable Duration timeout) {
     BranchPath branch = context.branch().path();
     Delivered known = delivered;
-    if (known != null && known.branch().equals(branch)) {
+    if (known != null && (context.info().cooperative() || known.branch().equals(branch))) {
       return Optional.of(read(known.response()));
     }
     long deadlineMs =

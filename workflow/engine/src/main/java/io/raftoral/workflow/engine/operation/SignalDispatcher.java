@@ -5,7 +5,9 @@ import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.SignalTypes;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.engine.cluster.WorkflowTypes;
+import io.raftoral.workflow.engine.replica.Branch;
 import io.raftoral.workflow.engine.replica.BranchScope;
+import io.raftoral.workflow.engine.replica.BranchTurn;
 import io.raftoral.workflow.engine.replica.Incarnation;
 import io.raftoral.workflow.engine.replica.Operation;
 import io.raftoral.workflow.engine.state.model.Outcome;
@@ -28,8 +30,9 @@ import org.slf4j.Logger;
  *
  * <p>Messages wait in the run's inbox in arrival order. A branch takes one when it waits or polls,
  * and records that as an outcome, so every replica takes the same message at the same position.
- * Handlers run at these points too, on the branch's own thread, whatever the branch is waiting for.
- * Their assignments follow in the journal.
+ * Handlers run at these points too, whatever the branch is waiting for: in a cooperative run in a
+ * branch of their own, otherwise on the waiting branch's thread. Their assignments follow in the
+ * journal.
  */
 final class SignalDispatcher {
   private static final Logger LOG = QueuedLog.of(SignalDispatcher.class);
@@ -88,15 +91,24 @@ final class SignalDispatcher {
               + context.info().workflowId()
               + " has a handler already");
     }
+    context.branch().enableTurns();
     scope.registerHandler(name, handler);
   }
 
-  /** Calls the handler of a received signal or update, on the current branch's thread. */
+  /** Calls the handler of a received signal or update. Returns when it has ended or waits. */
   void handle(Outcome.Received received) {
     InboxEntry entry = received.entry();
     if (!received.decodeError().isEmpty()) {
       return;
     }
+    if (context.branch().turn() == null) {
+      runHandler(entry);
+    } else {
+      context.handlers().start(entry.name(), () -> runHandler(entry));
+    }
+  }
+
+  private void runHandler(InboxEntry entry) {
     BranchScope scope = context.branch().scope();
     BranchScope.Handler handler = scope.handler(entry.name());
     if (handler == null) {
@@ -262,13 +274,20 @@ final class SignalDispatcher {
 
   /**
    * Claims the oldest message with one of these names. Returns null if there is none or another
-   * branch was faster.
+   * branch was faster. A branch that takes turns holds the turn after a successful claim.
    */
   @Nullable InboxEntry claimNext(Set<String> signals) {
     InboxEntry entry = firstUnclaimed(each -> signals.contains(each.name()));
-    return entry != null && context.branch().incarnation().tryClaimSignal(entry.sequence())
-        ? entry
-        : null;
+    if (entry == null) {
+      return null;
+    }
+    Branch branch = context.branch();
+    BranchTurn turn = branch.turn();
+    boolean claimed =
+        turn == null
+            ? branch.incarnation().tryClaimSignal(entry.sequence())
+            : !branch.journal().isNextPositionReserved() && turn.tryAcquireFor(entry);
+    return claimed ? entry : null;
   }
 
   /** Returns the oldest matching message that no branch has claimed, or null. */

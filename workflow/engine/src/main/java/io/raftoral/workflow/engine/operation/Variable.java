@@ -73,7 +73,8 @@ public final class Variable<T extends @Nullable Object> implements ReplicatedVar
   @Override
   public T get() {
     Branch reader = Branch.current();
-    if (reader != null
+    if (!context.info().cooperative()
+        && reader != null
         && reader != owner
         && !owner.isFinished()
         && !reader.scope().isWithin(owner.scope())) {
@@ -84,7 +85,8 @@ public final class Variable<T extends @Nullable Object> implements ReplicatedVar
 
   @Override
   public void set(T changed) {
-    if (context.branch() != owner) {
+    Branch writer = context.branch();
+    if (writer != owner && !context.info().cooperative()) {
       throw wrongBranchException("assigned");
     }
     String what = "variable " + name;
@@ -93,7 +95,7 @@ public final class Variable<T extends @Nullable Object> implements ReplicatedVar
             .payloads()
             .encodeStable(what + " of " + context.info().workflowId(), encodingType(), changed);
     Outcome outcome =
-        owner.perform(
+        writer.perform(
             new Operation.Assign(
                 name, json, new TypedValue(context.payloads(), encodingType(), changed)),
             () -> new Outcome.Assigned(name, context.checkPayloadSize(what, json)));

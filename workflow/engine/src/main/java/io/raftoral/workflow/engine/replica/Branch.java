@@ -12,6 +12,7 @@ import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunHead.BranchHead;
 import java.lang.reflect.Type;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -49,6 +50,9 @@ public final class Branch implements LingerBuffer.Sender {
   private final BranchScope scope;
   private final BranchEffects effects;
   private final CrashGuard.Tracker tracker;
+
+  /** Null unless the run is cooperative and has forked or registered a handler. */
+  private volatile @Nullable BranchTurn turn;
 
   // Written by the branch's thread, read by any thread.
 
@@ -137,7 +141,7 @@ public final class Branch implements LingerBuffer.Sender {
    * Creates a branch without starting its thread.
    *
    * @param head the branch's applied head
-   * @param emptyBase see {@link BranchJournal}
+   * @param emptyBase see {@link JournalWriter}
    */
   Branch(
       Incarnation incarnation,
@@ -146,24 +150,37 @@ public final class Branch implements LingerBuffer.Sender {
       BranchPath path,
       BranchHead head,
       @Nullable Branch parent,
-      long emptyBase) {
+      long emptyBase,
+      BranchScope.Kind kind) {
     this.incarnation = incarnation;
     this.host = host;
     this.services = services;
     this.path = path;
     this.parent = parent;
     long startedMs = host.info().startedMs();
-    long begunMs = parent == null ? startedMs : parent.journal.lastOutcomeMs();
-    journal = new BranchJournal(this, host, services, head, emptyBase, begunMs);
+    long begunMs = parent == null ? startedMs : parent.journal.reader().lastOutcomeMs();
+    journal =
+        parent != null && parent.turn != null
+            ? new BranchJournal(
+                this, host, services, parent.journal.reader(), parent.journal.writer())
+            : new BranchJournal(
+                this,
+                host,
+                services,
+                new JournalReader(host, services.reader(), path, head, begunMs),
+                new JournalWriter(this, host, services, emptyBase));
     scope =
         new BranchScope(
             this,
             host,
             services,
             parent == null ? null : parent.scope,
-            parent == null ? startedMs : parent.scope.latestMs);
+            parent == null ? startedMs : parent.scope.latestMs,
+            kind);
     effects = new BranchEffects(host, services, this);
     tracker = newTracker();
+    BranchTurn parentTurn = parent == null ? null : parent.turn;
+    turn = parentTurn == null ? null : new BranchTurn(parentTurn.turns(), this, parentTurn);
   }
 
   private CrashGuard.Tracker newTracker() {
@@ -197,6 +214,37 @@ public final class Branch implements LingerBuffer.Sender {
 
   public BranchEffects effects() {
     return effects;
+  }
+
+  /** The branch's side of the cooperative scheduler; null if it does not take turns. */
+  public @Nullable BranchTurn turn() {
+    return turn;
+  }
+
+  /** Like {@link #turn}, for a branch that is known to take turns. */
+  public BranchTurn requireTurn() {
+    return Objects.requireNonNull(turn);
+  }
+
+  /** Starts the scheduler of a cooperative run. Sequential code without handlers never needs it. */
+  public void enableTurns() {
+    if (turn == null && host.info().cooperative()) {
+      try (ShortLock _ = host.hold()) {
+        BranchTurn first = new BranchTurn(new Turns(this), this, null);
+        var _ = first.turns().tryTake(first);
+        turn = first;
+      }
+    }
+  }
+
+  /**
+   * The branch to wake when this one's journal advances: the holder of the turn, if there is one.
+   * Requires the lock.
+   */
+  Branch journalFollower() {
+    BranchTurn own = turn;
+    BranchTurn holder = own == null ? null : own.turns().holder();
+    return holder == null ? this : holder.branch();
   }
 
   /** Starts the thread. The caller must hold the run's lock. */
@@ -272,9 +320,14 @@ public final class Branch implements LingerBuffer.Sender {
     Operation before = currentOperation;
     currentOperation = operation;
     markYield();
+    BranchTurn yielding = yieldingTurn(operation);
     try {
       return replayOrExecute(operation, action, signalHandler);
     } finally {
+      if (yielding != null) {
+        effects.onAttemptEnded();
+        yielding.resume();
+      }
       currentOperation = before;
     }
   }
@@ -292,36 +345,56 @@ public final class Branch implements LingerBuffer.Sender {
     }
   }
 
+  /** The branch's turn if it is yielded during the operation, otherwise null. */
+  private @Nullable BranchTurn yieldingTurn(Operation operation) {
+    return operation instanceof Operation.Effect ? turn : null;
+  }
+
   private Outcome replayOrExecute(
       Operation operation,
       Supplier<Outcome> action,
       @Nullable Consumer<Outcome.Received> signalHandler) {
-    Outcome outcome = journal.replayNext(operation);
-    while (signalHandler != null && outcome instanceof Outcome.Received received) {
-      signalHandler.accept(received);
-      outcome = journal.replayNext(operation);
+    BranchTurn yielding = yieldingTurn(operation);
+    long keyPosition = journal.position() + 1;
+    Outcome outcome;
+    while (true) {
+      outcome = yielding == null ? journal.replayNext(operation) : yielding.replayEffect(operation);
+      if (signalHandler != null && outcome instanceof Outcome.Received received) {
+        signalHandler.accept(received);
+      } else if (!(outcome instanceof Outcome.EffectIntent)) {
+        break;
+      }
     }
     if (outcome == null) {
       // An effect with a recorded intent may already have run. Record that before the cancellation.
       String cancel =
           operation.isCancellable() && !journal.hasIntent() ? scope.pendingCancel() : null;
       outcome = cancel != null ? new Outcome.Cancelled(cancel) : scope.execute(operation, action);
-      journal.produce(outcome);
+      if (yielding != null) {
+        yielding.acquire();
+      }
+      journal.produce(outcome, yielding == null ? 0 : keyPosition);
     }
     tracker.advance(journal.position());
     return scope.deliver(outcome);
   }
 
-  /** Performs an operation that waits for an event, and returns its outcome. */
-  public Outcome await(Operation operation, AwaitedEvent waiting) {
+  /**
+   * Performs an operation that waits for an event, and returns its outcome. A branch that takes
+   * turns gets null if the scheduler has ended the wait, and must {@linkplain BranchTurn#resume
+   * resume} before its code continues.
+   */
+  public @Nullable Outcome await(Operation operation, AwaitedEvent waiting) {
     parkIfIgnoringDiscard();
     scope.checkAllowed(operation);
     currentOperation = operation;
     markYield();
-    Outcome arrived = journal.await(operation, waiting);
+    BranchTurn own = turn;
+    Outcome arrived =
+        own == null ? journal.await(operation, waiting) : own.await(operation, waiting);
     currentOperation = null;
     tracker.advance(journal.position());
-    return scope.deliver(arrived);
+    return arrived == null ? null : scope.deliver(arrived);
   }
 
   /**
@@ -450,7 +523,7 @@ public final class Branch implements LingerBuffer.Sender {
   }
 
   private void markParked(boolean idle, long untilMs) {
-    journal.sendLingering();
+    journal.writer().sendLingering();
     parked = true;
     seenOverdue = false;
     idleUntilMs = idle ? untilMs : NOT_IDLE;
@@ -490,7 +563,7 @@ public final class Branch implements LingerBuffer.Sender {
   }
 
   private void notifyParent() {
-    if (parent != null) {
+    if (parent != null && turn == null) {
       host.countChange();
       parent.wakeUp();
     }
@@ -535,7 +608,7 @@ public final class Branch implements LingerBuffer.Sender {
   @Override
   public void flushLingering() {
     try (ShortLock _ = host.hold()) {
-      journal.sendLingering();
+      journal.writer().sendLingering();
     }
   }
 
@@ -594,7 +667,7 @@ public final class Branch implements LingerBuffer.Sender {
 
   /** Drops unsent outcomes and makes the thread unwind at its next operation. */
   void discard() {
-    journal.dropUnsent();
+    journal.writer().dropUnsent();
     expectThreadExit();
     effects.abort();
     wakeUp();
@@ -605,7 +678,7 @@ public final class Branch implements LingerBuffer.Sender {
    * applied.
    */
   void onConfirmed(long first, long last) {
-    journal.onConfirmed(first, last);
+    journal.writer().onConfirmed(first, last);
     if (finished) {
       notifyParent();
     }
@@ -622,7 +695,7 @@ public final class Branch implements LingerBuffer.Sender {
   /** Called when this incarnation's intent has been applied. */
   void onIntentApplied(long position) {
     effects.onIntentApplied();
-    journal.onProposalApplied(position);
+    journal.writer().onProposalApplied(position);
   }
 
   /** Records that the branch's effect has reported progress. */

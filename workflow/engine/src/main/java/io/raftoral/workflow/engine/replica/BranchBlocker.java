@@ -41,11 +41,15 @@ public final class BranchBlocker {
    */
   public Incarnation.ThreadDiscarded block(RunProblem problem) {
     Incarnation incarnation = branch.incarnation();
+    BranchTurn turn = branch.turn();
+    Turns halted = turn != null && turn.haltIfHolder() ? turn.turns() : null;
     while (true) {
       branch.journal().awaitOutputCommit();
       try (ShortLock _ = incarnation.host().hold()) {
         incarnation.checkAlive();
-        if (!incarnation.hasAtMostOnceInFlight()) {
+        boolean recording =
+            halted != null && (halted.holder() != null || !incarnation.allConfirmed());
+        if (!recording && !incarnation.hasAtMostOnceInFlight()) {
           incarnation.host().block(problem);
           return new Incarnation.ThreadDiscarded(problem.message());
         }
@@ -102,5 +106,9 @@ public final class BranchBlocker {
    */
   RunProblem rootCause(RunProblem divergence) {
     return deferred == null ? divergence : deferred;
+  }
+
+  boolean hasDeferredProblem() {
+    return deferred != null;
   }
 }

@@ -27,6 +27,9 @@ public final class BranchEffects {
   /** The delay before another try to abandon an effect, if too many are abandoned already. */
   private static final long ABANDON_RETRY_MS = 1_000;
 
+  /** Stands for the position of an outcome in a shared journal until it is appended. */
+  private static final long NOT_APPENDED = Long.MAX_VALUE;
+
   private static final Logger LOG = QueuedLog.of(BranchEffects.class);
 
   private final RunHost host;
@@ -167,9 +170,62 @@ public final class BranchEffects {
    *
    * @return false if another incarnation holds the right, so the outcome is unknown
    */
-  public boolean acquireExecutionRight() {
+  public boolean acquireExecutionRight(String effect) {
+    BranchTurn turn = branch.turn();
+    if (turn != null) {
+      return appendIntent(turn, effect);
+    }
     branch.parkUntil(this::tryResolveRight);
-    return rightAtNextPosition() == ExecutionRight.HELD;
+    try (ShortLock _ = host.hold()) {
+      return rightAtNextPosition() == ExecutionRight.HELD;
+    }
+  }
+
+  /** Other branches may take the next position of a shared journal, so the intent is an entry. */
+  private boolean appendIntent(BranchTurn turn, String effect) {
+    if (branch.journal().hasIntent()) {
+      return false;
+    }
+    branch.parkUntil(
+        () -> {
+          boolean admitted = mayProposeIntent();
+          if (admitted) {
+            executionRightPosition = NOT_APPENDED;
+          }
+          return admitted;
+        });
+    turn.acquire();
+    branch.journal().produce(new Outcome.EffectIntent(effect));
+    turn.yieldTurn();
+    branch.journal().awaitOutputCommit();
+    return true;
+  }
+
+  private boolean mayProposeIntent() {
+    return !services.handoffBarrier().tryMarkReady(branch)
+        && services.effectAdmission().admitsAtMostOnce(branch);
+  }
+
+  private long outcomePosition() {
+    return branch.turn() == null ? branch.journal().position() + 1 : NOT_APPENDED;
+  }
+
+  /** Called when an attempt has its outcome in a shared journal. */
+  void onAttemptEnded() {
+    try (ShortLock _ = host.hold()) {
+      long position = branch.journal().position();
+      executionRightPosition = Math.min(executionRightPosition, position);
+      lastEffectPosition = Math.min(lastEffectPosition, position);
+    }
+  }
+
+  /**
+   * Keeps counting the effects of a removed branch as in flight until their outcomes are confirmed.
+   * Requires the lock.
+   */
+  void inheritUnconfirmed(BranchEffects removed) {
+    executionRightPosition = Math.max(executionRightPosition, removed.executionRightPosition);
+    lastEffectPosition = Math.max(lastEffectPosition, removed.lastEffectPosition);
   }
 
   /** Returns the state of the execution right for the branch's next position. */
@@ -186,9 +242,7 @@ public final class BranchEffects {
           yield true;
         }
         long next = branch.journal().position() + 1;
-        if (!services.handoffBarrier().tryMarkReady(branch)
-            && services.effectAdmission().admitsAtMostOnce(branch)
-            && branch.journal().tryProposeIntent(next)) {
+        if (mayProposeIntent() && branch.journal().writer().tryProposeIntent(next)) {
           executionRight = ExecutionRight.PROPOSED;
           executionRightPosition = next;
         }
@@ -280,7 +334,7 @@ public final class BranchEffects {
     effect.token = branch.incarnation().beginEffect(token);
     effect.span = Operation.Span.of(services.clock().nowMs(), effect.timeoutMs);
     running = effect;
-    lastEffectPosition = branch.journal().position() + 1;
+    lastEffectPosition = outcomePosition();
     if (executionRight == ExecutionRight.HELD) {
       executionRight = ExecutionRight.USED;
     }
@@ -350,7 +404,7 @@ public final class BranchEffects {
   /** Returns the epoch under which this branch produces outcomes. */
   public Epoch epoch() {
     try (ShortLock _ = host.hold()) {
-      return branch.journal().author().epoch();
+      return branch.journal().writer().author().epoch();
     }
   }
 
@@ -363,7 +417,7 @@ public final class BranchEffects {
       running = null;
       branch.incarnation().endEffect();
       // Signals and updates handled during the effect have taken the preceding positions.
-      lastEffectPosition = branch.journal().position() + 1;
+      lastEffectPosition = outcomePosition();
       branch.markProgress();
       services.effectAdmission().unregister(branch);
       clearInterrupt();
@@ -384,7 +438,7 @@ public final class BranchEffects {
    * not confirmed yet. No other node can know that outcome.
    */
   boolean hasUnconfirmedAtMostOnce() {
-    return !branch.journal().isConfirmed(executionRightPosition);
+    return !branch.journal().writer().isConfirmed(executionRightPosition);
   }
 
   /**
@@ -394,7 +448,7 @@ public final class BranchEffects {
   boolean isInFlight() {
     return running != null
         || hasUnconfirmedAtMostOnce()
-        || !branch.journal().isConfirmed(lastEffectPosition);
+        || !branch.journal().writer().isConfirmed(lastEffectPosition);
   }
 
   /** Returns the queue permit that the next effect is waiting for, or null. */
@@ -563,8 +617,8 @@ public final class BranchEffects {
 
   private void recordTimeoutOutcome(Outcome late) {
     try {
-      branch.journal().addToBatch(OutcomeCodec.encode(services.seal(late)));
-      branch.journal().flush();
+      branch.journal().writer().addToBatch(OutcomeCodec.encode(services.seal(late)));
+      branch.journal().writer().flush();
     } catch (PayloadException withoutKey) {
       LOG.warn(
           "{}; {} resumes as after a failover", withoutKey.getMessage(), host.info().workflowId());

@@ -1,25 +1,18 @@
 package io.raftoral.workflow.engine.replica;
 
-import com.google.protobuf.ByteString;
-import com.google.protobuf.UnsafeByteOperations;
-import io.raftoral.raft.ProposalResult;
 import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.engine.cluster.Deployments;
-import io.raftoral.workflow.engine.owners.CommandRelay;
 import io.raftoral.workflow.engine.runtime.ShortLock;
-import io.raftoral.workflow.engine.state.codec.CommandCodec;
 import io.raftoral.workflow.engine.state.codec.OutcomeCodec;
-import io.raftoral.workflow.engine.state.model.Command;
+import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.Outcome;
-import io.raftoral.workflow.engine.state.model.Outcome.Author;
 import io.raftoral.workflow.engine.state.model.Outcome.JournalEntry;
 import io.raftoral.workflow.engine.state.model.RunHead;
-import io.raftoral.workflow.engine.state.model.RunHead.BranchHead;
 import io.raftoral.workflow.wire.Format;
 import java.lang.reflect.Type;
-import java.util.ArrayDeque;
-import java.util.ArrayList;
-import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -31,136 +24,24 @@ import org.jspecify.annotations.Nullable;
  * reading the journal. Every entry that is applied from then on either confirms one of its outcomes
  * or discards the incarnation.
  *
- * <p><b>Reading.</b> Recently applied entries are passed to the thread in memory. A thread that is
- * further behind reads the store.
- *
- * <p><b>Appending.</b> Batching follows Nagle's algorithm. An outcome is sent immediately if no
- * proposal is in flight. Otherwise outcomes are batched until that proposal is applied, the batch
- * is full, or the thread has to wait. A single assignment is therefore not delayed, and a busy
- * workflow fills its entries, without a timer. Only the outcome of an effect lingers briefly,
- * because the next outcome usually follows immediately.
- *
- * <p><b>Retries.</b> A proposal that is refused because the leader is overloaded or transferring
- * leadership is resent after a backoff, provided it is the only one in flight. For the journal,
- * this is equivalent to waiting in a queue. Any other refusal discards the incarnation.
+ * <p>The branches of a cooperative run share one {@link JournalReader} and one {@link
+ * JournalWriter}, and become active together.
  */
 public final class BranchJournal {
   /** Indicates that no version marker is recorded. */
   public static final int NO_VERSION = -1;
 
-  /**
-   * The maximum number of applied entries buffered for a lagging thread. Beyond it, the thread
-   * reads the store.
-   */
-  static final int MAX_TAIL = 1024;
-
-  /**
-   * The maximum size of the buffered entries. A single entry can be as large as the largest
-   * payload.
-   */
-  static final int MAX_TAIL_BYTES = 256 << 10;
-
-  /** The number of entries per read from the store. */
-  static final int READ_AHEAD = 256;
-
-  /** A batch with this many outcomes is sent even while a proposal is in flight. */
-  static final int MAX_BATCH = 256;
-
-  /** A batch of this size is sent even while a proposal is in flight. */
-  static final int MAX_BATCH_BYTES = 64 << 10;
-
-  /** The maximum number of unconfirmed outcomes before the thread has to wait. */
-  static final int MAX_UNCONFIRMED = 4 * MAX_BATCH;
-
-  /**
-   * The maximum size of unconfirmed outcomes before the thread has to wait. A single outcome may
-   * exceed it.
-   */
-  static final int MAX_UNCONFIRMED_BYTES = 4 * MAX_BATCH_BYTES;
-
-  /**
-   * The maximum backoff before a refused proposal is resent. An overloaded leader clears its
-   * backlog in a few hundred milliseconds, and would be idle if all runs waited longer.
-   */
-  private static final long MAX_BACKOFF_MS = 160;
-
-  /** Replaces the timestamp of an outcome that this thread has just produced itself. */
-  private static final long JUST_NOW = -1;
-
   private final Branch branch;
   private final RunHost host;
   private final RunServices services;
   private final BranchBlocker blocker;
-
-  /**
-   * The base if no entry was read. It is passed in because the fork of a branch that this
-   * incarnation forked may not be in the journal yet.
-   */
-  private final long emptyBase;
-
-  // Applied state. Guarded by the run's lock.
-
-  private BranchHead head;
-
-  /**
-   * The most recently applied entries, up to {@code head.next() - 1}, that the thread has not taken
-   * yet.
-   */
-  private List<JournalEntry> tail = List.of();
-
-  private long tailBytes;
-
-  // Produced outcomes; unused while the branch is passive. Guarded by the run's lock.
-
-  /** The author of this branch's outcomes; null until the branch becomes active. */
-  private @Nullable Author author;
-
-  /** The last position that was read from the applied journal. */
-  private long base;
-
-  /** The last position that has an outcome, applied or not. */
-  private long lastProduced;
-
-  /** The last position that is known to be applied with this incarnation's outcome. */
-  private long lastConfirmed;
-
-  /** The {@link OutcomeOrder} sequence number of the oldest unconfirmed outcome. */
-  private long oldestUnconfirmed = OutcomeOrder.NONE;
-
-  private List<ByteString> batch = List.of();
-  private long batchFirstPosition;
-  private int batchBytes;
-
-  /** The {@link OutcomeOrder} sequence number of the first outcome in the unsent batch. */
-  private long batchSequence = OutcomeOrder.NONE;
-
-  /** Proposals that have been neither applied nor refused, in the order of sending. */
-  private List<Proposal> inFlight = List.of();
-
-  private int inFlightBytes;
-
-  /** Whether the batch is being held back only to be sent with the next outcome. */
-  private boolean lingering;
-
-  /**
-   * Whether the only proposal in flight was refused and is waiting to be resent. No other proposal
-   * may overtake it.
-   */
-  private boolean awaitingResend;
-
-  /** The number of consecutive refusals. */
-  private int refusals;
+  private final JournalReader reader;
+  private final JournalWriter writer;
 
   // Confined to the branch's thread.
 
-  /** Entries from the tail or the store that have not been replayed yet. */
-  private final ArrayDeque<JournalEntry> readAhead = new ArrayDeque<>(1);
-
-  /** The first position without an outcome when the thread last checked. */
-  private long appliedEnd;
-
-  private long position;
-  private long lastOutcomeMs;
+  /** Whether an entry records the intent of the effect that the branch is calling. */
+  private boolean hasIntentEntry;
 
   /** When the entry that was replayed last was first applied, on the group's clock. */
   private long replayedEntryMs;
@@ -168,47 +49,38 @@ public final class BranchJournal {
   /** The event that the thread waits for at the end of the journal, or null. Read by any thread. */
   private volatile Branch.@Nullable AwaitedEvent awaited;
 
-  /**
-   * Creates a journal that is positioned before its first entry.
-   *
-   * @param head the branch's applied head
-   * @param startedMs when the branch started, on the group's clock
-   */
   BranchJournal(
       Branch branch,
       RunHost host,
       RunServices services,
-      BranchHead head,
-      long emptyBase,
-      long startedMs) {
+      JournalReader reader,
+      JournalWriter writer) {
     this.branch = branch;
     this.host = host;
     this.services = services;
+    this.reader = reader;
+    this.writer = writer;
     blocker = new BranchBlocker(branch);
-    this.head = head;
-    this.emptyBase = emptyBase;
-    lastOutcomeMs = startedMs;
   }
 
-  // -------------------------------------------------------------------------------- on the
-  // branch's thread
+  JournalReader reader() {
+    return reader;
+  }
+
+  JournalWriter writer() {
+    return writer;
+  }
 
   /** The last position that the thread has replayed or produced. */
   public long position() {
-    return position;
-  }
-
-  /**
-   * The timestamp of the last outcome, on the group's clock; {@link #JUST_NOW} if this thread
-   * produced it.
-   */
-  long lastOutcomeMs() {
-    return lastOutcomeMs;
+    return reader.position();
   }
 
   /** When the next operation started, on the group's clock: the timestamp of the last outcome. */
   public long operationStartMs() {
-    return lastOutcomeMs == JUST_NOW ? services.clock().nowMs() : lastOutcomeMs;
+    return reader.lastOutcomeMs() == JournalReader.JUST_NOW
+        ? services.clock().nowMs()
+        : reader.lastOutcomeMs();
   }
 
   /**
@@ -219,7 +91,7 @@ public final class BranchJournal {
    *     outcome
    */
   public @Nullable Outcome replayNext(Operation operation) {
-    if (awaitEntryOrActive(true)) {
+    if (awaitOwnEntryOrActive(true)) {
       return replayEntry(operation);
     }
     branch.incarnation().guard().beforeNewStep(branch, operation);
@@ -228,7 +100,11 @@ public final class BranchJournal {
 
   /** Like {@link #replayNext}, but neither compares nor consumes the outcome. */
   public @Nullable Outcome peekNext() {
-    return awaitEntryOrActive(true) ? unseal(readAhead.getFirst().outcome()) : null;
+    if (host.isProbe() && nextPosition() <= position() + 1) {
+      // A probe receives no further entries, so it continues as the owner would.
+      return null;
+    }
+    return awaitEntryOrActive(true) ? unseal(reader.next().outcome()) : null;
   }
 
   /**
@@ -246,7 +122,8 @@ public final class BranchJournal {
       return NO_VERSION;
     }
     boolean isMarker =
-        readAhead.getFirst().outcome() instanceof Outcome.VersionMarked next
+        isOwn(reader.next())
+            && reader.next().outcome() instanceof Outcome.VersionMarked next
             && next.changeId().equals(operation.changeId());
     return isMarker && replayEntry(operation) instanceof Outcome.VersionMarked marked
         ? marked.version()
@@ -263,14 +140,18 @@ public final class BranchJournal {
    */
   public int chooseVersion(Operation.MarkVersion operation) {
     int version =
-        activeVersion(operation, lastOutcomeMs == JUST_NOW ? Deployments.NOW : lastOutcomeMs);
-    if (version < operation.newest() && lastOutcomeMs == JUST_NOW) {
+        activeVersion(
+            operation,
+            reader.lastOutcomeMs() == JournalReader.JUST_NOW
+                ? Deployments.NOW
+                : reader.lastOutcomeMs());
+    if (version < operation.newest() && reader.lastOutcomeMs() == JournalReader.JUST_NOW) {
       awaitOutputCommit();
       return activeVersion(operation, Deployments.NOW);
     }
     if (version < operation.newest() && host.info().origin().queued() != null) {
       return activeVersion(
-          operation, Math.max(lastOutcomeMs, services.reader().dispatchedMs(host.info())));
+          operation, Math.max(reader.lastOutcomeMs(), services.reader().dispatchedMs(host.info())));
     }
     return version;
   }
@@ -281,10 +162,11 @@ public final class BranchJournal {
    * the rollouts that it compares with.
    */
   private boolean isPastMarkerAtEnd(Operation.MarkVersion operation) {
-    return nextPosition() <= position + 1
+    return nextPosition() <= position() + 1
         && !services.reader().isQueued(host.info())
         && activeVersion(
-                operation, Math.max(lastOutcomeMs, services.reader().dispatchedMs(host.info())))
+                operation,
+                Math.max(reader.lastOutcomeMs(), services.reader().dispatchedMs(host.info())))
             == 0;
   }
 
@@ -306,43 +188,57 @@ public final class BranchJournal {
       if (awaitEntryOrActive(false)) {
         return replayEntry(operation);
       }
-      branch.incarnation().guard().beforeNewStep(branch, operation);
-      Outcome arrived = branch.scope().pendingCancel() == null ? waiting.pollBeforeCommit() : null;
+      Outcome arrived = poll(operation, waiting, () -> false);
       if (arrived == null) {
-        awaitOutputCommit();
-        String cancel = operation.isCancellable() ? branch.scope().pendingCancel() : null;
-        arrived =
-            cancel == null || waiting.defersCancel()
-                ? waiting.poll()
-                : new Outcome.Cancelled(cancel);
-      }
-      if (arrived == null) {
-        parkForEvent(waiting, seen);
+        parkForEvent(waiting, seen, waiting.deadlineMs(), () -> false);
       } else if (lockAndTryActivate() && tryClaim(arrived)) {
-        produce(arrived);
-        // A child's result is read from the state, where it is sealed.
-        return unseal(arrived);
+        return produceEvent(arrived);
       }
     }
+  }
+
+  /**
+   * Returns the event that ends a wait on the owner; null if there is none, or the wait is {@code
+   * interrupted}.
+   */
+  @Nullable Outcome poll(
+      Operation operation, Branch.AwaitedEvent waiting, BooleanSupplier interrupted) {
+    branch.incarnation().guard().beforeNewStep(branch, operation);
+    Outcome arrived = branch.scope().pendingCancel() == null ? waiting.pollBeforeCommit() : null;
+    if (arrived != null || !awaitOutputCommitUnless(interrupted)) {
+      return arrived;
+    }
+    String cancel = operation.isCancellable() ? branch.scope().pendingCancel() : null;
+    return cancel == null || waiting.defersCancel()
+        ? waiting.poll()
+        : new Outcome.Cancelled(cancel);
+  }
+
+  /** Appends an event, and returns it as replay would. */
+  Outcome produceEvent(Outcome arrived) {
+    produce(arrived);
+    // A child's result is read from the state, where it is sealed.
+    return unseal(arrived);
   }
 
   /**
    * Claims a signal for this branch, since only one branch may receive it. Returns true for any
    * other outcome.
    */
-  private boolean tryClaim(Outcome arrived) {
+  boolean tryClaim(Outcome arrived) {
     return !(arrived instanceof Outcome.Received received)
         || branch.incarnation().tryClaimSignal(received.entry().sequence());
   }
 
-  private void parkForEvent(Branch.AwaitedEvent waiting, long seen) {
+  void parkForEvent(
+      Branch.AwaitedEvent waiting, long seen, long untilMs, BooleanSupplier interrupted) {
     if (!waiting.awaitedChildId().isEmpty()) {
       try (ShortLock _ = host.hold()) {
         branch.incarnation().registerChildWaiter(waiting.awaitedChildId(), branch);
       }
     }
     awaited = waiting;
-    branch.parkUntil(() -> shouldPollAgain(seen), waiting.deadlineMs(), true);
+    branch.parkUntil(() -> shouldPollAgain(seen) || interrupted.getAsBoolean(), untilMs, true);
     awaited = null;
   }
 
@@ -356,7 +252,7 @@ public final class BranchJournal {
 
   /** Whether the code is executing for the first time, rather than replaying the journal. */
   public boolean isLive() {
-    if (!readAhead.isEmpty()) {
+    if (reader.peek() != null) {
       return false;
     }
     try (ShortLock _ = host.hold()) {
@@ -378,58 +274,109 @@ public final class BranchJournal {
       blocker.checkMayContinue();
       return false;
     }
-    if (readAhead.isEmpty()) {
+    if (reader.peek() == null) {
       branch.parkUntil(
-          () -> takeTail() || (activate ? tryActivate() : canProduce()), RunHead.NEVER, !activate);
-      if (!readFromStore()) {
-        // The run finished so long ago that its journal was deleted before this thread replayed it.
-        host.closeAndDiscard();
-        throw new Incarnation.ThreadDiscarded("the run was removed");
-      }
+          () -> reader.takeTail() || (activate ? tryActivate() : canProduce()),
+          RunHead.NEVER,
+          !activate);
+      reader.readFromStore();
     }
-    if (readAhead.isEmpty()) {
+    if (reader.peek() == null) {
       blocker.checkMayContinue();
     }
-    return !readAhead.isEmpty();
+    return reader.peek() != null;
   }
 
   /**
-   * Reads from the store the entries that {@link #takeTail} did not find in the tail. Returns false
-   * if they are gone.
+   * Like {@link #awaitEntryOrActive}, but first has other branches replay their out-of-turn
+   * entries.
    */
-  private boolean readFromStore() {
-    return !readAhead.isEmpty()
-        || appliedEnd <= position + 1
-        || readAhead.addAll(
-            services
-                .reader()
-                .journal(host.info(), branch.path(), position + 1, appliedEnd, READ_AHEAD));
+  private boolean awaitOwnEntryOrActive(boolean activate) {
+    while (awaitEntryOrActive(activate)) {
+      BranchTurn turn = branch.turn();
+      if (turn == null || !reader.next().tag().outOfTurn()) {
+        return true;
+      }
+      turn.replayOutOfTurn(reader.next());
+    }
+    return false;
+  }
+
+  /**
+   * A branch that must block does so before it yields, so that fixed code can continue its turn.
+   */
+  void checkMayYield() {
+    if (blocker.hasDeferredProblem()) {
+      var _ = awaitOwnEntryOrActive(false);
+    }
+  }
+
+  /** Whether an entry names this branch. */
+  private boolean isOwn(JournalEntry entry) {
+    BranchTurn turn = branch.turn();
+    return entry.tag().branch().equals(turn == null ? BranchPath.MAIN : turn.entryPath());
+  }
+
+  /** Blocks the replica because the next entry belongs to a branch that cannot have it. */
+  Incarnation.ThreadDiscarded blockOnUnexpectedBranch() {
+    return blockOnDivergence(
+        Objects.requireNonNullElse(branch.currentOperation(), new Operation.AwaitJoin(Set.of(), 0)),
+        unseal(reader.next()));
+  }
+
+  private Incarnation.ThreadDiscarded blockOnDivergence(Operation operation, JournalEntry entry) {
+    return blocker.block(
+        blocker.rootCause(
+            operation.divergence(
+                entry,
+                isOwn(entry),
+                id -> branch.scope().version(id) != null,
+                services::sealOrRedact)));
   }
 
   private Outcome unseal(Outcome outcome) {
     return branch.withCodec(() -> SealedOutcomes.open(services.config().envelopes(), outcome));
   }
 
-  private Outcome replayEntry(Operation operation) {
-    JournalEntry stored = readAhead.getFirst();
-    JournalEntry entry =
-        new JournalEntry(
-            stored.position(),
-            stored.author(),
-            stored.timeMs(),
-            unseal(stored.outcome()),
-            stored.sizeBytes());
+  private JournalEntry unseal(JournalEntry stored) {
+    return new JournalEntry(
+        stored.position(),
+        stored.author(),
+        stored.timeMs(),
+        unseal(stored.outcome()),
+        stored.sizeBytes(),
+        stored.tag());
+  }
+
+  /** Replays the next entry, which must have been loaded. */
+  Outcome replayEntry(Operation operation) {
+    JournalEntry entry = unseal(reader.next());
     replayedEntryMs = entry.timeMs();
     compare(operation, entry);
-    if (!(entry.outcome() instanceof Outcome.Received) && branch.scope().runningHandler == null) {
+    if (!(entry.outcome() instanceof Outcome.Received)
+        && (branch.scope().runningHandler == null || branch.scope().isHandler())) {
       blocker.onStepMatched();
     }
-    // Entries that a restart carried over are older than the run.
-    lastOutcomeMs = Math.max(lastOutcomeMs, readAhead.removeFirst().timeMs());
-    position++;
+    reader.onReplayed();
     branch.markProgress();
-    branch.incarnation().countPosition();
+    count(entry.outcome());
+    // An intent that a restart has copied belongs to the source run, and to another key.
+    hasIntentEntry &= entry.author().incarnation() != 0;
+    if (branch.turn() != null && reader.peek() == null) {
+      wakeAllIfLive();
+    }
     return entry.outcome();
+  }
+
+  /**
+   * At the end of a shared journal, the owner's waiting branches start their effects and timers.
+   */
+  private void wakeAllIfLive() {
+    try (ShortLock _ = host.hold()) {
+      if (canProduce()) {
+        branch.incarnation().wakeUp();
+      }
+    }
   }
 
   /**
@@ -437,6 +384,9 @@ public final class BranchJournal {
    * that is not.
    */
   private void compare(Operation operation, JournalEntry entry) {
+    if (!isOwn(entry)) {
+      throw blockOnDivergence(operation, entry);
+    }
     if (operation.matches(entry.outcome())) {
       branch.incarnation().guard().onReplayed(branch, operation, entry.outcome());
       RunProblem arguments = operation.argumentDivergence(entry, services::sealOrRedact);
@@ -451,10 +401,7 @@ public final class BranchJournal {
                   Operation.describe(entry.outcome(), services::sealOrRedact),
                   operation.describe(services::sealOrRedact)));
     } else {
-      throw blocker.block(
-          blocker.rootCause(
-              operation.divergence(
-                  entry, id -> branch.scope().version(id) != null, services::sealOrRedact)));
+      throw blockOnDivergence(operation, entry);
     }
   }
 
@@ -495,30 +442,46 @@ public final class BranchJournal {
    * unconfirmed.
    */
   public void produce(Outcome outcome) {
-    byte[] encoded = OutcomeCodec.encode(branch.withCodec(() -> services.seal(outcome)));
+    produce(outcome, 0);
+  }
+
+  /** Appends an outcome with its {@linkplain Outcome.EntryTag#keyPosition key position}. */
+  void produce(Outcome outcome, long keyPosition) {
+    long next = position() + 1;
+    BranchTurn turn = branch.turn();
+    Outcome.EntryTag tag =
+        turn == null
+            ? Outcome.EntryTag.NONE
+            : new Outcome.EntryTag(
+                turn.entryPath(), keyPosition == next ? 0 : keyPosition, turn.turns().isHalted());
+    byte[] encoded = OutcomeCodec.encode(branch.withCodec(() -> services.seal(outcome)), tag);
     boolean full;
     try (ShortLock _ = host.hold()) {
       branch.incarnation().checkAlive();
       // The outcome of an at-most-once effect must not linger: if it is lost, the effect's result
       // is unknown.
-      boolean hasIntent = head.intent() != null && head.next() == position + 1;
+      boolean mayLinger =
+          outcome instanceof Outcome.EffectDone && !hasIntentEntry && !reader.hasIntent();
       // Keep this order, so that a stack overflow anywhere below leaves the thread's state
       // consistent.
-      addToBatch(encoded);
-      lastOutcomeMs = JUST_NOW;
-      position++;
-      branch.incarnation().countPosition();
-      if (outcome instanceof Outcome.EffectDone && !hasIntent) {
-        linger();
-      } else {
-        flushIfDue();
-      }
-      full = isWindowFull();
+      writer.addToBatch(encoded);
+      reader.onProduced(next);
+      count(outcome);
+      writer.send(mayLinger);
+      full = writer.isWindowFull();
     }
     if (full) {
-      branch.parkUntil(this::flushUnlessWindowOpen);
+      branch.parkUntil(writer::flushUnlessWindowOpen);
     }
     branch.markProgress();
+  }
+
+  /** Accounts for an outcome that was replayed or produced. */
+  private void count(Outcome outcome) {
+    branch.incarnation().countPosition(branch.scope().isItem());
+    if (!(outcome instanceof Outcome.Received)) {
+      hasIntentEntry = outcome instanceof Outcome.EffectIntent;
+    }
   }
 
   /**
@@ -527,33 +490,42 @@ public final class BranchJournal {
    * filled: another author could have filled them.
    */
   public void awaitOutputCommit() {
+    var _ = awaitOutputCommitUnless(() -> false);
+  }
+
+  /** Returns false if {@code interrupted} became true first. */
+  private boolean awaitOutputCommitUnless(BooleanSupplier interrupted) {
     OutcomeOrder order;
     long sequence;
     try (ShortLock _ = host.hold()) {
       branch.incarnation().checkAlive();
       order = branch.incarnation().order();
       if (order.allConfirmed()) {
-        return;
+        return true;
       }
       sequence = order.nextSequence();
-      flush();
+      writer.flush();
     }
-    branch.parkUntil(() -> order.checkConfirmedOrRegister(sequence, branch));
+    boolean[] committed = {false};
+    branch.parkUntil(
+        () -> {
+          committed[0] = order.checkConfirmedOrRegister(sequence, branch);
+          return committed[0] || interrupted.getAsBoolean();
+        });
+    return committed[0];
   }
-
-  // -------------------------------------------------------------------------------- any thread
 
   /** The first position without an applied outcome. */
   public long nextPosition() {
     try (ShortLock _ = host.hold()) {
-      return head.next();
+      return reader.head().next();
     }
   }
 
   /** Whether an intent is recorded for the thread's next position. */
   public boolean hasIntent() {
     try (ShortLock _ = host.hold()) {
-      return head.intent() != null && head.next() == position + 1;
+      return hasIntentEntry || reader.hasIntent();
     }
   }
 
@@ -566,98 +538,18 @@ public final class BranchJournal {
     return present == null ? null : present.signalType(signal);
   }
 
-  // ---------------------------------------------------------------- under the run's lock: applied
-  // state
-
-  BranchHead head() {
-    return head;
-  }
-
-  /**
-   * Advances the head, but never moves it back: a head that was read from the store may be ahead of
-   * the apply thread's notifications.
-   */
-  void advanceHead(BranchHead changed) {
-    if (changed.next() >= head.next()) {
-      head = changed;
-    }
-  }
-
-  /** Resets the head after the state was replaced by a snapshot. */
-  void resetHead(BranchHead other) {
-    head = other;
-    clearTail();
-  }
-
-  /**
-   * Buffers applied entries for the thread, or clears the buffer if they would exceed its limits.
-   */
-  void publish(List<JournalEntry> entries) {
-    long bytes = tailBytes;
-    for (JournalEntry entry : entries) {
-      bytes += entry.sizeBytes();
-    }
-    if (tail.size() + entries.size() > MAX_TAIL || bytes > MAX_TAIL_BYTES) {
-      clearTail();
-    } else {
-      if (tail.isEmpty()) {
-        tail = new ArrayList<>();
-      }
-      tail.addAll(entries);
-      tailBytes = bytes;
-    }
-  }
-
-  private void clearTail() {
-    tail = List.of();
-    tailBytes = 0;
-  }
-
-  /**
-   * Moves the buffered entries to the thread. Returns whether the journal has new entries; {@link
-   * #readFromStore} loads those that were not buffered.
-   */
-  private boolean takeTail() {
-    appliedEnd = head.next();
-    if (isAtEnd()) {
-      return false;
-    }
-    if (!tail.isEmpty() && tail.getFirst().position() <= position + 1) {
-      tail.removeIf(entry -> entry.position() <= position);
-      readAhead.addAll(tail);
-    }
-    clearTail();
-    return true;
-  }
-
-  /** Whether the thread has reached the end of the applied journal. */
-  private boolean isAtEnd() {
-    return head.next() <= position + 1;
-  }
-
-  /** Like {@link #isAtEnd}, for callers on other threads. */
-  boolean hasReplayedAll() {
-    // The position is confined to the branch's thread. Reading the atomic counter first makes it
-    // visible.
-    return branch.incarnation().positionCount() >= 0 && isAtEnd();
-  }
-
   /**
    * Whether the branch is active, or can become so: it is at the end of its journal and this node
    * is active.
    */
-  private boolean canProduce() {
-    return hasBeenActive() || host.isActive() && isAtEnd();
+  boolean canProduce() {
+    return hasBeenActive() || host.isActive() && reader.isAtEnd();
   }
 
-  private boolean tryActivate() {
+  boolean tryActivate() {
     boolean may = canProduce();
     if (may && !hasBeenActive()) {
-      author = branch.incarnation().activate();
-      inFlight = new ArrayList<>(1);
-      base = position == 0 ? emptyBase : position;
-      lastProduced = position;
-      lastConfirmed = position;
+      writer.activate(position());
     }
     return may;
   }
@@ -671,305 +563,23 @@ public final class BranchJournal {
 
   /** Whether the branch has become active, and so no longer reads the journal. */
   boolean hasBeenActive() {
-    return author != null;
+    return writer.isActive();
   }
 
-  // ---------------------------------------------------------------- under the run's lock:
-  // appending
-
-  /** The author of this branch's outcomes. The branch must be active. */
-  Author author() {
-    if (author == null) {
-      throw new IllegalStateException("the branch has no author because it has not become active");
+  /** Whether an intent reserves the next position, which no message may take then. */
+  public boolean isNextPositionReserved() {
+    try (ShortLock _ = host.hold()) {
+      return reader.hasIntent();
     }
-    return author;
   }
 
-  private OutcomeOrder order() {
-    return branch.incarnation().order();
-  }
-
-  /**
-   * Whether this incarnation produced the outcome before {@code position}. If so, once that outcome
-   * has committed, no other incarnation can have reached {@code position} earlier.
-   */
+  /** See {@link JournalWriter#followsOwnOutcome}. */
   public boolean followsOwnOutcome(long position) {
-    return base < position - 1;
-  }
-
-  /** Adds the outcome of the next position to the batch without sending it. */
-  void addToBatch(byte[] outcome) {
-    if (batch.isEmpty()) {
-      batch = new ArrayList<>(1);
-      batchFirstPosition = lastProduced + 1;
-      batchSequence = order().nextSequence();
-    }
-    batch.add(UnsafeByteOperations.unsafeWrap(outcome));
-    batchBytes += outcome.length;
-    lastProduced++;
-  }
-
-  /** Sends the batch if it is full or no proposal is in flight. */
-  private void flushIfDue() {
-    if (inFlight.isEmpty() || batch.size() >= MAX_BATCH || batchBytes >= MAX_BATCH_BYTES) {
-      flush();
-    }
-    updateOutcomeOrder();
-  }
-
-  /**
-   * Holds a single outcome back until the next one is produced, the thread waits, or the linger
-   * time expires.
-   */
-  private void linger() {
-    if (inFlight.isEmpty() && batch.size() == 1) {
-      lingering = true;
-      services.lingerBuffer().add(branch);
-      updateOutcomeOrder();
-    } else {
-      flushIfDue();
-    }
-  }
-
-  /** Sends the batch if it is lingering. */
-  void sendLingering() {
-    if (lingering) {
-      flush();
-    }
-  }
-
-  /** Sends the batch, unless a refused proposal has not been applied yet. */
-  void flush() {
-    lingering = false;
-    if (batch.isEmpty() || isBackingOff()) {
-      return;
-    }
-    byte[] command =
-        CommandCodec.encode(
-            new Command.Checkpoint(
-                services.clock().nowMs(),
-                host.info().run(),
-                host.info().slot(),
-                branch.path(),
-                author(),
-                base,
-                batchFirstPosition,
-                batch));
-    Proposal proposal = new Proposal(command, batchFirstPosition, batchBytes, batchSequence);
-    batch = List.of();
-    batchBytes = 0;
-    batchSequence = OutcomeOrder.NONE;
-    propose(proposal);
-  }
-
-  /**
-   * Proposes an intent for {@code position}, after all earlier outcomes.
-   *
-   * @return false if it cannot be sent now; the thread is woken when it can
-   */
-  boolean tryProposeIntent(long position) {
-    flush();
-    if (isBackingOff()) {
-      return false;
-    }
-    propose(
-        new Proposal(
-            CommandCodec.encode(
-                new Command.Intent(
-                    services.clock().nowMs(),
-                    host.info().run(),
-                    host.info().slot(),
-                    branch.path(),
-                    author(),
-                    base,
-                    position)),
-            position,
-            0,
-            OutcomeOrder.NONE));
-    return true;
-  }
-
-  private boolean isBackingOff() {
-    return awaitingResend || refusals > 0 && !inFlight.isEmpty();
-  }
-
-  private void propose(Proposal proposal) {
-    services.permits().flushLingering();
-    inFlight.addLast(proposal);
-    inFlightBytes += proposal.bytes;
-    services.proposer().proposeAsOwner(proposal.command, proposal);
-  }
-
-  /** Whether the unconfirmed outcomes have reached their limit, so that the thread has to wait. */
-  private boolean isWindowFull() {
-    return lastProduced - lastConfirmed >= MAX_UNCONFIRMED
-        || inFlightBytes + batchBytes >= MAX_UNCONFIRMED_BYTES;
-  }
-
-  /**
-   * Returns whether another outcome may be produced. If not, sends the batch so that capacity is
-   * freed.
-   */
-  private boolean flushUnlessWindowOpen() {
-    if (!isWindowFull()) {
-      return true;
-    }
-    flush();
-    return false;
-  }
-
-  // ---------------------------------------------------------------- under the run's lock:
-  // proposals in flight
-
-  /**
-   * Called when this incarnation's outcomes for these positions have been applied. Sends the next
-   * batch.
-   */
-  void onConfirmed(long first, long last) {
-    lastConfirmed = last;
-    onProposalApplied(first);
-    flush();
-    updateOutcomeOrder();
-  }
-
-  private void updateOutcomeOrder() {
-    long oldest = findOldestUnconfirmed();
-    if (oldest != oldestUnconfirmed) {
-      order().updateOldest(branch, oldestUnconfirmed, oldest);
-      oldestUnconfirmed = oldest;
-    }
-  }
-
-  /** Whether everything up to {@code position} is confirmed. */
-  boolean isConfirmed(long position) {
-    return position <= lastConfirmed;
+    return writer.followsOwnOutcome(position);
   }
 
   /** Whether every produced outcome is confirmed. */
   public boolean allConfirmed() {
-    return lastProduced == lastConfirmed;
-  }
-
-  /**
-   * Called when the proposal that starts at {@code position} has been applied, whether accepted or
-   * rejected.
-   */
-  void onProposalApplied(long position) {
-    for (Proposal proposal : inFlight) {
-      if (proposal.position == position) {
-        removeInFlight(proposal);
-        break;
-      }
-    }
-    refusals = 0;
-  }
-
-  private void removeInFlight(Proposal proposal) {
-    if (inFlight.remove(proposal)) {
-      inFlightBytes -= proposal.bytes;
-    }
-  }
-
-  /** The sequence number of the oldest unconfirmed outcome, or {@link OutcomeOrder#NONE}. */
-  private long findOldestUnconfirmed() {
-    for (Proposal proposal : inFlight) {
-      if (proposal.sequence != OutcomeOrder.NONE) {
-        return proposal.sequence;
-      }
-    }
-    return batchSequence;
-  }
-
-  /** Whether every proposal has been applied or refused. */
-  boolean isResolved() {
-    return inFlight.isEmpty();
-  }
-
-  /** Drops the unsent batch, and any proposal that is waiting to be resent. */
-  void dropUnsent() {
-    lingering = false;
-    batch = List.of();
-    batchBytes = 0;
-    batchSequence = OutcomeOrder.NONE;
-    if (awaitingResend) {
-      awaitingResend = false;
-      inFlight.clear();
-      inFlightBytes = 0;
-    }
-  }
-
-  /**
-   * Schedules a refused proposal to be resent.
-   *
-   * @return false if another proposal could overtake it, or the refusal is not transient
-   */
-  private boolean tryScheduleResend(Proposal proposal, ProposalResult.Reason reason) {
-    long backoffMs = Math.min(MAX_BACKOFF_MS, services.backoffMs(refusals));
-    if (reason == ProposalResult.Reason.OVERLOADED) {
-      services.proposer().markOverloaded(backoffMs);
-    }
-    boolean isTransient =
-        reason == ProposalResult.Reason.OVERLOADED || reason == ProposalResult.Reason.TRANSFERRING;
-    if (!isTransient || inFlight.size() != 1 || inFlight.getFirst() != proposal) {
-      return false;
-    }
-    awaitingResend = true;
-    refusals++;
-    services.runtime().schedule(backoffMs, () -> branch.incarnation().resend(branch, proposal));
-    return true;
-  }
-
-  /** Resends a refused proposal after its backoff. */
-  void resend(Proposal proposal) {
-    if (awaitingResend && !inFlight.isEmpty() && inFlight.getFirst() == proposal) {
-      awaitingResend = false;
-      services.proposer().proposeAsOwner(proposal.command.clone(), proposal);
-    }
-  }
-
-  /**
-   * Handles the refusal of a proposal, which means that it was not appended to the log.
-   *
-   * @param alive whether the incarnation is still alive
-   * @return whether the proposal will be resent, so that the incarnation can continue
-   */
-  boolean handleRefusal(Proposal proposal, ProposalResult.Reason reason, boolean alive) {
-    if (alive && tryScheduleResend(proposal, reason)) {
-      return true;
-    }
-    removeInFlight(proposal);
-    return false;
-  }
-
-  /** A checkpoint or intent command in flight. */
-  final class Proposal implements CommandRelay.RetryableListener {
-    private final byte[] command;
-    private final long position;
-    private final int bytes;
-    private final long sequence;
-
-    Proposal(byte[] command, long position, int bytes, long sequence) {
-      this.command = command;
-      this.position = position;
-      this.bytes = bytes;
-      this.sequence = sequence;
-    }
-
-    @Override
-    public void appended(long term, long index) {
-      // The result is learned when the entry is applied. Fencing rejects it if another owner has
-      // taken over.
-    }
-
-    @Override
-    public boolean isWanted() {
-      return branch.incarnation().isAlive()
-          && services.ownership().epoch(host.info().ownerSlot()).equals(author().epoch());
-    }
-
-    @Override
-    public void refused(ProposalResult.Reason reason, long leader) {
-      branch.incarnation().onProposalRefused(branch, this, reason);
-    }
+    return writer.allConfirmed();
   }
 }

@@ -34,10 +34,35 @@ import org.jspecify.annotations.Nullable;
  * otherwise.
  */
 public final class BranchScope {
+  /**
+   * The positions that items of bounded {@code all} calls may use, as a multiple of the journal
+   * limit.
+   */
+  private static final int ITEM_ALLOWANCE = 20;
+
+  /** Why a branch was started. */
+  enum Kind {
+    BRANCH,
+    ITEM,
+    HANDLER
+  }
+
   private final Branch branch;
   private final RunHost host;
   private final RunLimits limits;
   private final @Nullable BranchScope parent;
+
+  /**
+   * The scope with this one's variables, handlers and versions: itself, or the one that registered
+   * its handler.
+   */
+  private final BranchScope home;
+
+  /** Whether the branch is, or descends from, an item of a bounded {@code all}. */
+  private final boolean item;
+
+  /** An exception that has left a signal handler and has yet to be thrown in this branch. */
+  private volatile @Nullable Throwable handlerFailure;
 
   /**
    * Also read by an effect that runs on a separate thread, and by queries. Allocated on first use.
@@ -119,7 +144,10 @@ public final class BranchScope {
       RunHost host,
       RunServices services,
       @Nullable BranchScope parent,
-      long latestMs) {
+      long latestMs,
+      Kind kind) {
+    home = kind == Kind.HANDLER && parent != null ? parent : this;
+    item = kind == Kind.ITEM || parent != null && parent.item;
     this.branch = branch;
     this.host = host;
     limits = services.config().limits();
@@ -145,11 +173,18 @@ public final class BranchScope {
   /** Throws if {@code operation} is not allowed now. */
   void checkAllowed(Operation operation) {
     checkNotNested();
-    String full = hasCompensationCapacity() ? compensationLimitReached : limitReached;
+    BranchTurn turn = branch.turn();
+    if (turn != null && operation instanceof Operation.AwaitJoin && operation.signals().isEmpty()) {
+      // This wait records nothing, and must not be skipped: no branch outlives its parent.
+      return;
+    }
+    String full = hasCompensationCapacity() ? home.compensationLimitReached : home.limitReached;
     if (full != null) {
       throw new LimitExceededException(full);
     }
-    if (runningHandler != null && operation.isCancellable()) {
+    if (turn != null && (operation.isCancellable() || operation instanceof Operation.SetTimer)) {
+      turn.beforeWait();
+    } else if (runningHandler != null && operation.isCancellable()) {
       throw new IllegalStateException(
           "\""
               + operation.describe()
@@ -195,7 +230,7 @@ public final class BranchScope {
           "the journal of "
               + host.info().workflowId()
               + " has reached its limit of "
-              + maxJournal()
+              + (maxJournal() + (item ? itemAllowance() : 0))
               + " positions; split the work into several runs");
     }
     executingOperation = operation;
@@ -226,7 +261,33 @@ public final class BranchScope {
   public boolean isJournalFull() {
     // Two positions are reserved, for LimitReached and the run's end. A timer that fires may use
     // one more.
-    return branch.incarnation().positionCount() + 2 >= maxJournal();
+    Incarnation incarnation = branch.incarnation();
+    long exempt =
+        item ? itemAllowance() : Math.min(itemAllowance(), incarnation.itemPositionCount());
+    return incarnation.positionCount() - exempt + 2 >= maxJournal();
+  }
+
+  private long itemAllowance() {
+    return (long) ITEM_ALLOWANCE * limits.maxJournal();
+  }
+
+  /** How many more positions the items of a bounded {@code all} could use. */
+  public long remainingItemPositions() {
+    return itemAllowance() + maxJournal() - branch.incarnation().positionCount();
+  }
+
+  boolean isItem() {
+    return item;
+  }
+
+  /** Whether the branch runs a handler of a cooperative run. */
+  public boolean isHandler() {
+    return home != this;
+  }
+
+  /** Whether this is the main branch, or one of its handlers. */
+  public boolean belongsToMain() {
+    return home.parent == null;
   }
 
   /** The journal limit, which is doubled for saga compensation. */
@@ -250,9 +311,9 @@ public final class BranchScope {
     switch (outcome) {
       case Outcome.LimitReached reached -> {
         if (hasCompensationCapacity()) {
-          compensationLimitReached = reached.message();
+          home.compensationLimitReached = reached.message();
         } else {
-          limitReached = reached.message();
+          home.limitReached = reached.message();
         }
         throw new LimitExceededException(reached.message());
       }
@@ -279,6 +340,14 @@ public final class BranchScope {
             ? null
             : parent == null ? host.cancelReason() : parent.requestedCancelReason();
     return outer != null ? outer : ownCancelDelivered ? null : ownCancelReason;
+  }
+
+  /**
+   * Whether the branch itself was cancelled, and has yet to see that. Deterministic in a
+   * cooperative run.
+   */
+  boolean isOwnCancelPending() {
+    return ownCancelReason != null && !ownCancelDelivered && compensationDepth == 0;
   }
 
   private @Nullable String requestedCancelReason() {
@@ -387,14 +456,39 @@ public final class BranchScope {
   // variables
 
   public void registerHandler(String name, Handler handler) {
-    Map<String, Handler> more = new TreeMap<>(handlers);
+    Map<String, Handler> more = new TreeMap<>(home.handlers);
     more.put(name, handler);
-    handlers = more;
+    home.handlers = more;
+    if (isHandler()) {
+      home.branch.requireTurn().interruptWait();
+    }
+  }
+
+  /**
+   * Keeps the first exception of this branch's signal handlers. The journal records all of them.
+   */
+  public void addHandlerFailure(Throwable thrown) {
+    if (handlerFailure == null) {
+      handlerFailure = thrown;
+    }
+  }
+
+  public boolean hasHandlerFailure() {
+    return handlerFailure != null;
+  }
+
+  /** Returns and clears the exception of a signal handler; null if there is none. */
+  public @Nullable Throwable takeHandlerFailure() {
+    Throwable taken = handlerFailure;
+    if (taken != null) {
+      handlerFailure = null;
+    }
+    return taken;
   }
 
   /** This branch's handler for a signal or update, or null. Any thread. */
   public @Nullable Handler handler(String name) {
-    return handlers.get(name);
+    return home.handlers.get(name);
   }
 
   /**
@@ -407,7 +501,7 @@ public final class BranchScope {
 
   /** Whether this branch or an ancestor has a handler for the signal or update. */
   public boolean isHandled(String name) {
-    return handlers.containsKey(name) || handledByAncestors.contains(name);
+    return home.handlers.containsKey(name) || handledByAncestors.contains(name);
   }
 
   /**
@@ -416,34 +510,37 @@ public final class BranchScope {
    */
   public InheritedVariables captureInheritedVariables() {
     InheritedVariables above = InheritedVariables.current();
-    if (handlers.isEmpty()) {
+    if (handlers.isEmpty() && branch.turn() == null) {
       return above;
     }
     Map<String, InheritedVariables.Inherited> own = new TreeMap<>();
-    variables.forEach(
-        (name, variable) ->
-            own.put(name, new InheritedVariables.Inherited(variable, variable.get())));
+    // A branch that takes turns has inherited no snapshot of its ancestors' variables.
+    for (BranchScope each = this; each != null; each = branch.turn() == null ? null : each.parent) {
+      each.variables.forEach(
+          (name, variable) ->
+              own.putIfAbsent(name, new InheritedVariables.Inherited(variable, variable.get())));
+    }
     return above.with(own);
   }
 
   public void putVersion(String change, int version) {
-    if (versions.isEmpty()) {
-      versions = new HashMap<>();
+    if (home.versions.isEmpty()) {
+      home.versions = new HashMap<>();
     }
-    versions.put(change, version);
+    home.versions.put(change, version);
   }
 
   /** The run's version for a change ID, or null if this branch has not looked it up. */
   public @Nullable Integer version(String change) {
-    return versions.get(change);
+    return home.versions.get(change);
   }
 
   /** Registers a variable that this branch has declared. */
   public void registerVariable(String name, ReplicatedVar<?> variable) {
-    if (variables.isEmpty()) {
-      variables = new ConcurrentHashMap<>();
+    if (home.variables.isEmpty()) {
+      home.variables = new ConcurrentHashMap<>();
     }
-    variables.put(name, variable);
+    home.variables.put(name, variable);
   }
 
   /** The variables that this branch has declared. Any thread. */

@@ -36,7 +36,7 @@ public final class EffectLookahead {
     host = branch.incarnation().host();
     next = branch.journal().position() + 1;
     try (ShortLock _ = host.hold()) {
-      head = branch.journal().head();
+      head = branch.journal().reader().head();
     }
   }
 
@@ -65,7 +65,7 @@ public final class EffectLookahead {
 
   /** Reads both facts from the same applied state. */
   private boolean hasEntriesOrIsOwned() {
-    head = branch.journal().head();
+    head = branch.journal().reader().head();
     owned = isOwned();
     return head.next() > next || owned;
   }
@@ -78,9 +78,16 @@ public final class EffectLookahead {
   /** Returns the answer if the applied entries decide it, otherwise null. */
   private @Nullable Boolean searchEntries() {
     while (next < head.next()) {
-      for (JournalEntry entry : read(branch.path(), next, head.next())) {
+      for (JournalEntry entry : read(branch.journal().reader().path(), next, head.next())) {
         next++;
         Outcome outcome = entry.outcome();
+        if (host.info().cooperative()) {
+          Boolean shared = answerInSharedJournal(entry);
+          if (shared != null) {
+            return shared;
+          }
+          continue;
+        }
         if (outcome instanceof Outcome.Forked fork) {
           forked = fork.children() == 1 ? branch.path().child(entry.position(), 0) : null;
         }
@@ -93,9 +100,16 @@ public final class EffectLookahead {
     return null;
   }
 
+  private @Nullable Boolean answerInSharedJournal(JournalEntry entry) {
+    return entry.tag().branch().equals(branch.path()) || entry.outcome() instanceof Outcome.Ended
+        ? answerFor(entry.outcome())
+        : null;
+  }
+
   private @Nullable Boolean answerFor(Outcome outcome) {
     return switch (outcome) {
       case Outcome.EffectDone effect -> effect.name().equals(name);
+      case Outcome.EffectIntent intent -> intent.name().equals(name);
       case Outcome.Cancelled _, Outcome.LimitReached _, Outcome.Ended _, Outcome.BranchEnded _ ->
           Boolean.FALSE;
       default -> null;
@@ -131,7 +145,7 @@ public final class EffectLookahead {
 
   private List<JournalEntry> read(BranchPath path, long from, long end) {
     List<JournalEntry> entries =
-        branch.services().reader().journal(host.info(), path, from, end, BranchJournal.READ_AHEAD);
+        branch.services().reader().journal(host.info(), path, from, end, JournalReader.READ_AHEAD);
     if (entries.isEmpty()) {
       host.closeAndDiscard();
       throw new Incarnation.ThreadDiscarded("the run was removed");

@@ -97,6 +97,9 @@ public final class Incarnation {
   /** The number of positions replayed or produced, summed over all branches. */
   private final AtomicLong positionCount = new AtomicLong();
 
+  /** The part of {@link #positionCount} that items of a bounded {@code all} have used. */
+  private final AtomicLong itemPositionCount = new AtomicLong();
+
   /** Growth of its estimated size that the memory budget has not been charged yet. */
   private final AtomicLong unchargedBytes = new AtomicLong();
 
@@ -149,8 +152,15 @@ public final class Incarnation {
     return positionCount.get();
   }
 
+  long itemPositionCount() {
+    return itemPositionCount.get();
+  }
+
   /** Counts a position that a branch has replayed or produced. */
-  void countPosition() {
+  void countPosition(boolean ofItem) {
+    if (ofItem) {
+      itemPositionCount.incrementAndGet();
+    }
     positionCount.incrementAndGet();
   }
 
@@ -295,9 +305,9 @@ public final class Incarnation {
 
   /** Handles the refusal of a proposal. Called on the driver's thread. */
   void onProposalRefused(
-      Branch branch, BranchJournal.Proposal proposal, ProposalResult.Reason reason) {
+      Branch branch, JournalWriter.Proposal proposal, ProposalResult.Reason reason) {
     try (ShortLock _ = host.hold()) {
-      if (branch.journal().handleRefusal(proposal, reason, discardReason == null)) {
+      if (branch.journal().writer().handleRefusal(proposal, reason, discardReason == null)) {
         return;
       }
       if (discardReason != null) {
@@ -309,10 +319,10 @@ public final class Incarnation {
   }
 
   /** Resends a refused proposal after its backoff. */
-  void resend(Branch branch, BranchJournal.Proposal proposal) {
+  void resend(Branch branch, JournalWriter.Proposal proposal) {
     try (ShortLock _ = host.hold()) {
       if (discardReason == null) {
-        branch.journal().resend(proposal);
+        branch.journal().writer().resend(proposal);
         branch.wakeUp();
       }
     }
@@ -323,7 +333,16 @@ public final class Incarnation {
 
   /** Starts the main branch. */
   void start() {
-    main = new Branch(this, host, services, BranchPath.MAIN, host.head(BranchPath.MAIN), null, 0);
+    main =
+        new Branch(
+            this,
+            host,
+            services,
+            BranchPath.MAIN,
+            host.head(BranchPath.MAIN),
+            null,
+            0,
+            BranchScope.Kind.BRANCH);
     main.start(
         host.info().workflowId(),
         () -> {
@@ -339,21 +358,52 @@ public final class Incarnation {
             .allMatch(
                 branch ->
                     branch.isFinished()
-                        || !branch.isRunning() && branch.journal().hasReplayedAll());
+                        || !branch.isRunning() && branch.journal().reader().isAtEnd());
   }
 
   /** Creates a branch that was {@linkplain #prepareForks registered} before. */
   public Branch fork(BranchPath path, BranchHead read, Branch parent, long emptyBase) {
+    BranchHead head = Objects.requireNonNull(pendingForks.remove(path)).apply(read);
+    return add(
+        new Branch(this, host, services, path, head, parent, emptyBase, BranchScope.Kind.BRANCH),
+        parent);
+  }
+
+  /** Creates a branch that shares its parent's journal. */
+  Branch forkCooperative(BranchPath path, Branch parent, BranchScope.Kind kind) {
+    return add(new Branch(this, host, services, path, BranchHead.EMPTY, parent, 0, kind), parent);
+  }
+
+  private Branch add(Branch branch, Branch parent) {
     chargeBytes(Residency.BRANCH_BYTES);
     checkAlive();
     if (forked == null) {
       forked = new TreeMap<>();
       forked.put(parent.path(), parent);
     }
-    BranchHead head = Objects.requireNonNull(pendingForks.remove(path)).apply(read);
-    Branch branch = new Branch(this, host, services, path, head, parent, emptyBase);
-    forked.put(path, branch);
+    forked.put(branch.path(), branch);
     return branch;
+  }
+
+  /** Removes a cooperative branch that has ended and passed the turn on. Takes the lock. */
+  void removeCooperative(Branch branch) {
+    try (ShortLock _ = host.hold()) {
+      Objects.requireNonNull(main).effects().inheritUnconfirmed(branch.effects());
+      Objects.requireNonNull(forked).remove(branch.path());
+      chargeBytes(-Residency.BRANCH_BYTES);
+      branch.markFinished();
+      host.onThreadIdle();
+    }
+  }
+
+  /** Wakes the threads that may take a new message. */
+  void onMessageArrived() {
+    BranchTurn turn = main == null ? null : main.turn();
+    if (turn == null) {
+      wakeUp();
+    } else {
+      turn.turns().eventOrder().wakeListeners();
+    }
   }
 
   /**
@@ -379,7 +429,7 @@ public final class Incarnation {
 
   /** Removes a joined branch if it has finished and has no proposals in flight. */
   public void removeIfFinished(Branch branch) {
-    if (forked != null && branch.isFinished() && branch.journal().isResolved()) {
+    if (forked != null && branch.isFinished() && branch.journal().writer().isResolved()) {
       forked.remove(branch.path());
       chargeBytes(-Residency.BRANCH_BYTES);
     }
@@ -471,13 +521,13 @@ public final class Incarnation {
   void onProposalApplied(BranchPath path, long position) {
     Branch branch = branch(path);
     if (branch != null) {
-      branch.journal().onProposalApplied(position);
+      branch.journal().writer().onProposalApplied(position);
     }
   }
 
   /** Reloads the branch heads after the state was replaced by a snapshot. */
   void onSnapshotRestored() {
-    branches().forEach(branch -> branch.journal().resetHead(host.head(branch.path())));
+    branches().forEach(branch -> branch.journal().reader().resetHead(host.head(branch.path())));
     for (BranchPath path : List.copyOf(pendingForks.keySet())) {
       BranchHead head = host.head(path);
       pendingForks.put(path, _ -> head);
@@ -548,7 +598,7 @@ public final class Incarnation {
 
   /** Whether every proposal has been applied or refused. */
   boolean isResolved() {
-    return branches().stream().allMatch(branch -> branch.journal().isResolved());
+    return branches().stream().allMatch(branch -> branch.journal().writer().isResolved());
   }
 
   /** Whether an at-most-once effect is running, or its outcome is still in flight. */

@@ -34,7 +34,7 @@ public sealed interface Operation {
   /** Whether {@code recorded} is a possible outcome of this operation. */
   default boolean matches(Outcome recorded) {
     if (recorded instanceof Outcome.LimitReached) {
-      return !(this instanceof End || this instanceof BranchEnd);
+      return !(this instanceof End || this instanceof BranchEnd || this instanceof Join);
     }
     if (recorded instanceof Outcome.Cancelled) {
       return isCancellable();
@@ -48,6 +48,7 @@ public sealed interface Operation {
           recorded instanceof Outcome.EffectDone r
                   && r.name().equals(e.name)
                   && r.attempt() == e.attempt
+              || recorded instanceof Outcome.EffectIntent intent && intent.name().equals(e.name)
               || isHandledSignal(e.signals, recorded);
       case Compute c -> recorded instanceof Outcome.Computed r && r.name().equals(c.name);
       case SetTimer s -> recorded instanceof Outcome.TimerSet r && r.durationMs() == s.durationMs;
@@ -63,6 +64,7 @@ public sealed interface Operation {
           recorded instanceof Outcome.Forked r && r.join() == f.join && r.children() == f.children;
       case AwaitJoin j ->
           recorded instanceof Outcome.Joined || isHandledSignal(j.signals, recorded);
+      case Join j -> recorded instanceof Outcome.Joined r && r.decidedBy() == j.decidedBy;
       case BranchEnd b ->
           recorded instanceof Outcome.BranchEnded r && isSameResult(b.result, r.result());
       case StartChild c ->
@@ -186,12 +188,19 @@ public sealed interface Operation {
    * Builds the report for an operation that does not match the recorded outcome, with advice on how
    * to resume the run.
    *
+   * @param sameBranch whether the entry belongs to the branch that requests the operation
    * @param isTaken whether the code has already used a change ID
    * @param values formats or redacts values, since the report is stored in the cluster
    */
   default RunProblem divergence(
-      JournalEntry recorded, Predicate<String> isTaken, UnaryOperator<String> values) {
-    String expected = describe(recorded.outcome(), values);
+      JournalEntry recorded,
+      boolean sameBranch,
+      Predicate<String> isTaken,
+      UnaryOperator<String> values) {
+    String label = recorded.tag().branch().label();
+    String expected =
+        describe(recorded.outcome(), values)
+            + (sameBranch ? "" : label.isEmpty() ? " in the main branch" : " in branch " + label);
     String known = ApplicationFrames.line();
     String line = this instanceof End ? "its end" : known.isEmpty() ? "an unknown line" : known;
     String message =
@@ -298,6 +307,11 @@ public sealed interface Operation {
         || this instanceof Compute;
   }
 
+  /** The names of the signals and updates that the branch accepts during this operation. */
+  default Set<String> signals() {
+    return Set.of();
+  }
+
   /**
    * The name of the variable, effect, signal or other target of the operation; empty if it has
    * none.
@@ -331,6 +345,8 @@ public sealed interface Operation {
       case UpdateResponse a -> describe("answer", a.result, values);
       case Fork f -> "fork of " + f.children + " branches, " + f.join;
       case AwaitJoin j -> "join";
+      case Join j ->
+          j.decidedBy < 0 ? "join of all branches" : "join decided by branch " + j.decidedBy;
       case BranchEnd b -> describe("end of the branch", b.result, values);
       case StartChild c -> "start of child " + c.start.workflowId();
       case Send s -> describe(s.message, values);
@@ -346,6 +362,7 @@ public sealed interface Operation {
     return switch (outcome) {
       case Outcome.Assigned a -> describe("assign " + a.variable() + " =", a.result(), values);
       case Outcome.EffectDone e -> Effect.describe(e.name(), e.attempt());
+      case Outcome.EffectIntent i -> "start of effect " + i.name();
       case Outcome.Computed c -> "compute " + c.name();
       case Outcome.TimerSet t -> "timer-set of " + t.durationMs() + " ms";
       case Outcome.TimerFired t -> "timer-fired";
@@ -509,6 +526,9 @@ public sealed interface Operation {
    * @param signals the names of the signals and updates that may be handled meanwhile
    */
   record AwaitJoin(Set<String> signals, long sinceMs) implements Operation {}
+
+  /** Records which branch of a cooperative run has decided a join. */
+  record Join(int decidedBy) implements Operation {}
 
   /** Ends a branch. */
   record BranchEnd(Result result) implements Operation {}

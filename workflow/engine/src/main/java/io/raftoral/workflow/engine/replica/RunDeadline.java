@@ -189,6 +189,6 @@ final class RunDeadline {
                 branch.isFinished()
                     || branch.journal().hasBeenActive()
                     || !branch.isRunning()
-                    || computing && branch.journal().hasReplayedAll());
+                    || computing && branch.journal().reader().isAtEnd());
   }
 }

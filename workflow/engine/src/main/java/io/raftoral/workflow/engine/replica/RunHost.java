@@ -344,7 +344,7 @@ public final class RunHost implements GuardedRun {
       }
       Branch branch = branch(path);
       if (branch != null) {
-        branch.journal().advanceHead(newHead);
+        branch.journal().reader().advanceHead(newHead);
       } else if (current != null) {
         current.onUnknownBranchAdvanced(path, newHead);
       }
@@ -355,7 +355,7 @@ public final class RunHost implements GuardedRun {
       }
       if (current != null && current.hasAuthor(by)) {
         current.onConfirmed(branch, first, entries.getLast().position());
-        if (branch != null && branch.isWaitingForPermit()) {
+        if (branch != null && branch.journalFollower().isWaitingForPermit()) {
           // The run may be put to sleep from now on.
           onThreadIdle();
           return;
@@ -367,13 +367,13 @@ public final class RunHost implements GuardedRun {
         }
         onDrainingProposalApplied(by, path, first);
         if (branch != null) {
-          branch.journal().publish(entries);
+          branch.journal().reader().publish(entries);
         }
       }
       waiting =
-          branch == null || activeEpoch.isNone() && branch.deferWakeup()
+          branch == null || activeEpoch.isNone() && branch.journalFollower().deferWakeup()
               ? null
-              : branch.takeParked();
+              : branch.journalFollower().takeParked();
     }
     wake(waiting);
   }
@@ -387,7 +387,10 @@ public final class RunHost implements GuardedRun {
       }
       Branch branch = branch(path);
       if (branch != null) {
-        branch.journal().advanceHead(branch.journal().head().withIntent(by, position));
+        branch
+            .journal()
+            .reader()
+            .advanceHead(branch.journal().reader().head().withIntent(by, position));
       } else if (current != null) {
         current.onUnknownBranchIntent(path, by, position);
       }
@@ -427,6 +430,8 @@ public final class RunHost implements GuardedRun {
       if (current != null) {
         if (cancelled) {
           current.onCancelRequested();
+        } else if (changed.cancelReason() == null) {
+          current.onMessageArrived();
         } else {
           current.wakeUp();
         }

@@ -152,6 +152,7 @@ final class SealedOutcomes {
       }
       case Outcome.Received _,
           Outcome.NothingReceived _,
+          Outcome.EffectIntent _,
           Outcome.TimerSet _,
           Outcome.TimerFired _,
           Outcome.TimeRead _,

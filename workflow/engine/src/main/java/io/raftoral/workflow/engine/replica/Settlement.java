@@ -211,7 +211,7 @@ public final class Settlement {
   }
 
   private static long applied(Branch branch) {
-    return branch.journal().head().next() - 1;
+    return branch.journal().reader().head().next() - 1;
   }
 
   private static Branch main(Incarnation incarnation) {

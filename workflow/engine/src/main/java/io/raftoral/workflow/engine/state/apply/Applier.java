@@ -386,7 +386,12 @@ public final class Applier {
               writer.updateTimer(run.info, c.branch(), head, position, outcome));
       entries.add(
           new JournalEntry(
-              position, c.author(), writer.clockMs(), outcome, c.outcomes().get(i).size()));
+              position,
+              c.author(),
+              writer.clockMs(),
+              outcome,
+              c.outcomes().get(i).size(),
+              OutcomeCodec.decodeTag(c.outcomes().get(i))));
     }
     run.setBranch(c.branch(), head);
     run.addCheckpoints(outcomes.size());
@@ -395,9 +400,8 @@ public final class Applier {
     RecordCodec.put(
         writer.batch, keys.journal(run.info.slot(), c.run(), c.branch(), position - 1), record);
     writer.events.add(new Applied.Advanced(run.info, c.branch(), c.author(), entries, head));
-    position = c.first();
-    for (Outcome outcome : outcomes) {
-      applyOutcome(run, c, position++, outcome);
+    for (JournalEntry entry : entries) {
+      applyOutcome(run, c, entry);
     }
   }
 
@@ -441,8 +445,9 @@ public final class Applier {
   }
 
   /** Applies the changes that an accepted outcome makes outside the journal. */
-  private void applyOutcome(OpenRun run, Command.Checkpoint c, long position, Outcome outcome) {
-    switch (outcome) {
+  private void applyOutcome(OpenRun run, Command.Checkpoint c, JournalEntry entry) {
+    long position = entry.position();
+    switch (entry.outcome()) {
       case Outcome.Assigned assigned -> run.recordAssignment(assigned, c.branch(), position);
       case Outcome.Received received -> signals.markReceived(run, received.entry().sequence());
       case Outcome.Answered answered -> signals.recordAnswer(run, answered);
@@ -460,7 +465,7 @@ public final class Applier {
         }
       }
       case Outcome.Cancelled _ -> {
-        if (c.branch().equals(BranchPath.MAIN)) {
+        if (c.branch().equals(BranchPath.MAIN) && entry.tag().branch().equals(BranchPath.MAIN)) {
           run.asks(run.asks().withCancelObserved());
           writer.abandonParkedWaiters(run);
         }
@@ -473,6 +478,7 @@ public final class Applier {
           Outcome.UuidDrawn _,
           Outcome.LimitReached _,
           Outcome.NothingReceived _,
+          Outcome.EffectIntent _,
           Outcome.Joined _,
           Outcome.BranchEnded _,
           Outcome.ChildEnded _,
@@ -502,15 +508,18 @@ public final class Applier {
    */
   private void recordProgress(Command.Progress p) {
     OpenRun run = writer.openRun(p.slot(), p.run());
-    if (run != null
-        && p.epoch().equals(epoch(run))
-        && run.hasBranch(p.branch())
-        && run.branch(p.branch()).next() == p.position()) {
+    if (run != null && p.epoch().equals(epoch(run)) && isCurrent(run, p)) {
       writer.batch.put(
           keys.progress(p.slot(), p.run(), p.branch()),
           RecordCodec.encodeProgress(p.first(), p.json()));
       writer.events.add(new Applied.ProgressReported(p.run(), p.branch(), writer.clockMs()));
     }
+  }
+
+  /** In a shared journal, other branches advance the position while an effect runs. */
+  private static boolean isCurrent(OpenRun run, Command.Progress p) {
+    return run.info.cooperative()
+        || run.hasBranch(p.branch()) && run.branch(p.branch()).next() == p.position();
   }
 
   private void recordDivergence(Command.Diverged d) {
@@ -619,7 +628,7 @@ public final class Applier {
       boolean last = i == outcomes.size() - 1;
       boolean main = branch.equals(BranchPath.MAIN);
       if (outcome instanceof Outcome.Ended && !(last && main)
-          || outcome instanceof Outcome.BranchEnded && (!last || main)) {
+          || outcome instanceof Outcome.BranchEnded && (!last || main) && !run.info.cooperative()) {
         return Applied.RejectionReason.MALFORMED;
       }
       if (outcome instanceof Outcome.Received received

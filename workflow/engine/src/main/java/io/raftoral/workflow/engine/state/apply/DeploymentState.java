@@ -4,6 +4,7 @@ import io.raftoral.raft.membership.ConfState;
 import io.raftoral.workflow.engine.state.codec.RolloutCodec;
 import io.raftoral.workflow.engine.state.model.Build;
 import io.raftoral.workflow.engine.state.model.Command.NodeTypes;
+import io.raftoral.workflow.engine.state.model.CooperativeTypes;
 import io.raftoral.workflow.engine.state.model.Rollouts;
 import io.raftoral.workflow.engine.state.store.StateWriter;
 import io.raftoral.workflow.wire.Format;
@@ -19,6 +20,7 @@ import org.jspecify.annotations.Nullable;
 public final class DeploymentState {
   private final StateWriter writer;
   private final SortedMap<Long, Member> announced = new TreeMap<>();
+  private final SortedMap<Long, NodeTypes> announcements = new TreeMap<>();
   private ConfState configuration = ConfState.EMPTY;
 
   /**
@@ -49,8 +51,10 @@ public final class DeploymentState {
 
   void load() {
     announced.clear();
+    announcements.clear();
     writer.nodes().forEach(this::remember);
     configuration = writer.meta.applied().confState();
+    updateCooperativeTypes();
     byte[] stored = writer.get(writer.keys.rollouts());
     snapshot = new Snapshot(members(), stored == null ? null : RolloutCodec.decode(stored));
   }
@@ -66,6 +70,7 @@ public final class DeploymentState {
   }
 
   void update() {
+    updateCooperativeTypes();
     List<Member> members = members();
     Rollouts before = snapshot.rollouts;
     Rollouts after = before;
@@ -84,7 +89,14 @@ public final class DeploymentState {
     snapshot = new Snapshot(members, after);
   }
 
+  private void updateCooperativeTypes() {
+    writer.cooperativeTypes =
+        CooperativeTypes.agreedBy(
+            announcements.values().stream().filter(each -> isMember(each.node())).toList());
+  }
+
   private void remember(NodeTypes node) {
+    announcements.put(node.node(), node);
     announced.put(
         node.node(), new Member(node.node(), node.name(), Build.fromAnnouncement(node.types())));
   }

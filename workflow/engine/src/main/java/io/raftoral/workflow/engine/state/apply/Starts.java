@@ -290,7 +290,14 @@ final class Starts {
     if (requeued == null) {
       origin = origin.withDeadlineMs(timeouts.restartDeadlineMs(origin, r));
     }
-    OpenRun run = writer.createRun(source.workflowId(), source.type(), r.version(), input, origin);
+    OpenRun run =
+        writer.createRun(
+            source.workflowId(),
+            source.type(),
+            r.version(),
+            input,
+            origin,
+            isCooperative(r, source));
     for (Command.Restart.BranchPrefix part : r.prefixes()) {
       copyJournalPrefix(run, part);
     }
@@ -308,6 +315,13 @@ final class Starts {
       // journal is not empty.
       writer.events.add(new Applied.Woken(run.info, run.head()));
     }
+  }
+
+  /** Copied entries can only be replayed by the scheduler that wrote them. */
+  private boolean isCooperative(Command.Restart r, RunInfo source) {
+    return r.prefixes().stream().allMatch(part -> part.outcomes().isEmpty())
+        ? writer.isCooperative(source.type(), r.version())
+        : source.cooperative();
   }
 
   private void copyJournalPrefix(OpenRun run, Command.Restart.BranchPrefix part) {

@@ -5,6 +5,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnsafeByteOperations;
 import io.raftoral.proto.v1.WorkflowProto;
 import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.Command;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.Outcome.Answered;
@@ -36,6 +37,7 @@ import io.raftoral.workflow.payload.ArgumentPrints;
 import io.raftoral.workflow.wire.QueueCodec;
 import io.raftoral.workflow.wire.Result;
 import io.raftoral.workflow.wire.UnknownCommandException;
+import java.io.IOException;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -46,12 +48,56 @@ import org.jspecify.annotations.Nullable;
  * StepCodec}.
  */
 public final class OutcomeCodec {
+  /** The bytes with which a tagged outcome starts: the key of field 100. */
+  private static final ByteString TAG_PREFIX = ByteString.fromHex("a206");
+
   private OutcomeCodec() {}
 
   /** Encodes an outcome for commands and the store. */
   public static byte[] encode(Outcome outcome) {
     byte[] ofStep = StepCodec.encode(outcome);
     return ofStep != null ? ofStep : toProto(outcome).toByteArray();
+  }
+
+  /**
+   * Encodes an outcome with its tag, which comes first so that untagged outcomes are easy to
+   * recognize.
+   */
+  public static byte[] encode(Outcome outcome, Outcome.EntryTag tag) {
+    if (tag.equals(Outcome.EntryTag.NONE)) {
+      return encode(outcome);
+    }
+    return WorkflowProto.Outcome.newBuilder()
+        .setTag(
+            WorkflowProto.EntryTag.newBuilder()
+                .setBranch(UnsafeByteOperations.unsafeWrap(tag.branch().encode()))
+                .setKeyPosition(tag.keyPosition())
+                .setOutOfTurn(tag.outOfTurn()))
+        .build()
+        .toByteString()
+        .concat(UnsafeByteOperations.unsafeWrap(encode(outcome)))
+        .toByteArray();
+  }
+
+  /** Returns the tag of an encoded outcome. */
+  public static Outcome.EntryTag decodeTag(ByteString bytes) {
+    if (bytes.isEmpty()
+        || bytes.byteAt(0) != TAG_PREFIX.byteAt(0)
+        || !bytes.startsWith(TAG_PREFIX)) {
+      return Outcome.EntryTag.NONE;
+    }
+    try {
+      WorkflowProto.EntryTag tag =
+          WorkflowProto.EntryTag.parseFrom(
+              bytes.substring(TAG_PREFIX.size()).newCodedInput().readBytes());
+      return new Outcome.EntryTag(
+          BranchPath.decode(tag.getBranch().toByteArray()),
+          tag.getKeyPosition(),
+          tag.getOutOfTurn());
+    } catch (IOException malformed) {
+      throw new UnknownCommandException(
+          "an outcome whose tag cannot be read (" + malformed.getMessage() + ")");
+    }
   }
 
   private static WorkflowProto.Outcome toProto(Outcome outcome) {
@@ -71,6 +117,8 @@ public final class OutcomeCodec {
                   .setArguments(UnsafeByteOperations.unsafeWrap(e.arguments()))
                   .setInput(UnsafeByteOperations.unsafeWrap(e.input()))
                   .addAllCounts(RecordCodec.counts(e.counts())));
+      case Outcome.EffectIntent i ->
+          builder.setIntent(WorkflowProto.EffectIntent.newBuilder().setName(i.name()));
       case Computed c ->
           builder.setComputed(
               WorkflowProto.Computed.newBuilder()
@@ -124,7 +172,10 @@ public final class OutcomeCodec {
           builder.setCancelled(WorkflowProto.Cancelled.newBuilder().setReason(c.reason()));
       case Forked f ->
           builder.setForked(
-              WorkflowProto.Forked.newBuilder().setJoin(join(f.join())).setChildren(f.children()));
+              WorkflowProto.Forked.newBuilder()
+                  .setJoin(join(f.join()))
+                  .setChildren(f.children())
+                  .setAtOnce(f.atOnce()));
       case Joined j -> {
         WorkflowProto.Joined.Builder joined = WorkflowProto.Joined.newBuilder();
         builder.setJoined(j.decidedBy() < 0 ? joined : joined.setDecidedBy(j.decidedBy()));
@@ -174,6 +225,7 @@ public final class OutcomeCodec {
             RecordCodec.counts(e.getCountsList()),
             e.hasHandling() ? handling(e.getHandling()) : null);
       }
+      case INTENT -> new Outcome.EffectIntent(outcome.getIntent().getName());
       case COMPUTED -> {
         WorkflowProto.Computed c = outcome.getComputed();
         yield new Computed(c.getName(), Result.decode(c.getResult()));
@@ -221,7 +273,10 @@ public final class OutcomeCodec {
               Result.decode(outcome.getAnswered().getResult()));
       case CANCELLED -> new Cancelled(outcome.getCancelled().getReason());
       case FORKED ->
-          new Forked(join(outcome.getForked().getJoin()), outcome.getForked().getChildren());
+          new Forked(
+              join(outcome.getForked().getJoin()),
+              outcome.getForked().getChildren(),
+              outcome.getForked().getAtOnce());
       case JOINED ->
           new Joined(outcome.getJoined().hasDecidedBy() ? outcome.getJoined().getDecidedBy() : -1);
       case BRANCH_ENDED -> new BranchEnded(Result.decode(outcome.getBranchEnded().getResult()));

@@ -155,7 +155,8 @@ public final class RecordCodec {
             .setType(info.type())
             .setTypeVersion(info.version())
             .setInput(UnsafeByteOperations.unsafeWrap(info.input()))
-            .setStartedMs(info.startedMs());
+            .setStartedMs(info.startedMs())
+            .setCooperative(info.cooperative());
     RunInfo.Origin origin = info.origin();
     if (origin.deadlineMs() != RunInfo.Origin.NO_DEADLINE) {
       builder.setDeadlineMs(origin.deadlineMs());
@@ -231,7 +232,8 @@ public final class RecordCodec {
             counts(info.getCountsList()),
             info.hasTimeoutMs() ? info.getTimeoutMs() : RunInfo.Origin.NO_DEADLINE),
         Math.max(info.getFormat(), Format.FIRST),
-        info.getOwnerSlot() == 0 ? slot : info.getOwnerSlot());
+        info.getOwnerSlot() == 0 ? slot : info.getOwnerSlot(),
+        info.getCooperative());
   }
 
   /** Encodes effect counters in the map's iteration order. */
@@ -387,7 +389,8 @@ public final class RecordCodec {
               decodeAuthor(record.getBy()),
               record.getTimeMs(),
               OutcomeCodec.decode(outcome),
-              outcome.size()));
+              outcome.size(),
+              OutcomeCodec.decodeTag(outcome)));
     }
     return entries;
   }

@@ -35,7 +35,20 @@ public sealed interface Outcome {
    * @param timeMs the group's clock when the outcome was applied
    * @param sizeBytes the size of the encoded outcome
    */
-  record JournalEntry(long position, Author author, long timeMs, Outcome outcome, int sizeBytes) {}
+  record JournalEntry(
+      long position, Author author, long timeMs, Outcome outcome, int sizeBytes, EntryTag tag) {}
+
+  /**
+   * Relates an entry of a cooperative run to one of the branches that share its journal.
+   *
+   * @param keyPosition for the outcome of a side effect, the position in its key; 0 if that is the
+   *     entry's own
+   * @param outOfTurn whether the entry was recorded in the middle of another branch's turn
+   */
+  record EntryTag(BranchPath branch, long keyPosition, boolean outOfTurn) {
+    /** The tag of an ordinary entry of the journal's own branch, which is not stored. */
+    public static final EntryTag NONE = new EntryTag(BranchPath.MAIN, 0, false);
+  }
 
   /**
    * A signal or update that a run has not received yet.
@@ -275,8 +288,22 @@ public sealed interface Outcome {
     RACE
   }
 
-  /** Branches were forked. */
-  record Forked(Join join, int children) implements Outcome {}
+  /**
+   * Branches were forked. {@code atOnce} is their concurrency limit in a cooperative run, otherwise
+   * 0.
+   */
+  record Forked(Join join, int children, int atOnce) implements Outcome {
+    /** Creates a fork whose branches have their own journals. */
+    public Forked(Join join, int children) {
+      this(join, children, 0);
+    }
+  }
+
+  /**
+   * The entry's author may run an at-most-once effect. Replaces the intent in the head if branches
+   * share the journal.
+   */
+  record EffectIntent(String name) implements Outcome {}
 
   /**
    * The branches forked at the previous position were joined. {@code decidedBy} is the index of the
@@ -336,6 +363,7 @@ public sealed interface Outcome {
     return switch (this) {
       case Assigned a -> "assign";
       case EffectDone e -> "effect";
+      case EffectIntent i -> "intent";
       case Computed c -> "compute";
       case TimerSet t -> "timer-set";
       case TimerFired t -> "timer-fired";
@@ -365,6 +393,7 @@ public sealed interface Outcome {
     return switch (this) {
       case Assigned a -> a.variable();
       case EffectDone e -> e.name();
+      case EffectIntent i -> i.name();
       case Computed c -> c.name();
       case Received r -> r.entry().name();
       case NothingReceived n -> n.signal();

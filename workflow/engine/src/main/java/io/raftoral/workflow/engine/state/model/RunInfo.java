@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  *     values
  * @param ownerSlot the {@link OwnerTable} slot whose owner executes the run; equals {@code slot}
  *     unless the type had dedicated slots
+ * @param cooperative whether its branches and handlers take turns and share the main journal
  * @param omittedInputBytes the size of the input if this is a copy {@linkplain #withoutLargeInput
  *     without it}, otherwise {@link #COMPLETE}
  */
@@ -35,6 +36,7 @@ public record RunInfo(
     Origin origin,
     int format,
     int ownerSlot,
+    boolean cooperative,
     int omittedInputBytes) {
   private static final int COMPLETE = -1;
 
@@ -363,7 +365,8 @@ public record RunInfo(
       long startedMs,
       Origin origin,
       int format,
-      int ownerSlot) {
+      int ownerSlot,
+      boolean cooperative) {
     this(
         run,
         slot,
@@ -375,6 +378,7 @@ public record RunInfo(
         origin,
         format,
         ownerSlot,
+        cooperative,
         COMPLETE);
   }
 
@@ -387,7 +391,18 @@ public record RunInfo(
       int version,
       byte[] input,
       long startedMs) {
-    this(run, slot, workflowId, type, version, input, startedMs, Origin.CLIENT, Format.FIRST, slot);
+    this(
+        run,
+        slot,
+        workflowId,
+        type,
+        version,
+        input,
+        startedMs,
+        Origin.CLIENT,
+        Format.FIRST,
+        slot,
+        false);
   }
 
   /** Returns a copy with a deadline. The timeout of a queued run starts when it is dispatched. */
@@ -403,6 +418,7 @@ public record RunInfo(
         origin.withDeadlineMs(deadlineMs),
         format,
         ownerSlot,
+        cooperative,
         omittedInputBytes);
   }
 
@@ -426,6 +442,7 @@ public record RunInfo(
         origin.withoutStartInput(),
         format,
         ownerSlot,
+        cooperative,
         input.length);
   }
 

@@ -280,6 +280,10 @@ public final class OpenRun implements StepCodec.RunCounters {
    * outcome continues.
    */
   public void recordFork(Outcome.Forked outcome, BranchPath branch, long position, Author author) {
+    if (info.cooperative()) {
+      // Its branches write to the main journal, and have no heads.
+      return;
+    }
     for (int child = 0; child < outcome.children(); child++) {
       setBranch(
           branch.child(position, child), new BranchHead(1, author, null, BranchHead.NO_TIMER));

@@ -17,6 +17,7 @@ import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.WriteBuffer.Write;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Result;
+import io.raftoral.workflow.wire.TypeVersion;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -27,6 +28,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -129,6 +131,9 @@ public final class StateWriter extends StateReader {
   public GroupMetadata meta = GroupMetadata.EMPTY;
 
   public OwnerTable owners = OwnerTable.NONE;
+
+  /** The types for which every member that has them selects the cooperative scheduler. */
+  public Set<TypeVersion> cooperativeTypes = Set.of();
 
   public StateWriter(KeyLayout keys, StateStore store, IdFilter ids) {
     super(keys, store, ids);
@@ -462,6 +467,12 @@ public final class StateWriter extends StateReader {
     cachedBytes -= run.estimatedBytes();
   }
 
+  /** Whether a run of this type that starts now uses the cooperative scheduler. */
+  public boolean isCooperative(String type, int version) {
+    return meta.format() >= Format.FIFTH
+        && cooperativeTypes.contains(new TypeVersion(type, version));
+  }
+
   /** Starts a run, which becomes the newest run of its workflow ID. */
   public OpenRun startRun(
       String workflowId, String type, int version, byte[] input, RunInfo.Origin origin) {
@@ -473,6 +484,17 @@ public final class StateWriter extends StateReader {
   /** Creates a run without emitting its start event. */
   public OpenRun createRun(
       String workflowId, String type, int version, byte[] input, RunInfo.Origin origin) {
+    return createRun(workflowId, type, version, input, origin, isCooperative(type, version));
+  }
+
+  /** Creates a run with the given scheduler, without emitting its start event. */
+  public OpenRun createRun(
+      String workflowId,
+      String type,
+      int version,
+      byte[] input,
+      RunInfo.Origin origin,
+      boolean cooperative) {
     int slot = KeyLayout.slot(workflowId);
     RunInfo info =
         new RunInfo(
@@ -485,7 +507,8 @@ public final class StateWriter extends StateReader {
             clockMs(),
             origin,
             meta.format(),
-            owners.slot(workflowId, type, version));
+            owners.slot(workflowId, type, version),
+            cooperative);
     meta = meta.withRunStarted();
     OpenRun run = cache(new OpenRun(info));
     markDirty(run);

@@ -5,6 +5,7 @@ import io.raftoral.workflow.Delivery;
 import io.raftoral.workflow.RunActivity;
 import io.raftoral.workflow.base.Texts;
 import io.raftoral.workflow.engine.replica.BranchJournal;
+import io.raftoral.workflow.engine.replica.BranchTurn;
 import io.raftoral.workflow.engine.replica.Incarnation;
 import io.raftoral.workflow.engine.replica.Operation;
 import io.raftoral.workflow.engine.state.model.Outcome.FailureHandling;
@@ -22,20 +23,24 @@ import org.slf4j.Logger;
  * <p>Each attempt takes one journal position, and the backoff before the next attempt takes two,
  * for its start and its end. Attempts and backoff therefore survive node failures.
  */
-final class RetryLoop<T extends @Nullable Object> {
-  private static final Logger LOG = QueuedLog.of(RetryLoop.class);
+final class EffectRetries<T extends @Nullable Object> {
+  private static final Logger LOG = QueuedLog.of(EffectRetries.class);
 
   private final RunContext context;
   private final EffectOptions<T> options;
   private final RetryRules rules;
 
-  RetryLoop(RunContext context, EffectOptions<T> options) {
+  EffectRetries(RunContext context, EffectOptions<T> options) {
     this.context = context;
     this.options = options;
     rules = new RetryRules(context, options);
   }
 
   T call() {
+    BranchTurn turn = context.branch().turn();
+    if (turn != null) {
+      return turn.callEffect(this::runAttempts);
+    }
     if (options.delivery() == Delivery.AT_MOST_ONCE && context.signals().canRunHandlers()) {
       // An intent refers to the next position, which a signal handled in the meantime would take.
       // So the effect runs in a branch with its own journal.

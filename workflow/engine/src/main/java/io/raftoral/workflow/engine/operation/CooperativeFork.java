@@ -1,0 +1,163 @@
+package io.raftoral.workflow.engine.operation;
+
+import io.raftoral.workflow.engine.replica.Branch;
+import io.raftoral.workflow.engine.replica.Incarnation;
+import io.raftoral.workflow.engine.replica.Operation;
+import io.raftoral.workflow.engine.state.model.Outcome;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One fork and join under the cooperative scheduler. Branches start in index order, and only when
+ * the concurrency limit allows it. The first branch whose result decides the join cancels the
+ * others, and the parent continues once all have ended. Confined to the holder of the turn.
+ */
+final class CooperativeFork<T extends @Nullable Object> {
+  /** A bounded {@code all} is refused unless the journal can hold this many positions per item. */
+  private static final int POSITIONS_PER_ITEM = 10;
+
+  private final RunContext context;
+  private final Branch parent;
+  private final Outcome.Join join;
+  private final List<? extends Callable<? extends T>> code;
+
+  /** The branches that have started and not ended, by index. */
+  private final Map<Integer, Branch> open = new LinkedHashMap<>();
+
+  /** The results of the branches that have started. */
+  private final List<@Nullable T> values = new ArrayList<>();
+
+  private long position;
+  private int atOnce;
+  private boolean cancelled;
+  private int decidedBy = ForkJoin.NO_DECIDING_BRANCH;
+
+  /** The exception that the parent receives, or null. */
+  private @Nullable Throwable failure;
+
+  private boolean reportsCancelledBranch;
+
+  CooperativeFork(
+      RunContext context, Outcome.Join join, List<? extends Callable<? extends T>> code) {
+    this.context = context;
+    this.join = join;
+    // The caller's list may change before the last branch starts.
+    this.code = new ArrayList<>(code);
+    parent = context.branch();
+  }
+
+  /** Runs the branches, and returns all results or only the deciding one. */
+  @SuppressWarnings("NullAway") // a value is null only if T may be
+  List<T> run(int maxConcurrency) {
+    int requested = Math.min(maxConcurrency, code.size());
+    Outcome.Forked forked =
+        (Outcome.Forked)
+            parent.perform(new Operation.Fork(join, code.size()), () -> decideFork(requested));
+    atOnce = concurrency(requested, forked.atOnce());
+    position = parent.journal().position();
+    parent.enableTurns();
+    startBranches();
+    try {
+      context.waits().awaitBranches(open::isEmpty);
+    } catch (Incarnation.ThreadDiscarded discarded) {
+      throw discarded;
+    } catch (Throwable thrown) {
+      // A signal handler has failed. Rethrow only after all branches have ended.
+      cancelOpenBranches(ForkJoin.HANDLER_FAILED_REASON);
+      context.waits().awaitWithoutHandlers(open::isEmpty);
+      throw thrown;
+    }
+    if (parent.journal().replayNext(new Operation.Join(decidedBy)) == null) {
+      parent.journal().produce(new Outcome.Joined(decidedBy));
+    }
+    if (reportsCancelledBranch) {
+      parent.scope().markCancelDelivered();
+    }
+    if (failure != null) {
+      throw ForkJoin.toUnchecked(failure);
+    }
+    return join == Outcome.Join.ALL ? values : values.subList(decidedBy, decidedBy + 1);
+  }
+
+  /**
+   * The limit determines the order of entries, so a deployment changes only that of later forks.
+   */
+  private static int concurrency(int requested, int recorded) {
+    return recorded > 0 ? recorded : requested;
+  }
+
+  private Outcome decideFork(int concurrency) {
+    long maxItems = parent.scope().remainingItemPositions() / POSITIONS_PER_ITEM;
+    if (concurrency < code.size() && code.size() > maxItems) {
+      return new Outcome.LimitReached(
+          "the journal of "
+              + context.workflowId()
+              + " has capacity for "
+              + maxItems
+              + " more items, not "
+              + code.size()
+              + "; none was started. Split the work into several runs");
+    }
+    return new Outcome.Forked(join, code.size(), concurrency);
+  }
+
+  private void startBranches() {
+    while (!cancelled && values.size() < code.size() && open.size() < atOnce) {
+      int index = values.size();
+      values.add(null);
+      open.put(
+          index,
+          parent
+              .requireTurn()
+              .fork(
+                  parent.path().child(position, index),
+                  atOnce < code.size(),
+                  () -> runBranch(index)));
+    }
+  }
+
+  private void runBranch(int index) {
+    Branch branch = context.branch();
+    Throwable thrown = null;
+    try {
+      values.set(index, context.handlers().<T>runAndFinishHandlers(code.get(index)));
+    } catch (Incarnation.ThreadDiscarded discarded) {
+      throw discarded;
+    } catch (Throwable failed) {
+      context.suspension().check(branch, failed);
+
+      thrown = failed;
+    }
+    ForkJoin.recordEnd(branch, thrown == null ? ForkJoin.DONE : context.toFailure(thrown));
+    open.remove(index);
+    if (!cancelled) {
+      onBranchEnded(index, branch, thrown);
+    }
+    if (open.isEmpty()) {
+      parent.requireTurn().interruptWait();
+    }
+  }
+
+  private void onBranchEnded(int index, Branch branch, @Nullable Throwable thrown) {
+    boolean decides = join == Outcome.Join.RACE || (thrown != null) == (join == Outcome.Join.ALL);
+    // If one branch has to succeed and all fail, the parent receives the failure of the first.
+    if (decides || join == Outcome.Join.ANY && index == 0) {
+      failure = thrown;
+      reportsCancelledBranch = branch.scope().wasCancelled();
+    }
+    if (decides) {
+      decidedBy = index;
+      cancelOpenBranches(ForkJoin.LOST_RACE_REASON);
+    }
+    startBranches();
+  }
+
+  private void cancelOpenBranches(String reason) {
+    cancelled = true;
+    open.values().forEach(branch -> branch.requireTurn().cancel(reason));
+  }
+}

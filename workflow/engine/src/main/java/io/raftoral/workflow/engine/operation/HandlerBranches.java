@@ -1,0 +1,98 @@
+package io.raftoral.workflow.engine.operation;
+
+import io.raftoral.proto.log.QueuedLog;
+import io.raftoral.workflow.WorkflowCancelledException;
+import io.raftoral.workflow.engine.replica.Branch;
+import io.raftoral.workflow.engine.replica.BranchTurn;
+import io.raftoral.workflow.engine.replica.ContinueAsNew;
+import io.raftoral.workflow.engine.replica.Incarnation;
+import java.util.concurrent.Callable;
+import java.util.concurrent.Executors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+
+/**
+ * Runs each handler of a cooperative run in a branch of its own, which ends no later than the
+ * branch that registered the handler.
+ */
+record HandlerBranches(RunContext context) {
+  private static final Logger LOG = QueuedLog.of(HandlerBranches.class);
+
+  /** Starts a handler, and returns once it waits or has ended. */
+  void start(String name, Runnable handler) {
+    Branch registrant = context.branch();
+    registrant.requireTurn().callHandler(() -> run(registrant, name, handler));
+  }
+
+  /** An exception that leaves a signal handler is thrown where the registrant waits. */
+  private void run(Branch registrant, String name, Runnable handler) {
+    Branch branch = context.branch();
+    try {
+      var _ = Interception.runBranch(context, Executors.callable(handler, true));
+    } catch (Incarnation.ThreadDiscarded discarded) {
+      throw discarded;
+    } catch (Throwable thrown) {
+      if (!(thrown instanceof ContinueAsNew)) {
+        ForkJoin.recordEnd(branch, context.toFailure(thrown));
+      }
+      if (!(thrown instanceof WorkflowCancelledException && branch.scope().wasCancelled())) {
+        registrant.scope().addHandlerFailure(thrown);
+        registrant.requireTurn().interruptWait();
+      } else if (branch.journal().isLive()) {
+        LOG.warn(
+            "the handler of signal {} in {} was cancelled before it finished; to let handlers finish, await Workflow.handlersFinished() before the run ends",
+            name,
+            context.workflowId());
+      }
+    }
+  }
+
+  /** Runs the code of a branch, and then ends the handlers that it has registered. */
+  <T extends @Nullable Object> T runAndFinishHandlers(Callable<? extends T> code) throws Exception {
+    Branch branch = context.branch();
+    T result;
+    try {
+      result = Interception.<T>runBranch(context, code);
+    } catch (Incarnation.ThreadDiscarded discarded) {
+      throw discarded;
+    } catch (ContinueAsNew next) {
+      // The next run's input is final, so a handler that continued now would lose its changes.
+      cancelHandlers(branch);
+      throwHandlerFailure(branch);
+      throw next;
+    } catch (Throwable thrown) {
+      if (hasOpenHandlers(branch)) {
+        context.suspension().check(branch, thrown);
+        cancelHandlers(branch);
+      }
+      throw thrown;
+    }
+    if (hasOpenHandlers(branch)) {
+      branch.requireTurn().yieldToOthers();
+      cancelHandlers(branch);
+    }
+    throwHandlerFailure(branch);
+    return result;
+  }
+
+  private static boolean hasOpenHandlers(Branch branch) {
+    branch.incarnation().checkAlive();
+    BranchTurn turn = branch.turn();
+    return turn != null && turn.hasChildren();
+  }
+
+  private void cancelHandlers(Branch branch) {
+    if (hasOpenHandlers(branch)) {
+      branch.requireTurn().cancelChildren("the workflow code ended while the handler was waiting");
+      context.waits().awaitWithoutHandlers(() -> !hasOpenHandlers(branch));
+    }
+  }
+
+  /** Throws the exception that has left one of the branch's signal handlers, if there is one. */
+  static void throwHandlerFailure(Branch branch) {
+    Throwable failure = branch.scope().takeHandlerFailure();
+    if (failure != null) {
+      throw Interception.<RuntimeException>sneakyThrow(failure);
+    }
+  }
+}

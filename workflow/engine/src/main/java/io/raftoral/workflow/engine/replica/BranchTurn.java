@@ -1,0 +1,512 @@
+package io.raftoral.workflow.engine.replica;
+
+import io.raftoral.workflow.Current;
+import io.raftoral.workflow.LimitExceededException;
+import io.raftoral.workflow.engine.replica.Turns.Grant;
+import io.raftoral.workflow.engine.runtime.ShortLock;
+import io.raftoral.workflow.engine.state.model.BranchPath;
+import io.raftoral.workflow.engine.state.model.Outcome;
+import io.raftoral.workflow.engine.state.model.Outcome.InboxEntry;
+import io.raftoral.workflow.engine.state.model.Outcome.JournalEntry;
+import io.raftoral.workflow.engine.state.model.RunHead;
+import java.util.LinkedHashSet;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One branch's side of the cooperative scheduler: how it yields the turn, and gets it back from
+ * {@link Turns}. A waiting branch polls for its event and runs its side effect without the turn. It
+ * takes the turn to record the event, and then calls {@link #resume} before its code continues.
+ */
+public final class BranchTurn {
+  /** The maximum number of handlers of a run that wait at the same time. */
+  private static final int MAX_WAITING_HANDLERS = 10_000;
+
+  private final Turns turns;
+  private final Branch branch;
+  private final RunHost host;
+  private final @Nullable BranchTurn parent;
+
+  /** The outermost handler that this branch belongs to, which may be itself; or null. */
+  private final @Nullable BranchTurn handler;
+
+  /**
+   * Why the branch has received the turn, until its thread has noticed. Guarded by the run's lock.
+   */
+  private @Nullable Grant grant;
+
+  /** Whether this branch's thread is evaluating a condition for the scheduler. */
+  private boolean evaluating;
+
+  // Confined to the holder of the turn.
+
+  /** The unfinished branches and handlers that this branch has started. */
+  private final Set<BranchTurn> children = new LinkedHashSet<>(2);
+
+  /** The branches whose events have to follow this branch's. */
+  private final Set<BranchTurn> followers = new LinkedHashSet<>(2);
+
+  /** The branch that this one's entries name. Until a handler waits, that is its parent. */
+  private BranchPath entryPath;
+
+  /** The branch that gets the turn back when this one yields, or null. */
+  private @Nullable BranchTurn lender;
+
+  private EventOrder.@Nullable Waiter waiter;
+  private @Nullable BooleanSupplier condition;
+  private long evaluatedAt;
+  private boolean conditionMet;
+
+  /** For a handler, the number of unfinished side effect calls in all its branches. */
+  private int openEffects;
+
+  /** Aborts a condition that needs its own branch's context. */
+  private static final class NeedsOwnThread extends Error {
+    private static final long serialVersionUID = 1L;
+
+    NeedsOwnThread() {
+      super(null, null, false, false);
+    }
+  }
+
+  BranchTurn(Turns turns, Branch branch, @Nullable BranchTurn parent) {
+    this.turns = turns;
+    this.branch = branch;
+    this.parent = parent;
+    host = branch.incarnation().host();
+    boolean isHandler = branch.scope().isHandler();
+    handler = parent != null && parent.handler != null ? parent.handler : isHandler ? this : null;
+    entryPath = isHandler && parent != null ? parent.entryPath : branch.path();
+  }
+
+  Turns turns() {
+    return turns;
+  }
+
+  Branch branch() {
+    return branch;
+  }
+
+  @Nullable BranchTurn handler() {
+    return handler;
+  }
+
+  BranchPath entryPath() {
+    return entryPath;
+  }
+
+  // Starting and ending branches.
+
+  /**
+   * Starts a branch, which runs after those that are ready already.
+   *
+   * @param item whether it is an item of a bounded {@code all}
+   */
+  public Branch fork(BranchPath path, boolean item, Runnable body) {
+    BranchTurn child =
+        startChild(path, item ? BranchScope.Kind.ITEM : BranchScope.Kind.BRANCH, body);
+    turns.addReady(child);
+    return child.branch;
+  }
+
+  /**
+   * Starts the handler of the message at the current position, and returns once it waits or has
+   * ended.
+   */
+  public void callHandler(Runnable body) {
+    turns.onHandlerStarted();
+    BranchPath path = branch.path().child(branch.journal().position(), 0);
+    lendTo(startChild(path, BranchScope.Kind.HANDLER, body), Grant.READY);
+  }
+
+  private BranchTurn startChild(BranchPath path, BranchScope.Kind kind, Runnable body) {
+    try (ShortLock _ = host.hold()) {
+      BranchTurn child = branch.incarnation().forkCooperative(path, branch, kind).requireTurn();
+      children.add(child);
+      child.branch.start(host.info().workflowId() + "/" + path.label(), () -> child.run(body));
+      return child;
+    }
+  }
+
+  private void run(Runnable body) {
+    awaitGrant();
+    turns.onResumed(this);
+    body.run();
+    branch.incarnation().checkAlive();
+    Objects.requireNonNull(parent).children.remove(this);
+    if (branch.scope().isHandler()) {
+      turns.onHandlerFinished(this);
+    }
+    turns.passOn(this);
+    branch.incarnation().removeCooperative(branch);
+  }
+
+  private void lendTo(BranchTurn other, Grant reason) {
+    other.lender = this;
+    turns.grant(other, reason);
+    awaitGrant();
+  }
+
+  @Nullable BranchTurn takeLender() {
+    BranchTurn taken = lender;
+    lender = null;
+    return taken;
+  }
+
+  /** Whether a branch or handler that this branch started is unfinished. */
+  public boolean hasChildren() {
+    return !children.isEmpty();
+  }
+
+  /** Whether no handler is open, except the one that this branch belongs to. */
+  public boolean areOtherHandlersFinished() {
+    return turns.openHandlers() == (handler == null ? 0 : 1);
+  }
+
+  /** Cancels the unfinished branches and handlers that this branch started. */
+  public void cancelChildren(String reason) {
+    children.forEach(child -> child.cancel(reason));
+  }
+
+  /** Cancels this branch, and its descendants unless they are part of its cleanup. */
+  public void cancel(String reason) {
+    branch.scope().cancel(reason);
+    if (branch.scope().isOwnCancelPending()) {
+      cancelChildren(reason);
+    }
+    branch.effects().interruptIfCancelled();
+    pollAgain();
+  }
+
+  /** Called before an operation that waits, or prepares a wait. */
+  void beforeWait() {
+    if (!entryPath.equals(branch.path()) && turns.openHandlers() > MAX_WAITING_HANDLERS) {
+      throw new LimitExceededException(
+          host.info().workflowId()
+              + " already has "
+              + MAX_WAITING_HANDLERS
+              + " waiting handlers; let the handler store the message for the main code instead");
+    }
+    entryPath = branch.path();
+  }
+
+  /** Runs a side effect call with all its attempts. A handler stays exclusive meanwhile. */
+  public <T extends @Nullable Object> T callEffect(Supplier<T> attempts) {
+    branch.scope().checkNotNested();
+    if (handler == null) {
+      return attempts.get();
+    }
+    handler.openEffects++;
+    try {
+      return attempts.get();
+    } finally {
+      handler.openEffects--;
+    }
+  }
+
+  boolean hasOpenEffects() {
+    return openEffects > 0;
+  }
+
+  // Conditions.
+
+  /** Has the scheduler evaluate a condition, which is false now, while the branch waits. */
+  public void watch(BooleanSupplier watched) {
+    condition = watched;
+    evaluatedAt = turns.addCondition(this);
+  }
+
+  /** Ends {@link #watch}. */
+  public void unwatch() {
+    if (condition != null && branch.incarnation().isAlive()) {
+      condition = null;
+      turns.removeCondition(this);
+    }
+  }
+
+  /** Whether the last wait ended because the scheduler found the condition true. */
+  public boolean isConditionMet() {
+    return conditionMet;
+  }
+
+  /**
+   * Evaluates the condition on the evaluator's thread. Returns null if the branch keeps waiting.
+   */
+  @Nullable Grant evaluateCondition(BranchTurn evaluator, long resumptions) {
+    BooleanSupplier watched = condition;
+    if (watched == null || evaluatedAt == resumptions || !isInWait() || isLosing()) {
+      return null;
+    }
+    evaluatedAt = resumptions;
+    evaluator.evaluating = true;
+    try {
+      return watched.getAsBoolean() ? Grant.CONDITION : null;
+    } catch (Throwable _) {
+      // The branch evaluates it again, so that operations and exceptions belong to that branch.
+      return Grant.READY;
+    } finally {
+      evaluator.evaluating = false;
+    }
+  }
+
+  /** Whether a lost race or the end of the parent is about to cancel the current wait. */
+  private boolean isLosing() {
+    return branch.scope().isOwnCancelPending()
+        && waiter != null
+        && waiter.operation().isCancellable();
+  }
+
+  /**
+   * Called before code uses the branch of the current thread, which a condition may not belong to.
+   */
+  public void checkOwnCode() {
+    if (evaluating && !Current.EFFECT.isBound()) {
+      throw new NeedsOwnThread();
+    }
+  }
+
+  /** Makes the branch ready if it is in a wait, so that it checks again what it waits for. */
+  public void interruptWait() {
+    if (isInWait()) {
+      turns.addReady(this);
+    }
+  }
+
+  // Yielding and resuming.
+
+  /** Whether the branch waits for an event, which may be the outcome of a side effect. */
+  boolean isWaiting() {
+    return waiter != null;
+  }
+
+  private boolean isInWait() {
+    return waiter != null && !(waiter.operation() instanceof Operation.Effect);
+  }
+
+  /** Yields the turn while the branch waits in its current operation. */
+  public void yieldTurn() {
+    branch.incarnation().checkAlive();
+    waiter = turns.eventOrder().add(this, Objects.requireNonNull(branch.currentOperation()));
+    turns.passOn(this);
+  }
+
+  private void stopWaiting() {
+    if (waiter != null) {
+      turns.eventOrder().remove(waiter);
+      turns.removeReady(this);
+      waiter = null;
+    }
+    wakeFollowers();
+  }
+
+  void wakeFollowers() {
+    followers.forEach(BranchTurn::pollAgain);
+    followers.clear();
+  }
+
+  private void pollAgain() {
+    try (ShortLock _ = host.hold()) {
+      host.countChange();
+      branch.wakeUp();
+    }
+  }
+
+  /** Waits until the branch may run workflow code again. */
+  public void resume() {
+    branch.incarnation().checkAlive();
+    if (isWaiting()) {
+      // An error, such as a stack overflow, has ended the wait.
+      acquire();
+    }
+    if (lender != null || !turns.mayResume(this)) {
+      turns.addReady(this);
+      turns.passOn(this);
+      awaitGrant();
+    }
+    turns.onResumed(this);
+    branch.markProgress();
+  }
+
+  /** Lets all branches run that can do so without another event. */
+  public void yieldToOthers() {
+    turns.addEnding(this);
+    turns.passOn(this);
+    awaitGrant();
+    turns.onResumed(this);
+  }
+
+  /**
+   * Yields for a side effect. Returns its next recorded entry, or null if this node has to run it.
+   */
+  @Nullable Outcome replayEffect(Operation operation) {
+    branch.journal().checkMayYield();
+    yieldTurn();
+    if (awaitGrantOr(branch.journal()::tryActivate, false) == null) {
+      branch.journal().blocker().checkMayContinue();
+      branch.incarnation().guard().beforeNewStep(branch, operation);
+      return null;
+    }
+    stopWaiting();
+    return branch.journal().replayEntry(operation);
+  }
+
+  /** Yields until the event occurs and returns it. Returns null if the scheduler ends the wait. */
+  @Nullable Outcome await(Operation operation, Branch.AwaitedEvent event) {
+    BranchJournal journal = branch.journal();
+    journal.checkMayYield();
+    yieldTurn();
+    while (true) {
+      long seen = host.changeCount();
+      Grant granted = awaitGrantOr(journal::canProduce, true);
+      if (granted != null) {
+        stopWaiting();
+        conditionMet = granted == Grant.CONDITION;
+        if (granted == Grant.ENTRY && journal.reader().next().outcome() instanceof Outcome.Joined) {
+          // A join is never an event: it is recorded once all its branches have ended.
+          throw journal.blockOnUnexpectedBranch();
+        }
+        return granted == Grant.ENTRY ? journal.replayEntry(operation) : null;
+      }
+      journal.blocker().checkMayContinue();
+      boolean cancelled = branch.scope().isOwnCancelPending();
+      Outcome arrived = journal.poll(operation, event, this::isGranted);
+      if (arrived != null && journal.lockAndTryActivate() && tryAcquireFor(arrived, cancelled)) {
+        return journal.produceEvent(arrived);
+      }
+      journal.parkForEvent(
+          event, seen, arrived == null ? event.deadlineMs() : RunHead.NEVER, this::isGranted);
+    }
+  }
+
+  /**
+   * Takes the turn and claims a message that arrives during a side effect. If that fails, the run's
+   * change count increases when the caller should try again.
+   */
+  public boolean tryAcquireFor(InboxEntry message) {
+    return tryAcquireFor(new Outcome.Received(message), branch.scope().isOwnCancelPending());
+  }
+
+  /** Takes the turn to append an event, unless the event is outdated or another one comes first. */
+  private boolean tryAcquireFor(Outcome event, boolean wasCancelled) {
+    contend();
+    try (ShortLock _ = host.hold()) {
+      if (grant != Grant.APPEND) {
+        return false;
+      }
+      grant = null;
+    }
+    // The loser of a race must not consume a message.
+    BranchTurn first =
+        wasCancelled != branch.scope().isOwnCancelPending()
+            ? this
+            : turns
+                .eventOrder()
+                .predecessor(Objects.requireNonNull(waiter), event, turns.exclusive());
+    if (first != null && first != this) {
+      first.followers.add(this);
+    } else if (!turns.isHalted()) {
+      if (first == null && branch.journal().tryClaim(event)) {
+        stopWaiting();
+        return true;
+      }
+      pollAgain();
+    }
+    turns.release();
+    return false;
+  }
+
+  /** Takes the turn to append an entry of the current side effect. */
+  void acquire() {
+    contend();
+    var _ = takeGrant();
+    stopWaiting();
+  }
+
+  private void contend() {
+    try (ShortLock _ = host.hold()) {
+      if (grant == null) {
+        turns.contend(this);
+      }
+    }
+    branch.parkUntil(this::isGranted);
+  }
+
+  private void awaitGrant() {
+    var _ = awaitGrantOr(() -> false, true);
+  }
+
+  /**
+   * Waits for the turn, and returns null if {@code other} becomes true first. If the turn is free
+   * and the journal has new entries, any waiting thread loads them.
+   */
+  private @Nullable Grant awaitGrantOr(BooleanSupplier other, boolean idle) {
+    JournalReader reader = branch.journal().reader();
+    boolean[] loads = {false};
+    while (true) {
+      branch.parkUntil(
+          () -> {
+            loads[0] = !reader.isAtEnd() && turns.tryTake(this) && reader.takeTail();
+            return loads[0] || isGranted() || other.getAsBoolean();
+          },
+          RunHead.NEVER,
+          idle);
+      if (!loads[0]) {
+        return takeGrant();
+      }
+      reader.readFromStore();
+      turns.release();
+    }
+  }
+
+  private @Nullable Grant takeGrant() {
+    Grant taken;
+    try (ShortLock _ = host.hold()) {
+      taken = grant;
+      grant = null;
+    }
+    if (taken == Grant.UNEXPECTED_ENTRY) {
+      throw branch.journal().blockOnUnexpectedBranch();
+    }
+    if (taken != null) {
+      branch.markProgress();
+    }
+    return taken;
+  }
+
+  /** Lets another branch replay an entry that was recorded in the middle of this turn. */
+  void replayOutOfTurn(JournalEntry entry) {
+    BranchTurn target = turns.waitingBranch(entry);
+    if (target == null) {
+      throw branch.journal().blockOnUnexpectedBranch();
+    }
+    lendTo(target, Grant.ENTRY);
+  }
+
+  /**
+   * If this branch holds the turn on the owner, stops all workflow code, so that the effects in
+   * flight can be recorded before the replica blocks. Returns whether it did.
+   */
+  boolean haltIfHolder() {
+    try (ShortLock _ = host.hold()) {
+      boolean halts = turns.holder() == this && branch.journal().hasBeenActive();
+      if (halts) {
+        turns.halt();
+      }
+      return halts;
+    }
+  }
+
+  /** Requires the lock. */
+  private boolean isGranted() {
+    return grant != null;
+  }
+
+  /** Requires the lock. */
+  void onGranted(Grant reason) {
+    grant = reason;
+    branch.wakeUp();
+  }
+}

@@ -1,0 +1,438 @@
+package io.raftoral.workflow.engine.replica;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import io.raftoral.raft.ProposalResult;
+import io.raftoral.workflow.engine.owners.CommandRelay;
+import io.raftoral.workflow.engine.state.codec.CommandCodec;
+import io.raftoral.workflow.engine.state.model.Command;
+import io.raftoral.workflow.engine.state.model.Outcome.Author;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Appends an incarnation's outcomes to one stored journal, and tracks them until they are applied.
+ *
+ * <p><b>Appending.</b> Batching follows Nagle's algorithm. An outcome is sent immediately if no
+ * proposal is in flight. Otherwise outcomes are batched until that proposal is applied, the batch
+ * is full, or the thread has to wait. A single assignment is therefore not delayed, and a busy
+ * workflow fills its entries, without a timer. Only the outcome of an effect lingers briefly,
+ * because the next outcome usually follows immediately.
+ *
+ * <p><b>Retries.</b> A proposal that is refused because the leader is overloaded or transferring
+ * leadership is resent after a backoff, provided it is the only one in flight. For the journal,
+ * this is equivalent to waiting in a queue. Any other refusal discards the incarnation.
+ */
+final class JournalWriter {
+  /** A batch with this many outcomes is sent even while a proposal is in flight. */
+  static final int MAX_BATCH = 256;
+
+  /** A batch of this size is sent even while a proposal is in flight. */
+  static final int MAX_BATCH_BYTES = 64 << 10;
+
+  /** The maximum number of unconfirmed outcomes before the thread has to wait. */
+  static final int MAX_UNCONFIRMED = 4 * MAX_BATCH;
+
+  /**
+   * The maximum size of unconfirmed outcomes before the thread has to wait. A single outcome may
+   * exceed it.
+   */
+  static final int MAX_UNCONFIRMED_BYTES = 4 * MAX_BATCH_BYTES;
+
+  /**
+   * The maximum backoff before a refused proposal is resent. An overloaded leader clears its
+   * backlog in a few hundred milliseconds, and would be idle if all runs waited longer.
+   */
+  private static final long MAX_BACKOFF_MS = 160;
+
+  /** The branch under which the journal is stored. */
+  private final Branch branch;
+
+  private final RunHost host;
+  private final RunServices services;
+
+  /**
+   * The base if no entry was read. It is passed in because the fork of a branch that this
+   * incarnation forked may not be in the journal yet.
+   */
+  private final long emptyBase;
+
+  // Produced outcomes; unused while the branch is passive. Guarded by the run's lock.
+
+  /** The author of this branch's outcomes; null until the branch becomes active. */
+  private volatile @Nullable Author author;
+
+  /** The last position that was read from the applied journal. */
+  private volatile long base;
+
+  /** The last position that has an outcome, applied or not. */
+  private long lastProduced;
+
+  /** The last position that is known to be applied with this incarnation's outcome. */
+  private long lastConfirmed;
+
+  /** The {@link OutcomeOrder} sequence number of the oldest unconfirmed outcome. */
+  private long oldestUnconfirmed = OutcomeOrder.NONE;
+
+  private List<ByteString> batch = List.of();
+  private long batchFirstPosition;
+  private int batchBytes;
+
+  /** The {@link OutcomeOrder} sequence number of the first outcome in the unsent batch. */
+  private long batchSequence = OutcomeOrder.NONE;
+
+  /** Proposals that have been neither applied nor refused, in the order of sending. */
+  private List<Proposal> inFlight = List.of();
+
+  private int inFlightBytes;
+
+  /** Whether the batch is being held back only to be sent with the next outcome. */
+  private boolean lingering;
+
+  /**
+   * Whether the only proposal in flight was refused and is waiting to be resent. No other proposal
+   * may overtake it.
+   */
+  private boolean awaitingResend;
+
+  /** The number of consecutive refusals. */
+  private int refusals;
+
+  JournalWriter(Branch branch, RunHost host, RunServices services, long emptyBase) {
+    this.branch = branch;
+    this.host = host;
+    this.services = services;
+    this.emptyBase = emptyBase;
+  }
+
+  /** Starts to append after {@code position}. */
+  void activate(long position) {
+    inFlight = new ArrayList<>(1);
+    base = position == 0 ? emptyBase : position;
+    lastProduced = position;
+    lastConfirmed = position;
+    author = branch.incarnation().activate();
+  }
+
+  boolean isActive() {
+    return author != null;
+  }
+
+  /** Sends the batch if it is due, unless its only outcome may wait briefly for the next one. */
+  void send(boolean mayLinger) {
+    if (mayLinger) {
+      linger();
+    } else {
+      flushIfDue();
+    }
+  }
+
+  /** The author of this branch's outcomes. The branch must be active. */
+  Author author() {
+    if (author == null) {
+      throw new IllegalStateException("the branch has no author because it has not become active");
+    }
+    return author;
+  }
+
+  private OutcomeOrder order() {
+    return branch.incarnation().order();
+  }
+
+  /**
+   * Whether this incarnation produced the outcome before {@code position}. If so, once that outcome
+   * has committed, no other incarnation can have reached {@code position} earlier.
+   */
+  boolean followsOwnOutcome(long position) {
+    return base < position - 1;
+  }
+
+  /** Adds the outcome of the next position to the batch without sending it. */
+  void addToBatch(byte[] outcome) {
+    if (batch.isEmpty()) {
+      batch = new ArrayList<>(1);
+      batchFirstPosition = lastProduced + 1;
+      batchSequence = order().nextSequence();
+    }
+    batch.add(UnsafeByteOperations.unsafeWrap(outcome));
+    batchBytes += outcome.length;
+    lastProduced++;
+  }
+
+  /** Sends the batch if it is full or no proposal is in flight. */
+  private void flushIfDue() {
+    if (inFlight.isEmpty() || isBatchFull()) {
+      flush();
+    }
+    updateOutcomeOrder();
+  }
+
+  /**
+   * Holds a single outcome back until the next one is produced, the thread waits, or the linger
+   * time expires.
+   */
+  private void linger() {
+    if (inFlight.isEmpty() && batch.size() == 1) {
+      lingering = true;
+      services.lingerBuffer().add(branch);
+      updateOutcomeOrder();
+    } else {
+      flushIfDue();
+    }
+  }
+
+  /** Sends the batch if it is lingering. */
+  void sendLingering() {
+    if (lingering) {
+      flush();
+    }
+  }
+
+  /** Sends the batch, unless a refused proposal has not been applied yet. */
+  void flush() {
+    lingering = false;
+    if (batch.isEmpty() || isBackingOff() || awaitsGroupCommit()) {
+      return;
+    }
+    byte[] command =
+        CommandCodec.encode(
+            new Command.Checkpoint(
+                services.clock().nowMs(),
+                host.info().run(),
+                host.info().slot(),
+                branch.path(),
+                author(),
+                base,
+                batchFirstPosition,
+                batch));
+    Proposal proposal = new Proposal(command, batchFirstPosition, batchBytes, batchSequence);
+    batch = List.of();
+    batchBytes = 0;
+    batchSequence = OutcomeOrder.NONE;
+    propose(proposal);
+  }
+
+  /**
+   * Proposes an intent for {@code position}, after all earlier outcomes.
+   *
+   * @return false if it cannot be sent now; the thread is woken when it can
+   */
+  boolean tryProposeIntent(long position) {
+    flush();
+    if (isBackingOff()) {
+      return false;
+    }
+    propose(
+        new Proposal(
+            CommandCodec.encode(
+                new Command.Intent(
+                    services.clock().nowMs(),
+                    host.info().run(),
+                    host.info().slot(),
+                    branch.path(),
+                    author(),
+                    base,
+                    position)),
+            position,
+            0,
+            OutcomeOrder.NONE));
+    return true;
+  }
+
+  private boolean isBatchFull() {
+    return batch.size() >= MAX_BATCH || batchBytes >= MAX_BATCH_BYTES;
+  }
+
+  /**
+   * Branches that share the journal have one proposal in flight at a time. It can then be resent if
+   * it is refused, so overload does not interrupt their effects.
+   */
+  private boolean awaitsGroupCommit() {
+    return !inFlight.isEmpty()
+        && branch.turn() != null
+        && branch.incarnation().branches().size() > 1;
+  }
+
+  private boolean isBackingOff() {
+    return awaitingResend || refusals > 0 && !inFlight.isEmpty();
+  }
+
+  private void propose(Proposal proposal) {
+    services.permits().flushLingering();
+    inFlight.addLast(proposal);
+    inFlightBytes += proposal.bytes;
+    services.proposer().proposeAsOwner(proposal.command, proposal);
+  }
+
+  /** Whether the unconfirmed outcomes have reached their limit, so that the thread has to wait. */
+  boolean isWindowFull() {
+    return lastProduced - lastConfirmed >= MAX_UNCONFIRMED
+        || inFlightBytes + batchBytes >= MAX_UNCONFIRMED_BYTES
+        || isBatchFull() && awaitsGroupCommit();
+  }
+
+  /**
+   * Returns whether another outcome may be produced. If not, sends the batch so that capacity is
+   * freed.
+   */
+  boolean flushUnlessWindowOpen() {
+    if (!isWindowFull()) {
+      return true;
+    }
+    flush();
+    return false;
+  }
+
+  /**
+   * Called when this incarnation's outcomes for these positions have been applied. Sends the next
+   * batch.
+   */
+  void onConfirmed(long first, long last) {
+    lastConfirmed = last;
+    onProposalApplied(first);
+    flush();
+    updateOutcomeOrder();
+  }
+
+  private void updateOutcomeOrder() {
+    long oldest = findOldestUnconfirmed();
+    if (oldest != oldestUnconfirmed) {
+      order().updateOldest(branch, oldestUnconfirmed, oldest);
+      oldestUnconfirmed = oldest;
+    }
+  }
+
+  /** Whether everything up to {@code position} is confirmed. */
+  boolean isConfirmed(long position) {
+    return position <= lastConfirmed;
+  }
+
+  /** Whether every produced outcome is confirmed. */
+  boolean allConfirmed() {
+    return lastProduced == lastConfirmed;
+  }
+
+  /**
+   * Called when the proposal that starts at {@code position} has been applied, whether accepted or
+   * rejected.
+   */
+  void onProposalApplied(long position) {
+    for (Proposal proposal : inFlight) {
+      if (proposal.position == position) {
+        removeInFlight(proposal);
+        break;
+      }
+    }
+    refusals = 0;
+  }
+
+  private void removeInFlight(Proposal proposal) {
+    if (inFlight.remove(proposal)) {
+      inFlightBytes -= proposal.bytes;
+    }
+  }
+
+  /** The sequence number of the oldest unconfirmed outcome, or {@link OutcomeOrder#NONE}. */
+  private long findOldestUnconfirmed() {
+    for (Proposal proposal : inFlight) {
+      if (proposal.sequence != OutcomeOrder.NONE) {
+        return proposal.sequence;
+      }
+    }
+    return batchSequence;
+  }
+
+  /** Whether every proposal has been applied or refused. */
+  boolean isResolved() {
+    return inFlight.isEmpty();
+  }
+
+  /** Drops the unsent batch, and any proposal that is waiting to be resent. */
+  void dropUnsent() {
+    lingering = false;
+    batch = List.of();
+    batchBytes = 0;
+    batchSequence = OutcomeOrder.NONE;
+    if (awaitingResend) {
+      awaitingResend = false;
+      inFlight.clear();
+      inFlightBytes = 0;
+    }
+  }
+
+  /**
+   * Schedules a refused proposal to be resent.
+   *
+   * @return false if another proposal could overtake it, or the refusal is not transient
+   */
+  private boolean tryScheduleResend(Proposal proposal, ProposalResult.Reason reason) {
+    long backoffMs = Math.min(MAX_BACKOFF_MS, services.backoffMs(refusals));
+    if (reason == ProposalResult.Reason.OVERLOADED) {
+      services.proposer().markOverloaded(backoffMs);
+    }
+    boolean isTransient =
+        reason == ProposalResult.Reason.OVERLOADED || reason == ProposalResult.Reason.TRANSFERRING;
+    if (!isTransient || inFlight.size() != 1 || inFlight.getFirst() != proposal) {
+      return false;
+    }
+    awaitingResend = true;
+    refusals++;
+    services.runtime().schedule(backoffMs, () -> branch.incarnation().resend(branch, proposal));
+    return true;
+  }
+
+  /** Resends a refused proposal after its backoff. */
+  void resend(Proposal proposal) {
+    if (awaitingResend && !inFlight.isEmpty() && inFlight.getFirst() == proposal) {
+      awaitingResend = false;
+      services.proposer().proposeAsOwner(proposal.command.clone(), proposal);
+    }
+  }
+
+  /**
+   * Handles the refusal of a proposal, which means that it was not appended to the log.
+   *
+   * @param alive whether the incarnation is still alive
+   * @return whether the proposal will be resent, so that the incarnation can continue
+   */
+  boolean handleRefusal(Proposal proposal, ProposalResult.Reason reason, boolean alive) {
+    if (alive && tryScheduleResend(proposal, reason)) {
+      return true;
+    }
+    removeInFlight(proposal);
+    return false;
+  }
+
+  /** A checkpoint or intent command in flight. */
+  final class Proposal implements CommandRelay.RetryableListener {
+    private final byte[] command;
+    private final long position;
+    private final int bytes;
+    private final long sequence;
+
+    Proposal(byte[] command, long position, int bytes, long sequence) {
+      this.command = command;
+      this.position = position;
+      this.bytes = bytes;
+      this.sequence = sequence;
+    }
+
+    @Override
+    public void appended(long term, long index) {
+      // The result is learned when the entry is applied. Fencing rejects it if another owner has
+      // taken over.
+    }
+
+    @Override
+    public boolean isWanted() {
+      return branch.incarnation().isAlive()
+          && services.ownership().epoch(host.info().ownerSlot()).equals(author().epoch());
+    }
+
+    @Override
+    public void refused(ProposalResult.Reason reason, long leader) {
+      branch.incarnation().onProposalRefused(branch, this, reason);
+    }
+  }
+}

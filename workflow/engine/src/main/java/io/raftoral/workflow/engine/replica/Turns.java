@@ -1,0 +1,270 @@
+package io.raftoral.workflow.engine.replica;
+
+import io.raftoral.workflow.engine.runtime.ShortLock;
+import io.raftoral.workflow.engine.state.model.Outcome.JournalEntry;
+import java.util.LinkedHashSet;
+import java.util.SequencedSet;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The cooperative scheduler of one incarnation: decides which branch holds the <em>turn</em>. Only
+ * the holder runs workflow code, and only it replays or appends an entry.
+ *
+ * <p>When the holder yields, the turn goes to the first ready branch, else to the first branch
+ * whose condition is true. Otherwise it is free, and the next <em>event</em> in the journal gives
+ * it to the branch that the entry names. While a handler is exclusive, only its own branches count
+ * as ready or have their conditions evaluated.
+ *
+ * <p>This order is part of the journal format: changing it breaks the replay of open runs. See
+ * {@code docs/spec/scheduling.md}.
+ */
+final class Turns {
+  /** Why a branch has received the turn. */
+  enum Grant {
+    /** The branch was ready, or has to evaluate its condition itself. */
+    READY,
+    /** Its condition is true. */
+    CONDITION,
+    /** The next recorded entry is its event. */
+    ENTRY,
+    /** The owner may append its event. */
+    APPEND,
+    /** The next entry names no waiting branch, so the code has diverged. */
+    UNEXPECTED_ENTRY
+  }
+
+  private final RunHost host;
+  private final Branch main;
+  private final JournalReader reader;
+  private final EventOrder eventOrder;
+
+  // Guarded by the run's lock.
+
+  private @Nullable BranchTurn holder;
+  private final Set<BranchTurn> ready = new LinkedHashSet<>();
+
+  /** The branches that have an event to append, in arrival order. */
+  private final SequencedSet<BranchTurn> contenders = new LinkedHashSet<>();
+
+  // Confined to the holder of the turn.
+
+  /** The branches that wait for a condition, in the order in which they started to wait. */
+  private final Set<BranchTurn> conditions = new LinkedHashSet<>();
+
+  /** The handler that excludes all other code, or null. */
+  private @Nullable BranchTurn exclusive;
+
+  /** How often workflow code has resumed. A condition cannot change in between. */
+  private long resumptions;
+
+  /** The latest time that any branch has observed. */
+  private long latestMs;
+
+  private int openHandlers;
+
+  /** The branches whose code has returned, and that continue once no other can, oldest first. */
+  private final SequencedSet<BranchTurn> ending = new LinkedHashSet<>(2);
+
+  /** Whether the replica is about to block, and only records the effects that are in flight. */
+  private boolean halted;
+
+  Turns(Branch main) {
+    this.main = main;
+    host = main.incarnation().host();
+    reader = main.journal().reader();
+    eventOrder = new EventOrder(main.incarnation());
+  }
+
+  EventOrder eventOrder() {
+    return eventOrder;
+  }
+
+  // Called by the holder of the turn.
+
+  /** Passes the turn on. Evaluates conditions on the calling thread. */
+  void passOn(BranchTurn from) {
+    latestMs = Math.max(latestMs, from.branch().scope().latestMs);
+    BranchTurn lender = from.takeLender();
+    if (lender != null) {
+      grant(lender, Grant.READY);
+      return;
+    }
+    while (!halted) {
+      if (grantToReady() || grantToCondition(from) || grantToEnding()) {
+        return;
+      }
+      if (exclusive == null || exclusive.hasOpenEffects()) {
+        break;
+      }
+      exclusive.wakeFollowers();
+      exclusive = null;
+    }
+    release();
+  }
+
+  private boolean grantToReady() {
+    try (ShortLock _ = host.hold()) {
+      for (BranchTurn next : ready) {
+        if (mayResume(next)) {
+          ready.remove(next);
+          grant(next, Grant.READY);
+          return true;
+        }
+      }
+      return false;
+    }
+  }
+
+  private boolean grantToCondition(BranchTurn evaluator) {
+    for (BranchTurn next : conditions) {
+      Grant result = mayResume(next) ? next.evaluateCondition(evaluator, resumptions) : null;
+      if (result != null) {
+        grant(next, result);
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private boolean grantToEnding() {
+    for (BranchTurn next : ending) {
+      if (mayResume(next)) {
+        ending.remove(next);
+        grant(next, Grant.READY);
+        return true;
+      }
+    }
+    return false;
+  }
+
+  void addEnding(BranchTurn turn) {
+    ending.add(turn);
+  }
+
+  /** Frees the turn for the next event. No branch may be able to resume. */
+  void release() {
+    try (ShortLock _ = host.hold()) {
+      JournalEntry next = reader.peek();
+      if (next != null) {
+        BranchTurn target = waitingBranch(next);
+        grant(
+            target == null ? main.requireTurn() : target,
+            target == null ? Grant.UNEXPECTED_ENTRY : Grant.ENTRY);
+      } else if (!contenders.isEmpty()) {
+        grant(contenders.getFirst(), Grant.APPEND);
+      } else {
+        holder = null;
+        if (!reader.isAtEnd()) {
+          main.wakeUp();
+        }
+      }
+    }
+  }
+
+  /** Returns the branch that an entry names, or null unless that branch waits for an event. */
+  @Nullable BranchTurn waitingBranch(JournalEntry entry) {
+    try (ShortLock _ = host.hold()) {
+      Branch named = main.incarnation().branch(entry.tag().branch());
+      return named != null && named.requireTurn().isWaiting() ? named.requireTurn() : null;
+    }
+  }
+
+  void grant(BranchTurn next, Grant reason) {
+    try (ShortLock _ = host.hold()) {
+      holder = next;
+
+      contenders.remove(next);
+      next.onGranted(reason);
+    }
+  }
+
+  void addReady(BranchTurn turn) {
+    try (ShortLock _ = host.hold()) {
+      ready.add(turn);
+    }
+  }
+
+  void removeReady(BranchTurn turn) {
+    try (ShortLock _ = host.hold()) {
+      ready.remove(turn);
+    }
+  }
+
+  /** Registers a condition that was just found false, and returns the current resumption count. */
+  long addCondition(BranchTurn turn) {
+    conditions.add(turn);
+    return resumptions;
+  }
+
+  void removeCondition(BranchTurn turn) {
+    conditions.remove(turn);
+  }
+
+  /** Whether the branch may run workflow code or take a message. */
+  boolean mayResume(BranchTurn turn) {
+    return !halted && (exclusive == null || exclusive == turn.handler());
+  }
+
+  @Nullable BranchTurn exclusive() {
+    return exclusive;
+  }
+
+  /** Called when the holder is about to run workflow code. */
+  void onResumed(BranchTurn turn) {
+    resumptions++;
+    exclusive = turn.handler();
+    BranchScope scope = turn.branch().scope();
+    scope.latestMs = Math.max(scope.latestMs, latestMs);
+  }
+
+  void onHandlerStarted() {
+    openHandlers++;
+  }
+
+  void onHandlerFinished(BranchTurn handler) {
+    openHandlers--;
+    if (exclusive == handler) {
+      handler.wakeFollowers();
+      exclusive = null;
+    }
+  }
+
+  int openHandlers() {
+    return openHandlers;
+  }
+
+  /** Ends the current turn prematurely. No workflow code runs afterwards. */
+  void halt() {
+    halted = true;
+    release();
+  }
+
+  boolean isHalted() {
+    return halted;
+  }
+
+  // Under the run's lock.
+
+  @Nullable BranchTurn holder() {
+    return holder;
+  }
+
+  /** Takes the turn if it is free, without changing what the branch waits for. */
+  boolean tryTake(BranchTurn turn) {
+    if (holder != null) {
+      return false;
+    }
+    holder = turn;
+    return true;
+  }
+
+  /** Requests the turn in order to append an event. */
+  void contend(BranchTurn turn) {
+    if (holder == null) {
+      grant(turn, Grant.APPEND);
+    } else {
+      contenders.add(turn);
+    }
+  }
+}
