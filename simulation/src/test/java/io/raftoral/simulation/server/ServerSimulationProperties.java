@@ -175,7 +175,16 @@ class ServerSimulationProperties {
     steps.add(ServerStep.crash(2, Duration.ofMillis(10)));
     IntStream.range(0, 40).forEach(i -> steps.add(ServerStep.submit(1 + i / 3 % 2, KEY)));
     steps.add(ServerStep.read(1, KEY));
-    assertThatThrownBy(() -> ServerSimulation.of(notCopying).run(steps).assertLinearizable())
+    // A lost message can leave the servers idle while they write the decisive snapshot.
+    assertThatThrownBy(
+            () ->
+                IntStream.range(0, 10)
+                    .forEach(
+                        seed ->
+                            ServerSimulation.of(notCopying)
+                                .seed(seed)
+                                .run(steps)
+                                .assertLinearizable()))
         .hasMessageContaining("not linearizable");
   }
 
