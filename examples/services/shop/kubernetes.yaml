@@ -74,6 +74,8 @@ spec:
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
             - { name: RAFTORAL_LISTEN, value: "0.0.0.0:7101" }
             - { name: RAFTORAL_DATADIR, value: /data }
+            # One surviving volume prevents the others from creating a second cluster.
+            - { name: RAFTORAL_BOOTSTRAP, value: all }
             # A build that cannot replay the open runs stays unready, which stops the rollout.
             - { name: RAFTORAL_REPLAYCHECK, value: enforce }
             # Or raftoral.ssl.bundle, with a certificate for each pod.

@@ -28,6 +28,8 @@ nodes:
   count: 3
   # Whether empty nodes join the existing cluster instead of bootstrapping one.
   join: false
+  # "all" creates a cluster only if every volume is empty. Set "never" after the installation, to also cover losing all volumes.
+  bootstrap: all
   # "required" keeps nodes on different machines. "preferred" also works on a single machine.
   antiAffinity: required
   storage:

@@ -17,6 +17,7 @@
 - { name: RAFTORAL_JOIN, value: {{ include "shop.addresses" .root | quote }} }
 {{- else }}
 - { name: RAFTORAL_PEERS, value: {{ include "shop.peers" .root | quote }} }
+- { name: RAFTORAL_BOOTSTRAP, value: {{ $values.nodes.bootstrap | default "all" }} }
 {{- end }}
 - { name: RAFTORAL_DATADIR, value: /data }
 {{- /* A build that cannot replay the open runs stays unready, which stops the rollout. */}}

@@ -231,6 +231,7 @@ spec:
             - { name: RAFTORAL_LISTEN, value: "0.0.0.0:7101" }
             - { name: RAFTORAL_ADVERTISE, value: "$(RAFTORAL_NODE).shop-nodes.orders.svc:7101" }
             - { name: RAFTORAL_PEERS, value: "shop-0=shop-0.shop-nodes.orders.svc:7101,shop-1=shop-1.shop-nodes.orders.svc:7101,shop-2=shop-2.shop-nodes.orders.svc:7101" }
+            - { name: RAFTORAL_BOOTSTRAP, value: all }
             - { name: RAFTORAL_DATADIR, value: /data }
             - { name: RAFTORAL_REPLAYCHECK, value: enforce }
             - { name: RAFTORAL_SHUTDOWN_DRAINTIMEOUT, value: "20s" }

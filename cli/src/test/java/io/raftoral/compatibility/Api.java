@@ -45,6 +45,7 @@ final class Api {
    */
   private static final List<String> INTERNAL =
       List.of(
+          "io/raftoral/server/ServerInspection",
           "io/raftoral/server/ServerReplica",
           "io/raftoral/workflow/AnnotatedClasses",
           "io/raftoral/workflow/ClientProvider",

@@ -48,7 +48,7 @@ public final class BootstrapGuard implements BootstrapControl, HandshakeObserver
     public static final Settings JOINING = new Settings(BootstrapPolicy.NEVER, Duration.ZERO);
 
     /** Twice the longest interval at which members redial. */
-    private static final long DEFAULT_WAIT_MS = 2_000;
+    public static final long DEFAULT_WAIT_MS = 2_000;
 
     /**
      * Returns the settings of an initial member; a null {@code initialWait} selects the default.

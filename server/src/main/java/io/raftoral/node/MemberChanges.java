@@ -211,10 +211,17 @@ public final class MemberChanges {
     }
   }
 
-  private static void requireUsableAddress(Roster roster, String name, String address) {
+  private void requireUsableAddress(Roster roster, String name, String address) {
     try {
-      // Every member parses the committed address, and would stop if it could not.
-      if (NetworkAddress.parse(name, address).port() == 0) {
+      // A committed address that cannot be used would stop every member.
+      NetworkAddress parsed = NetworkAddress.parse(name, address);
+      if (!members.mayContact(parsed)) {
+        throw refused(
+            Kind.BAD_REQUEST,
+            address
+                + " is not a loopback address, and the members neither use TLS nor allow plaintext");
+      }
+      if (parsed.port() == 0) {
         throw refused(Kind.BAD_REQUEST, "other members cannot connect to port 0 of " + address);
       }
     } catch (IllegalArgumentException malformed) {

@@ -35,6 +35,8 @@ public class MemberTable {
   /** The bound port, which matters if port 0 was configured. */
   private volatile int ownPort;
 
+  private volatile boolean loopbackOnly;
+
   /**
    * Creates the table.
    *
@@ -88,6 +90,16 @@ public class MemberTable {
                           node.id(), node.name(), own.toString(), node.standing(), node.moved());
                 })
             .toList());
+  }
+
+  /** Records that the transport may contact only loopback addresses. */
+  void restrictToLoopback() {
+    loopbackOnly = true;
+  }
+
+  /** Returns whether the transport would accept {@code address} as a peer. */
+  boolean mayContact(NetworkAddress address) {
+    return !loopbackOnly || address.isLoopbackLiteral();
   }
 
   /** Returns the cluster name. */

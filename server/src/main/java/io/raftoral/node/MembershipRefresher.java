@@ -15,9 +15,10 @@ import org.slf4j.Logger;
 /**
  * Keeps the member table and the transport up to date with the roster.
  *
- * <p>Normally the roster arrives through the log. Two kinds of node never receive it that way: a removed node, because the
- * leader stops replicating to it, and a node that was down while others joined, because it rejects connections from members it
- * does not know. A node that has no leader or is not in the configuration therefore polls the other members in turn.
+ * <p>Normally the roster arrives through the log. Two kinds of node never receive it that way: a
+ * removed node, because the leader stops replicating to it, and a node that was down while others
+ * joined, because it rejects connections from members it does not know. A node that has no leader
+ * or is not in the configuration therefore polls the other members in turn.
  */
 public final class MembershipRefresher {
   private static final long POLL_MS = 2_000;
@@ -33,7 +34,7 @@ public final class MembershipRefresher {
   /** The operations that differ between kinds of node. */
   public interface Node {
     /** Requests another member's roster. */
-    CompletableFuture<Roster> fetchRoster(long member, long timeoutMs);
+    CompletableFuture<NodeIdentity.ClusterInfo> fetchRoster(long member, long timeoutMs);
 
     /** Replaces the transport's peers. */
     void updatePeers(SortedMap<Long, PeerAddress> peers);
@@ -43,7 +44,8 @@ public final class MembershipRefresher {
   }
 
   /** Creates a refresher; {@link #start} begins polling. */
-  public MembershipRefresher(MemberTable members, ReplicatedMembership state, NodeTimer timer, Node node) {
+  public MembershipRefresher(
+      MemberTable members, ReplicatedMembership state, NodeTimer timer, Node node) {
     this.members = members;
     this.state = state;
     this.timer = timer;
@@ -70,10 +72,12 @@ public final class MembershipRefresher {
     var ignored =
         node.fetchRoster(others.get(polls++ % others.size()).id(), REQUEST_TIMEOUT_MS)
             .whenComplete(
-                (roster, failure) -> {
-                  if (failure == null) {
-                    // Responses arrive on an I/O thread, which must not wait for the transport's lock.
-                    timer.schedule(0, () -> fetched(roster));
+                (info, failure) -> {
+                  // A node that was not restored with the others has the roster of another cluster.
+                  if (failure == null && info.origin().equals(members.origin())) {
+                    // Responses arrive on an I/O thread, which must not wait for the transport's
+                    // lock.
+                    timer.schedule(0, () -> fetched(info.roster()));
                   } else {
                     start();
                   }
@@ -97,10 +101,14 @@ public final class MembershipRefresher {
 
   private boolean isRemovedFrom(Roster roster) {
     long self = members.self().id();
-    return roster.nodes().stream().anyMatch(member -> member.id() == self && member.standing() == Roster.Standing.REMOVED);
+    return roster.nodes().stream()
+        .anyMatch(member -> member.id() == self && member.standing() == Roster.Standing.REMOVED);
   }
 
-  /** Adopts {@code roster} if it is newer than the member table's. Called on the apply thread and on the timer. */
+  /**
+   * Adopts {@code roster} if it is newer than the member table's. Called on the apply thread and on
+   * the timer.
+   */
   public void learned(Roster roster) {
     if (roster.revision() > members.roster().revision()) {
       update(roster);
@@ -109,14 +117,19 @@ public final class MembershipRefresher {
 
   private synchronized void update(Roster roster) {
     if (roster.revision() > members.roster().revision()) {
-      log.info("Node {}: the members of the cluster are now {}", members.self().name(), describe(roster));
+      log.info(
+          "Node {}: the members of the cluster are now {}",
+          members.self().name(),
+          describe(roster));
       members.update(roster);
       node.updatePeers(members.peers());
     }
   }
 
   private static List<String> describe(Roster roster) {
-    return roster.members().stream().map(member -> member.name() + " at " + member.address()).toList();
+    return roster.members().stream()
+        .map(member -> member.name() + " at " + member.address())
+        .toList();
   }
 
   private void removed(Roster roster) {

@@ -121,6 +121,9 @@ public final class NodeAssembly {
     NettyTransport transport =
         open("transport", new NettyTransport(transportConfig), NettyTransport::close);
     members.corrections(transport::foundElsewhere);
+    if (options.security().equals(Security.loopbackOnly())) {
+      members.restrictToLoopback();
+    }
     DriverConfig driverConfig = driverConfig(self.nodeId(), options.electionTimeout());
     DriverThread host =
         open(

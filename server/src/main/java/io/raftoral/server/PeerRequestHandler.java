@@ -58,7 +58,9 @@ record PeerRequestHandler(
       case ADMIN ->
           sender == null || members.isMember(sender, sender.name())
               ? admin.execute(request.getAdmin())
-              : invalid(sender + " is not a member");
+              : invalid(
+                  sender
+                      + " is not a member; changing the cluster requires a member's certificate");
       case BODY_NOT_SET ->
           invalid(
               identity.node() + " is a Raft server whose release does not support this request");

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.raftoral.proto.v1.ServerProto;
 import io.raftoral.transport.NetworkAddress;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -184,6 +185,21 @@ public final class RaftServer implements AutoCloseable {
    */
   public CompletableFuture<@Nullable Void> removeMember(String name) {
     return process.replica.admin.submit(ServerProto.Admin.Kind.KIND_REMOVE, name, "");
+  }
+
+  /**
+   * Writes this server's state to a new file, for {@link RaftServerBuilder#restore}. Blocks until
+   * the file is durable, so do not call it from a future's callback.
+   *
+   * <p>The backup needs no quorum, and contains the commands that this server knows to be
+   * committed. To include every acknowledged command of a healthy cluster, complete a {@link #read}
+   * first.
+   *
+   * @throws RaftServerException if the file exists or cannot be written, or this server has no data
+   *     or has stopped
+   */
+  public void backup(Path file) {
+    ServerBackup.write(process.replica, process.settings.limits().timeout(), file);
   }
 
   /** Makes a voter the leader. The future completes when it has been elected. */

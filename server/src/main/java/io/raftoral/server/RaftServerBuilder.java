@@ -2,6 +2,7 @@ package io.raftoral.server;
 
 import io.raftoral.node.BootstrapGuard;
 import io.raftoral.node.MemberChanges;
+import io.raftoral.node.NodeIdentity;
 import io.raftoral.raft.BootstrapPolicy;
 import io.raftoral.server.internal.ReplicaOptions;
 import io.raftoral.storage.LogLayout;
@@ -125,10 +126,11 @@ public final class RaftServerBuilder {
 
   /**
    * Overrides the addresses of any members locally, as {@code n4=host:port,n5=host:port}. This
-   * reconnects a cluster whose members have moved, and needs no quorum.
+   * reconnects a cluster whose members have moved, and needs no quorum. An empty string sets no
+   * overrides.
    */
   public RaftServerBuilder addresses(String members) {
-    addressOverrides = parseMembers("addresses", members);
+    addressOverrides = members.isBlank() ? Map.of() : parseMembers("addresses", members);
     return this;
   }
 
@@ -374,6 +376,29 @@ public final class RaftServerBuilder {
               + " ms, or a retry after a timeout could be applied twice");
     }
     return new ReplicaOptions(electionTimeout, retention, maxRequestIdBytes, true);
+  }
+
+  /**
+   * Fills the empty {@link #dataDir} from a {@linkplain RaftServer#backup backup}, without starting
+   * the server. Restore the same file once on every initial member of a new cluster, whose {@link
+   * #peers} may differ from the old cluster's. Terms and sequence numbers continue far above the
+   * old ones.
+   *
+   * <p>Do not restore a server that later loses its data: start it with {@link #join} and an empty
+   * directory.
+   *
+   * @throws IllegalArgumentException if {@code peers} or {@code dataDir} is not set
+   * @throws RaftServerException if the backup is corrupt or the directory is not empty
+   */
+  public void restore(Path backup) {
+    if (dataDir == null || peers.isEmpty()) {
+      throw new IllegalArgumentException("restore requires dataDir and peers");
+    }
+    ServerBackup.restore(
+        backup,
+        dataDir,
+        NodeIdentity.ofInitialMember(cluster, name, peers).identity(),
+        LogLayout.valueOf(logStore.name()));
   }
 
   private Security security() {

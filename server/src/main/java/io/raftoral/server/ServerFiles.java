@@ -28,6 +28,8 @@ import org.slf4j.Logger;
  * </pre>
  */
 final class ServerFiles implements SnapshotStore {
+  static final String SNAPSHOT = "snapshot";
+
   private static final Logger log = QueuedLog.of(ServerFiles.class);
 
   private final Path directory;
@@ -40,11 +42,13 @@ final class ServerFiles implements SnapshotStore {
 
   ServerFiles(DataDirectory data) throws IOException {
     if (Files.exists(data.statePath())) {
-      throw new RaftServerException(data.path() + " is the data directory of a workflow node; choose another directory", null);
+      throw new RaftServerException(
+          data.path() + " is the data directory of a workflow node; choose another directory",
+          null);
     }
-    directory = Files.createDirectories(data.path().resolve("server"));
+    directory = Files.createDirectories(DataDirectory.serverPath(data.path()));
     Directories.sync(data.path());
-    snapshot = directory.resolve("snapshot");
+    snapshot = directory.resolve(SNAPSHOT);
     roster = directory.resolve("roster");
     try (DirectoryStream<Path> leftovers = Files.newDirectoryStream(directory, "*.tmp")) {
       for (Path leftover : leftovers) {
@@ -55,7 +59,9 @@ final class ServerFiles implements SnapshotStore {
 
   /** Returns the stored roster; {@link Roster#NONE} if there is none. */
   Roster readRoster() throws IOException {
-    return Files.exists(roster) ? LogCommand.decodeRoster(WorkflowProto.Roster.parseFrom(Files.readAllBytes(roster))) : Roster.NONE;
+    return Files.exists(roster)
+        ? LogCommand.decodeRoster(WorkflowProto.Roster.parseFrom(Files.readAllBytes(roster)))
+        : Roster.NONE;
   }
 
   void writeRoster(Roster newest) throws IOException {
@@ -77,7 +83,8 @@ final class ServerFiles implements SnapshotStore {
   }
 
   private Blob temporary(Path target) throws IOException {
-    FileBlob blob = new FileBlob(directory.resolve(temporaryNames.incrementAndGet() + ".tmp"), target, "rw");
+    FileBlob blob =
+        new FileBlob(directory.resolve(temporaryNames.incrementAndGet() + ".tmp"), target, "rw");
     open.add(blob);
     return blob;
   }
@@ -86,7 +93,9 @@ final class ServerFiles implements SnapshotStore {
     open.forEach(FileBlob::close);
   }
 
-  /** Uses {@code RandomAccessFile}, because interrupting a thread would close a {@code FileChannel}. */
+  /**
+   * Uses {@code RandomAccessFile}, because interrupting a thread would close a {@code FileChannel}.
+   */
   private final class FileBlob implements Blob {
     private final Path path;
     private final Path target;

@@ -4,6 +4,7 @@ import io.raftoral.node.ClusterLocator;
 import io.raftoral.node.LearnerPromotion;
 import io.raftoral.node.MemberTable;
 import io.raftoral.node.MembershipRefresher;
+import io.raftoral.node.NodeIdentity;
 import io.raftoral.node.ReplicatedMembership;
 import io.raftoral.proto.Roster;
 import io.raftoral.proto.log.QueuedLog;
@@ -397,10 +398,10 @@ public final class ServerReplica {
 
   private final class Peers implements MembershipRefresher.Node {
     @Override
-    public CompletableFuture<Roster> fetchRoster(long member, long timeoutMs) {
+    public CompletableFuture<NodeIdentity.ClusterInfo> fetchRoster(long member, long timeoutMs) {
       return new PeerClient(host)
           .send(member, PeerClient.getMembers(false), timeoutMs)
-          .thenApply(response -> LogCommand.decodeRoster(response.getRoster()));
+          .thenApply(ServerLookup::decode);
     }
 
     @Override

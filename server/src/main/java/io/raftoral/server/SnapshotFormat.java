@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  */
 final class SnapshotFormat {
-  private static final int MAGIC = 0x52534e50;
+  static final int MAGIC = 0x52534e50;
 
   /** Release 0.4.0 reads only this version, and ignores the header fields that it does not know. */
   private static final int LEGACY_VERSION = 1;

@@ -268,6 +268,11 @@ public final class DataDirectory implements AutoCloseable {
     return directory.resolve(STATE);
   }
 
+  /** Where a standalone Raft server keeps its snapshot, instead of a state store. */
+  public static Path serverPath(Path directory) {
+    return directory.resolve("server");
+  }
+
   /** Lets go of the directory. Whatever was opened in it must be closed before. */
   @Override
   public void close() {

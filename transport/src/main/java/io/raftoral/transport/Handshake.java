@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * Who may talk to whom: pure checks of what the two sides say about themselves. A check that fails
  * throws, and the reason of the exception is what both sides log.
  */
-final class Handshake {
+public final class Handshake {
   /** The protocol versions that this code speaks. */
   static final int MIN_VERSION = 1;
 
@@ -31,7 +31,8 @@ final class Handshake {
 
   private Handshake() {}
 
-  static Hello peerHello(
+  /** Returns the Hello with which this node dials a member. */
+  public static Hello peerHello(
       TransportConfig self,
       int listenPort,
       SortedMap<Long, PeerAddress> peers,
@@ -92,7 +93,7 @@ final class Handshake {
    *
    * @param sourceHost the address from which the connection came
    */
-  static void receiveHello(
+  public static void receiveHello(
       Hello hello,
       String sourceHost,
       TransportConfig self,

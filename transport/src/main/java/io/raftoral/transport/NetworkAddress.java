@@ -54,6 +54,13 @@ public record NetworkAddress(String host, int port) {
     }
   }
 
+  /**
+   * Returns whether the host is {@code localhost} or a loopback IP address, without resolving it.
+   */
+  public boolean isLoopbackLiteral() {
+    return PeerAddressResolver.isLoopback(host);
+  }
+
   /** Returns {@code host:port}. */
   @Override
   public String toString() {

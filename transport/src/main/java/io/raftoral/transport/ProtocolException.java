@@ -2,8 +2,11 @@ package io.raftoral.transport;
 
 import io.raftoral.proto.v1.CloseCode;
 
-/** What came on a connection breaks the protocol: the connection ends, with a code and a reason for both sides. */
-final class ProtocolException extends Exception {
+/**
+ * What came on a connection breaks the protocol: the connection ends, with a code and a reason for
+ * both sides.
+ */
+public final class ProtocolException extends Exception {
   private static final long serialVersionUID = 1L;
 
   private final CloseCode code;
@@ -17,7 +20,8 @@ final class ProtocolException extends Exception {
     return new ProtocolException(CloseCode.CLOSE_CODE_MALFORMED, reason);
   }
 
-  CloseCode code() {
+  /** Returns the code with which the connection is closed. */
+  public CloseCode code() {
     return code;
   }
 

@@ -77,6 +77,7 @@ public final class ClientCommands {
         .addSubcommand(new KeyUsageCommand(screen, new ConnectionOptions(environment)))
         .addSubcommand(new MemberCommand.AcceptBuild(screen, new ConnectionOptions(environment)))
         .addSubcommand(new MemberCommand.Add(screen, new ConnectionOptions(environment)))
+        .addSubcommand(new MemberCommand.Move(screen, new ConnectionOptions(environment)))
         .addSubcommand(new MemberCommand.Promote(screen, new ConnectionOptions(environment)))
         .addSubcommand(new MemberCommand.Remove(screen, new ConnectionOptions(environment)));
   }

@@ -5,6 +5,7 @@ import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.Tls;
 import io.raftoral.workflow.ValueCodec;
 import io.raftoral.workflow.base.Texts;
+import io.raftoral.workflow.client.Certificates;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -84,13 +85,23 @@ final class ConnectionOptions {
     this.environment = environment;
   }
 
-  RaftoralClient connect() {
-    Logging.quiet();
+  private List<String> seeds() {
     String fromEnvironment = environment.getOrDefault(PEERS_VARIABLE, "");
     String list =
         peers != null ? peers : fromEnvironment.isBlank() ? DEFAULT_PEERS : fromEnvironment;
+    return addresses(list);
+  }
+
+  /** Returns a client for the case that the addresses belong to standalone Raft servers. */
+  ServerAdminClient servers() {
+    Logging.quiet();
+    return new ServerAdminClient(seeds(), Certificates.security(certificates(), insecure), timeout);
+  }
+
+  RaftoralClient connect() {
+    Logging.quiet();
     return RaftoralClient.connect(
-            io.raftoral.workflow.ClientOptions.of(addresses(list))
+            io.raftoral.workflow.ClientOptions.of(seeds())
                 .withTimeout(timeout)
                 .withTls(certificates())
                 .withInsecure(insecure)

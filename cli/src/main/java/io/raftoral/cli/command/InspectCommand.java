@@ -4,15 +4,20 @@ import io.raftoral.cli.text.Screen;
 import io.raftoral.cli.text.Tone;
 import io.raftoral.raft.message.HardState;
 import io.raftoral.raft.message.SnapshotMetadata;
+import io.raftoral.server.ServerInspection;
 import io.raftoral.storage.StorageException;
 import io.raftoral.storage.log.LogReport;
+import io.raftoral.storage.rocksdb.Inspector;
 import io.raftoral.workflow.Backup;
 import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.client.BackupFile;
 import io.raftoral.workflow.node.DataInspection;
+import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -26,7 +31,7 @@ import tools.jackson.databind.node.ObjectNode;
 @Command(
     name = "inspect",
     description = {
-      "Show the contents of a node's data directory or a backup, and verify all checksums.",
+      "Show the contents of the data directory or backup of a node or a RaftServer, and verify all checksums.",
       "Read-only. For a running node, shows the state that was last flushed to disk."
     },
     mixinStandardHelpOptions = true,
@@ -77,7 +82,10 @@ public final class InspectCommand implements Callable<Integer> {
     }
     Path directory = source.data == null ? Path.of("") : source.data;
     try {
-      DataInspection found = DataInspection.of(directory, !noVerify, this::progress);
+      DataInspection found =
+          Inspector.isServerDirectory(directory)
+              ? Inspector.inspect(directory, inspector -> inspectServer(directory, inspector))
+              : DataInspection.of(directory, !noVerify, this::progress);
       if (json) {
         screen.line(Json.text(json(directory, found)));
       } else {
@@ -89,11 +97,71 @@ public final class InspectCommand implements Callable<Integer> {
     }
   }
 
+  /**
+   * The snapshot is read after the log, so that a running server's compaction cannot look like a
+   * gap.
+   */
+  private DataInspection inspectServer(Path directory, Inspector inspector) {
+    if (!noVerify) {
+      inspector.verify(this::progress);
+    }
+    List<LogReport> logs = inspector.groups().stream().map(inspector::group).toList();
+    SnapshotMetadata applied;
+    try {
+      applied = ServerInspection.ofDirectory(directory).applied();
+    } catch (IOException e) {
+      throw new StorageException(StorageException.Kind.DAMAGED, String.valueOf(e.getMessage()), e);
+    }
+    if (logs.stream().anyMatch(log -> log.firstIndex() > applied.index() + 1)) {
+      throw new StorageException(
+          StorageException.Kind.DAMAGED,
+          "the snapshot in "
+              + directory
+              + " is missing or older than the start of the log. If the other servers are healthy, empty the directory");
+    }
+    return new DataInspection(
+        inspector.identity(),
+        logs.stream().map(log -> new DataInspection.GroupData(log, applied, Map.of())).toList());
+  }
+
+  private void printServerBackup(Path file, ServerInspection backup) {
+    SnapshotMetadata applied = backup.applied();
+    if (json) {
+      screen.line(
+          Json.text(
+              Json.object()
+                  .put("file", file.toString())
+                  .put("whole", true)
+                  .put("type", "server")
+                  .put("id", backup.id())
+                  .put("index", applied.index())
+                  .put("term", applied.term())
+                  .put("bytes", backup.bytes())));
+    } else {
+      screen.line(
+          "RaftServer backup "
+              + backup.id()
+              + " at index "
+              + applied.index()
+              + " of term "
+              + applied.term()
+              + ", "
+              + backup.bytes()
+              + " bytes");
+      screen.line("All checksums are valid.", Tone.GOOD);
+    }
+  }
+
   private int inspect(Path file) {
     Backup backup;
     try {
+      Optional<ServerInspection> server = ServerInspection.ofBackup(file);
+      if (server.isPresent()) {
+        printServerBackup(file, server.get());
+        return ExitCode.OK;
+      }
       backup = BackupFile.read(file, part -> {});
-    } catch (ConfigurationException e) {
+    } catch (ConfigurationException | IOException e) {
       return damaged(file, "BACKUP", String.valueOf(e.getMessage()));
     }
     if (json) {
@@ -141,6 +209,8 @@ public final class InspectCommand implements Callable<Integer> {
 
   private void print(Path directory, DataInspection found) {
     screen.line("directory  " + directory.toAbsolutePath());
+    boolean server = Inspector.isServerDirectory(directory);
+    screen.line("type       " + (server ? "RaftServer" : "workflow node"));
     screen.line("cluster    " + found.identity().cluster());
     screen.line("node       " + found.identity().node() + ", number " + found.identity().nodeId());
     screen.line("bootstrap  " + found.identity().initialMembers());
@@ -176,13 +246,17 @@ public final class InspectCommand implements Callable<Integer> {
                   ? "none was received"
                   : "received at " + log.snapshot().index() + " of term " + log.snapshot().term()));
       screen.line(
-          "  applied    "
-              + applied.index()
-              + " of term "
-              + applied.term()
-              + ", durably; voters "
-              + applied.confState().voters());
-      screen.line("  runs       " + runs(group.runs()));
+          server && applied.index() == 0
+              ? "  applied    no stored snapshot; a restart replays the log"
+              : "  applied    "
+                  + applied.index()
+                  + " of term "
+                  + applied.term()
+                  + ", durably; voters "
+                  + applied.confState().voters());
+      if (!server) {
+        screen.line("  runs       " + runs(group.runs()));
+      }
     }
     if (!noVerify) {
       screen.line("");
@@ -205,6 +279,7 @@ public final class InspectCommand implements Callable<Integer> {
             .put("directory", directory.toAbsolutePath().toString())
             .put("whole", true)
             .put("verified", !noVerify)
+            .put("type", Inspector.isServerDirectory(directory) ? "server" : "workflow")
             .put("cluster", found.identity().cluster())
             .put("node", found.identity().node())
             .put("nodeId", found.identity().nodeId());

@@ -1,6 +1,9 @@
 package io.raftoral.cli.command;
 
 import io.raftoral.cli.text.Screen;
+import io.raftoral.proto.v1.ServerProto.Admin;
+import io.raftoral.workflow.HostPort;
+import io.raftoral.workflow.Names;
 import io.raftoral.workflow.RaftoralClient;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -8,7 +11,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code cluster add}, {@code promote}, {@code remove} and {@code accept-build}. */
+/** {@code cluster add}, {@code move}, {@code promote}, {@code remove} and {@code accept-build}. */
 abstract class MemberCommand implements Callable<Integer> {
   private final Screen screen;
   @Mixin private final ConnectionOptions client;
@@ -43,16 +46,52 @@ abstract class MemberCommand implements Callable<Integer> {
 
     @Override
     String change(RaftoralClient cluster) {
-      int equals = node.indexOf('=');
-      if (equals < 1) {
-        throw new UsageException("\"" + node + "\" is not name=host:port");
-      }
-      String name = node.substring(0, equals);
-      cluster.addNode(name, node.substring(equals + 1), !learner);
+      String name = name(node);
+      cluster.addNode(name, address(node), !learner);
       return name
           + " is a member; start it with: raftoral node --id "
           + name
           + " --join … (the address of any member)";
+    }
+
+    @Override
+    String change(ServerAdminClient servers) throws InterruptedException {
+      servers.change(
+          learner ? Admin.Kind.KIND_ADD_LEARNER : Admin.Kind.KIND_ADD_VOTER,
+          name(node),
+          address(node));
+      return name(node) + " is a member; start it with RaftServerBuilder.join";
+    }
+  }
+
+  @Command(
+      name = "move",
+      description = {
+        "Change a member's address, before or after it is restarted there.",
+        "Needs a quorum; without one, restart the nodes with --addresses."
+      },
+      mixinStandardHelpOptions = true)
+  static final class Move extends MemberCommand {
+    @Parameters(
+        index = "0",
+        paramLabel = "NAME=HOST:PORT",
+        description = "The member's name and its new address.")
+    private String node = "";
+
+    Move(Screen screen, ConnectionOptions client) {
+      super(screen, client);
+    }
+
+    @Override
+    String change(RaftoralClient cluster) {
+      cluster.updateAddress(name(node), address(node));
+      return name(node) + " is now at " + address(node);
+    }
+
+    @Override
+    String change(ServerAdminClient servers) throws InterruptedException {
+      servers.change(Admin.Kind.KIND_MOVE, name(node), address(node));
+      return name(node) + " is now at " + address(node);
     }
   }
 
@@ -71,6 +110,12 @@ abstract class MemberCommand implements Callable<Integer> {
     @Override
     String change(RaftoralClient cluster) {
       cluster.promoteNode(node);
+      return node + " is a voter";
+    }
+
+    @Override
+    String change(ServerAdminClient servers) throws InterruptedException {
+      servers.change(Admin.Kind.KIND_PROMOTE, node, "");
       return node + " is a voter";
     }
   }
@@ -93,6 +138,12 @@ abstract class MemberCommand implements Callable<Integer> {
     @Override
     String change(RaftoralClient cluster) {
       cluster.removeNode(node);
+      return node + " is no longer a member";
+    }
+
+    @Override
+    String change(ServerAdminClient servers) throws InterruptedException {
+      servers.change(Admin.Kind.KIND_REMOVE, node, "");
       return node + " is no longer a member";
     }
   }
@@ -122,11 +173,30 @@ abstract class MemberCommand implements Callable<Integer> {
   /** Makes the change; returns what it was, for people. */
   abstract String change(RaftoralClient cluster);
 
+  /** Makes the change in a cluster of standalone Raft servers. */
+  String change(ServerAdminClient servers) throws InterruptedException {
+    throw new UsageException("this command is for workflow nodes, but --peers names Raft servers");
+  }
+
+  private static String name(String member) {
+    int equals = member.indexOf('=');
+    if (equals < 1) {
+      throw new UsageException("\"" + member + "\" is not name=host:port");
+    }
+    return Names.check("node", member.substring(0, equals));
+  }
+
+  private static String address(String member) {
+    return HostPort.parse("address of " + name(member), member.substring(member.indexOf('=') + 1))
+        .toString();
+  }
+
   @Override
-  public Integer call() {
+  public Integer call() throws InterruptedException {
     String changed;
-    try (RaftoralClient cluster = client.connect()) {
-      changed = change(cluster);
+    try (RaftoralClient cluster = client.connect();
+        ServerAdminClient servers = client.servers()) {
+      changed = servers.isServerCluster() ? change(servers) : change(cluster);
     }
     screen.line(client.json() ? Json.text(Json.object().put("changed", true)) : changed);
     return ExitCode.OK;

@@ -42,7 +42,17 @@ final class StatusCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    try (RaftoralClient cluster = client.connect()) {
+    try (RaftoralClient cluster = client.connect();
+        ServerAdminClient servers = client.servers()) {
+      if (servers.isServerCluster()) {
+        ServerStatusReport report = new ServerStatusReport(servers.members());
+        if (client.json()) {
+          screen.line(Json.text(report.json()));
+        } else {
+          report.print(screen);
+        }
+        return report.leader().isPresent() ? ExitCode.OK : ExitCode.FAILED;
+      }
       ClusterStatus status = cluster.clusterStatus();
       if (client.json()) {
         screen.line(Json.text(json(status)));

@@ -7,6 +7,7 @@ import io.raftoral.storage.StorageException;
 import io.raftoral.storage.log.LogReport;
 import io.raftoral.storage.log.StoredLogs;
 import io.raftoral.storage.table.TableStateStore;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
@@ -14,11 +15,12 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Looks into a node's data directory and changes nothing in it. The node may be running: what is seen is then what was on
- * disk when the directory was opened. But the node may also remove files that have not been read yet, which then looks like
- * damage; {@link #inspect} tells the two apart.
+ * Looks into a node's data directory and changes nothing in it. The node may be running: what is
+ * seen is then what was on disk when the directory was opened. But the node may also remove files
+ * that have not been read yet, which then looks like damage; {@link #inspect} tells the two apart.
  *
- * <p>Every method throws {@link io.raftoral.storage.StorageException} where something is missing or damaged.
+ * <p>Every method throws {@link io.raftoral.storage.StorageException} where something is missing or
+ * damaged.
  */
 public final class Inspector implements AutoCloseable {
   private static final int MAX_ATTEMPTS = 5;
@@ -30,8 +32,10 @@ public final class Inspector implements AutoCloseable {
   private final Identity identity;
   private final String logName;
   private final Log log;
-  private final RocksTable state;
-  private final StateStore stateStore;
+
+  // Null in the directory of a standalone Raft server.
+  private final @Nullable RocksTable state;
+  private final @Nullable StateStore stateStore;
 
   /**
    * The log store.
@@ -53,17 +57,19 @@ public final class Inspector implements AutoCloseable {
     void verified(String what, long done);
   }
 
-  private Inspector(Identity identity, String logName, Log log, String stateName, RocksTable state) {
+  private Inspector(
+      Identity identity, String logName, Log log, String stateName, @Nullable RocksTable state) {
     this.identity = identity;
     this.logName = logName;
     this.log = log;
     this.state = state;
-    this.stateStore = new TableStateStore(state, stateName);
+    this.stateStore = state == null ? null : new TableStateStore(state, stateName);
   }
 
   /**
-   * Opens a directory and has {@code look} look into it. Again, with the directory opened anew, if that found damage: where a
-   * running node has only removed a file, the next look finds something else or nothing.
+   * Opens a directory and has {@code look} look into it. Again, with the directory opened anew, if
+   * that found damage: where a running node has only removed a file, the next look finds something
+   * else or nothing.
    *
    * @return what {@code look} returned
    */
@@ -73,12 +79,23 @@ public final class Inspector implements AutoCloseable {
       try (Inspector inspector = open(directory)) {
         return look.apply(inspector);
       } catch (StorageException e) {
-        if (attempt == MAX_ATTEMPTS || e.kind() != StorageException.Kind.DAMAGED || Objects.equals(e.getMessage(), damage)) {
+        if (attempt == MAX_ATTEMPTS
+            || e.kind() != StorageException.Kind.DAMAGED
+            || Objects.equals(e.getMessage(), damage)) {
           throw e;
         }
         damage = e.getMessage();
       }
     }
+  }
+
+  /**
+   * Returns whether the directory belongs to a standalone Raft server, and therefore has no {@link
+   * #state}.
+   */
+  public static boolean isServerDirectory(Path directory) {
+    return Files.isDirectory(DataDirectory.serverPath(directory))
+        && !Files.exists(DataDirectory.statePath(directory));
   }
 
   /** Opens the directory of a node that has run at least once. */
@@ -87,9 +104,13 @@ public final class Inspector implements AutoCloseable {
     Path logPath = DataDirectory.logPath(directory);
     Log log = openLog(logPath, "log store " + logPath);
     try {
+      if (isServerDirectory(directory)) {
+        return new Inspector(identity, logPath.toString(), log, "", null);
+      }
       Path statePath = DataDirectory.statePath(directory);
       String stateName = "state store " + statePath;
-      RocksTable state = open(statePath, stateName, RocksTuning.forState(RocksStateStore.WRITE_BUFFER_BYTES));
+      RocksTable state =
+          open(statePath, stateName, RocksTuning.forState(RocksStateStore.WRITE_BUFFER_BYTES));
       try {
         TableStateStore.check(state, stateName);
         return new Inspector(identity, logPath.toString(), log, stateName, state);
@@ -103,7 +124,10 @@ public final class Inspector implements AutoCloseable {
     }
   }
 
-  /** A running node writes its write-ahead log over when table files hold the same; then both are read again. */
+  /**
+   * A running node writes its write-ahead log over when table files hold the same; then both are
+   * read again.
+   */
   private static Log openLog(Path directory, String name) {
     for (int attempt = 1; ; attempt++) {
       try {
@@ -149,11 +173,12 @@ public final class Inspector implements AutoCloseable {
 
   /** The applied state, as it was last made durable. Nothing can be written to it. */
   public StateStore state() {
-    return stateStore;
+    return Objects.requireNonNull(stateStore, "a Raft server has no state store");
   }
 
   /**
-   * Reads everything and compares it with its checksums: every record and every block of both stores.
+   * Reads everything and compares it with its checksums: every record and every block of both
+   * stores.
    *
    * @param progress told now and then, on the calling thread
    */
@@ -174,24 +199,30 @@ public final class Inspector implements AutoCloseable {
     }
     log.files().verifyChecksums();
     progress.verified("log: table files", 1);
+    if (state == null) {
+      return;
+    }
     state.verifyChecksums();
     progress.verified("state: table files", 1);
     long[] records = new long[1];
-    stateStore.scan(
-        new byte[0],
-        LAST_KEY,
-        (key, value) -> {
-          if (++records[0] % ENTRIES_BETWEEN_REPORTS == 0) {
-            progress.verified("state: records", records[0]);
-          }
-          return true;
-        });
+    state()
+        .scan(
+            new byte[0],
+            LAST_KEY,
+            (key, value) -> {
+              if (++records[0] % ENTRIES_BETWEEN_REPORTS == 0) {
+                progress.verified("state: records", records[0]);
+              }
+              return true;
+            });
     progress.verified("state: records", records[0]);
   }
 
   @Override
   public void close() {
     log.files().close();
-    state.close();
+    if (state != null) {
+      state.close();
+    }
   }
 }

@@ -157,11 +157,12 @@ public final class NodeBuilder {
 
   /**
    * Overrides the addresses of any members locally, as {@code n4=host:port,n5=host:port}. This
-   * reconnects a cluster whose members have moved, and needs no quorum.
+   * reconnects a cluster whose members have moved, and needs no quorum. An empty string sets no
+   * overrides.
    */
   public NodeBuilder addresses(String members) {
     SortedMap<String, HostPort> parsed = new TreeMap<>();
-    for (String member : items("addresses", members)) {
+    for (String member : members.isBlank() ? List.<String>of() : items("addresses", members)) {
       int equals = member.indexOf('=');
       if (equals < 0) {
         throw new ConfigurationException("addresses: \"" + member + "\" is not name=host:port");

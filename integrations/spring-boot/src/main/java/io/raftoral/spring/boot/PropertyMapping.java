@@ -21,12 +21,17 @@ final class PropertyMapping {
   private static final Log log = LogFactory.getLog(PropertyMapping.class);
 
   private final RaftoralProperties properties;
+  private final MembershipProperties membership;
   private final Environment environment;
   private final BundleCertificates certificates;
 
   PropertyMapping(
-      RaftoralProperties properties, Environment environment, BundleCertificates certificates) {
+      RaftoralProperties properties,
+      MembershipProperties membership,
+      Environment environment,
+      BundleCertificates certificates) {
     this.properties = properties;
+    this.membership = membership;
     this.environment = environment;
     this.certificates = certificates;
     SettingChecks.of(environment).forEach(log::warn);
@@ -70,6 +75,7 @@ final class PropertyMapping {
             .logStore(properties.logStore())
             .owners(properties.owners())
             .label(properties.labels().toArray(String[]::new));
+    membership.applyTo(builder);
     String listen = properties.listen();
     if (properties.join().isEmpty()) {
       if (properties.peers().isEmpty()) {
@@ -87,7 +93,10 @@ final class PropertyMapping {
                 + ": write one of these. Names that come from environment variables are in lower case, without dashes");
       }
       builder.peers(properties.peers());
-      listen = !StringUtils.hasText(listen) ? properties.peers().get(name) : listen;
+      listen =
+          !StringUtils.hasText(listen)
+              ? membership.addresses().getOrDefault(name, properties.peers().get(name))
+              : listen;
       // Only a node that is alone has port 0. If peers are named, a customizer replaces them, as in
       // tests.
       if (listen == null || !listen.endsWith(":0")) {

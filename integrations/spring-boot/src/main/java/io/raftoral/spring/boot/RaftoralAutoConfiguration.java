@@ -34,7 +34,11 @@ import org.springframework.core.env.Environment;
  */
 @AutoConfiguration(after = SslAutoConfiguration.class)
 @ConditionalOnBooleanProperty(name = "raftoral.enabled", matchIfMissing = true)
-@EnableConfigurationProperties({RaftoralProperties.class, WorkerProperties.class})
+@EnableConfigurationProperties({
+  RaftoralProperties.class,
+  MembershipProperties.class,
+  WorkerProperties.class
+})
 public final class RaftoralAutoConfiguration {
 
   @Bean
@@ -50,8 +54,11 @@ public final class RaftoralAutoConfiguration {
 
   @Bean
   PropertyMapping raftoralPropertyMapping(
-      RaftoralProperties properties, Environment environment, BundleCertificates certificates) {
-    return new PropertyMapping(properties, environment, certificates);
+      RaftoralProperties properties,
+      MembershipProperties membership,
+      Environment environment,
+      BundleCertificates certificates) {
+    return new PropertyMapping(properties, membership, environment, certificates);
   }
 
   /** Encrypts values, if there are keys. */

@@ -44,6 +44,7 @@ final class SettingChecks {
 
   private SettingChecks() {
     add(ALL, RaftoralProperties.class);
+    add(ALL, MembershipProperties.class);
     add(ALL.append("transactions"), TransactionsProperties.class);
     add(ALL.append("worker"), WorkerProperties.class);
     if (ClassUtils.isPresent(OF_AGENTS, SettingChecks.class.getClassLoader())) {

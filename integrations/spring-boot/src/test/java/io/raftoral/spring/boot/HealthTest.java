@@ -1,10 +1,12 @@
 package io.raftoral.spring.boot;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftoral.workflow.NodeHealth;
 import io.raftoral.workflow.NodeProblem;
 import io.raftoral.workflow.RaftoralNode;
+import io.raftoral.workflow.RefusedException;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.net.InetAddress;
@@ -67,13 +69,37 @@ class HealthTest {
         .run(
             context -> {
               applicationIsUp(context);
-              while (!health(context, "readinessStateHealthIndicator").getStatus().equals(Status.UP)) {
+              while (!health(context, "readinessStateHealthIndicator")
+                  .getStatus()
+                  .equals(Status.UP)) {
                 Thread.onSpinWait();
               }
               assertThat(health(context, "raftoralHealthIndicator").getDetails())
                   .containsEntry("role", "leader")
                   .containsEntry("leader", "n1")
                   .containsEntry("blockedRuns", 0L);
+            });
+  }
+
+  @Test
+  void nodeThatMayNotBootstrapRejectsRequestsAtItsOverriddenAddress() throws IOException {
+    String moved;
+    try (ServerSocket socket = new ServerSocket(0)) {
+      moved = "127.0.0.1:" + socket.getLocalPort();
+    }
+    application(
+            "raftoral.peers.n1=127.0.0.1:1",
+            "raftoral.addresses=n1=" + moved,
+            "raftoral.bootstrap=never",
+            "raftoral.bootstrap-wait=0s",
+            "raftoral.client.timeout=500ms")
+        .run(
+            context -> {
+              RaftoralNode node = context.getBean(RaftoralNode.class);
+              assertThat(node.address()).isEqualTo(moved);
+              assertThatThrownBy(() -> node.client().queues().list())
+                  .isInstanceOf(RefusedException.class);
+              assertThat(node.health().term()).isZero();
             });
   }
 
@@ -89,9 +115,25 @@ class HealthTest {
   }
 
   private static Health healthWith(NodeProblem.Severity severity) {
-    NodeHealth health = new NodeHealth(null, "n1", true, 1, true, 1, 0, 0, 0, 0, List.of(new NodeProblem("kind", severity, "what to do")));
+    NodeHealth health =
+        new NodeHealth(
+            null,
+            "n1",
+            true,
+            1,
+            true,
+            1,
+            0,
+            0,
+            0,
+            0,
+            List.of(new NodeProblem("kind", severity, "what to do")));
     RaftoralNode node =
-        (RaftoralNode) Proxy.newProxyInstance(HealthTest.class.getClassLoader(), new Class<?>[] {RaftoralNode.class}, (_, _, _) -> health);
+        (RaftoralNode)
+            Proxy.newProxyInstance(
+                HealthTest.class.getClassLoader(),
+                new Class<?>[] {RaftoralNode.class},
+                (_, _, _) -> health);
     return Objects.requireNonNull(new RaftoralHealthIndicator(node).health());
   }
 
@@ -101,10 +143,14 @@ class HealthTest {
     Health degraded = healthWith(NodeProblem.Severity.DEGRADED);
     assertThat(degraded.getStatus().getCode()).isEqualTo("DEGRADED");
     assertThat(degraded.getDetails()).containsEntry("problems", Map.of("kind", "what to do"));
-    assertThat(StatusAggregator.getDefault().getAggregateStatus(degraded.getStatus(), Status.UP)).isEqualTo(Status.UP);
+    assertThat(StatusAggregator.getDefault().getAggregateStatus(degraded.getStatus(), Status.UP))
+        .isEqualTo(Status.UP);
   }
 
-  /** Starting does not wait for the others, and the process is not restarted because they are missing. */
+  /**
+   * Starting does not wait for the others, and the process is not restarted because they are
+   * missing.
+   */
   @Test
   void aNodeThatFindsNoOthersIsAliveAndNotReady() throws IOException {
     int port;
@@ -118,10 +164,14 @@ class HealthTest {
         .run(
             context -> {
               applicationIsUp(context);
-              assertThat(health(context, "readinessStateHealthIndicator").getStatus()).isEqualTo(Status.OUT_OF_SERVICE);
-              assertThat(health(context, "livenessStateHealthIndicator").getStatus()).isEqualTo(Status.UP);
-              assertThat(health(context, "raftoralHealthIndicator").getStatus()).isEqualTo(Status.UP);
-              assertThat(health(context, "raftoralHealthIndicator").getDetails()).containsEntry("leader", "none");
+              assertThat(health(context, "readinessStateHealthIndicator").getStatus())
+                  .isEqualTo(Status.OUT_OF_SERVICE);
+              assertThat(health(context, "livenessStateHealthIndicator").getStatus())
+                  .isEqualTo(Status.UP);
+              assertThat(health(context, "raftoralHealthIndicator").getStatus())
+                  .isEqualTo(Status.UP);
+              assertThat(health(context, "raftoralHealthIndicator").getDetails())
+                  .containsEntry("leader", "none");
             });
   }
 }

@@ -5,7 +5,6 @@ import io.raftoral.node.MemberChangeException;
 import io.raftoral.node.MemberChanges;
 import io.raftoral.node.MembershipRefresher;
 import io.raftoral.node.NodeIdentity;
-import io.raftoral.proto.Roster;
 import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.transport.NettyTransport;
 import io.raftoral.transport.NetworkAddress;
@@ -136,10 +135,10 @@ record MembershipRequests(
   }
 
   @Override
-  public CompletableFuture<Roster> fetchRoster(long member, long timeoutMs) {
+  public CompletableFuture<NodeIdentity.ClusterInfo> fetchRoster(long member, long timeoutMs) {
     return members
         .request(member, new Request.AskMembers(false), timeoutMs)
-        .thenApply(answer -> answer instanceof Answer.Members known ? known.roster() : Roster.NONE);
+        .thenApply(MembershipRequests::clusterInfo);
   }
 
   @Override
@@ -156,14 +155,14 @@ record MembershipRequests(
     return transport
         .requestOnce(address, request, timeout)
         .thenApply(Members::decodeAnswer)
-        .thenApply(
-            answer -> {
-              if (answer instanceof Answer.Members known) {
-                return new NodeIdentity.ClusterInfo(
-                    known.roster(), known.founders(), known.origin());
-              }
-              throw new RefusedException(RefusedException.Code.UNAVAILABLE, answer.toString());
-            });
+        .thenApply(MembershipRequests::clusterInfo);
+  }
+
+  private static NodeIdentity.ClusterInfo clusterInfo(Answer answer) {
+    if (answer instanceof Answer.Members known) {
+      return new NodeIdentity.ClusterInfo(known.roster(), known.founders(), known.origin());
+    }
+    throw new RefusedException(RefusedException.Code.UNAVAILABLE, answer.toString());
   }
 
   @Override

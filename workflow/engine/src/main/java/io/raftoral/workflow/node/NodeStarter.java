@@ -1,16 +1,13 @@
 package io.raftoral.workflow.node;
 
-import io.raftoral.raft.driver.LogStore;
-import io.raftoral.raft.driver.LogStore.LogWrite;
+import io.raftoral.node.BackupSource;
 import io.raftoral.raft.membership.ConfState;
 import io.raftoral.raft.message.HardState;
-import io.raftoral.raft.message.Message;
 import io.raftoral.raft.message.SnapshotMetadata;
 import io.raftoral.storage.DataDirectory;
 import io.raftoral.storage.Identity;
 import io.raftoral.storage.LogLayout;
 import io.raftoral.storage.StorageException;
-import io.raftoral.storage.disk.DiskLogStore;
 import io.raftoral.storage.rocksdb.RocksStateStore;
 import io.raftoral.workflow.Backup;
 import io.raftoral.workflow.ConfigurationException;
@@ -28,8 +25,6 @@ import java.nio.file.Path;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.UUID;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -64,13 +59,17 @@ public final class NodeStarter implements NodeProvider {
     Identity owner = identity(node);
     Backup backup = BackupFile.read(file, part -> {});
     ConfState members = ConfState.ofVoters(List.copyOf(owner.initialMembers().values()));
-    HardState initialState =
-        new HardState(backup.term() + NewCluster.FENCING_TOKEN_GAP, Message.NOBODY, backup.index());
+    BackupSource source = source(backup);
     String clusterId =
         backup.cluster().equals(owner.cluster()) ? null : clusterId(backup, owner.cluster());
     NewCluster founding = new NewCluster(members, clusterId);
     restoreDirectory(
-        node.dataDir(), owner.withOrigin(backup.id()), file, backup, founding, initialState);
+        node.dataDir(),
+        source.newClusterIdentity(owner),
+        file,
+        backup,
+        founding,
+        source.newClusterState());
     return backup;
   }
 
@@ -99,9 +98,14 @@ public final class NodeStarter implements NodeProvider {
               + owner.cluster()
               + "': a node can only rejoin the cluster that it belonged to");
     }
-    HardState amnesic = new HardState(backup.term(), Message.NOBODY, backup.index()).withAmnesia();
+    BackupSource source = source(backup);
     restoreDirectory(
-        node.dataDir(), owner.withOrigin(backup.origin()), file, backup, null, amnesic);
+        node.dataDir(),
+        source.rejoiningIdentity(owner),
+        file,
+        backup,
+        null,
+        source.rejoiningState());
     return backup;
   }
 
@@ -128,7 +132,7 @@ public final class NodeStarter implements NodeProvider {
           owner,
           data -> {
             SnapshotMetadata applied = restoreState(data, file, backup, founding);
-            initializeLog(data, hardState, applied);
+            BackupSource.createLog(data, LogLayout.SEGMENTS, hardState, applied);
           });
     } catch (StorageException e) {
       throw new ConfigurationException(
@@ -136,31 +140,8 @@ public final class NodeStarter implements NodeProvider {
     }
   }
 
-  private static void initializeLog(
-      DataDirectory data, HardState hardState, SnapshotMetadata metadata) {
-    DiskLogStore store = DiskLogStore.open(data.logPath(), LogLayout.SEGMENTS);
-    try {
-      store.open(NodeComponents.GROUP);
-      CompletableFuture<Boolean> written = new CompletableFuture<>();
-      store.write(
-          List.of(new LogWrite(NodeComponents.GROUP, hardState, metadata, List.of(), true)),
-          new LogStore.Completion() {
-            @Override
-            public void written() {
-              written.complete(true);
-            }
-
-            @Override
-            public void failed(Throwable cause) {
-              written.completeExceptionally(cause);
-            }
-          });
-      written.join();
-    } catch (CompletionException e) {
-      throw e.getCause() instanceof StorageException known ? known : e;
-    } finally {
-      store.close();
-    }
+  private static BackupSource source(Backup backup) {
+    return new BackupSource(backup.id(), backup.origin(), backup.term(), backup.index());
   }
 
   private static SnapshotMetadata restoreState(

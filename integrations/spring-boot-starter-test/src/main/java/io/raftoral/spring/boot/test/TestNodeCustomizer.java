@@ -1,5 +1,6 @@
 package io.raftoral.spring.boot.test;
 
+import io.raftoral.raft.BootstrapPolicy;
 import io.raftoral.spring.boot.NodeBuilderCustomizer;
 import io.raftoral.workflow.NodeBuilder;
 import java.io.IOException;
@@ -75,7 +76,11 @@ record TestNodeCustomizer() implements ContextCustomizer {
     @Override
     public void customize(NodeBuilder builder) {
       // The application may know other peers, which do not run here.
-      builder.peers(Map.of(name, FREE_PORT)).electionTimeout(Duration.ofMillis(200));
+      builder
+          .peers(Map.of(name, FREE_PORT))
+          .addresses("")
+          .bootstrap(BootstrapPolicy.MAJORITY)
+          .electionTimeout(Duration.ofMillis(200));
     }
 
     @Override

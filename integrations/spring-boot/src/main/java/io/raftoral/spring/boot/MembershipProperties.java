@@ -1,0 +1,38 @@
+package io.raftoral.spring.boot;
+
+import io.raftoral.raft.BootstrapPolicy;
+import io.raftoral.workflow.NodeBuilder;
+import java.time.Duration;
+import java.util.Map;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.springframework.boot.context.properties.ConfigurationProperties;
+import org.springframework.boot.context.properties.bind.DefaultValue;
+
+/**
+ * Bootstrap and address settings below {@code raftoral}.
+ *
+ * @param bootstrap which initial members must be running and empty to create a cluster: majority,
+ *     all or never
+ * @param bootstrapWait how long an empty initial member first listens for an existing cluster; 2s
+ *     unless set
+ * @param addresses local overrides for members that have moved, as host:port by node name
+ */
+@ConfigurationProperties("raftoral")
+record MembershipProperties(
+    @DefaultValue("majority") BootstrapPolicy bootstrap,
+    @Nullable Duration bootstrapWait,
+    @DefaultValue @PeerList Map<String, String> addresses) {
+  void applyTo(NodeBuilder builder) {
+    builder.bootstrap(bootstrap);
+    if (bootstrapWait != null) {
+      builder.bootstrapWait(bootstrapWait);
+    }
+    if (!addresses.isEmpty()) {
+      builder.addresses(
+          addresses.entrySet().stream()
+              .map(member -> member.getKey() + "=" + member.getValue())
+              .collect(Collectors.joining(",")));
+    }
+  }
+}
