@@ -1,5 +1,6 @@
 package io.raftoral.workflow.engine.lifecycle;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.workflow.RunActivity;
 import io.raftoral.workflow.engine.cluster.EngineConfig;
@@ -11,6 +12,7 @@ import io.raftoral.workflow.engine.replica.RunHost;
 import io.raftoral.workflow.engine.replica.RunMemory;
 import io.raftoral.workflow.engine.replica.RunServices;
 import io.raftoral.workflow.engine.replica.SleepScheduler;
+import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import io.raftoral.workflow.engine.runtime.ShortLock;
 import io.raftoral.workflow.engine.state.model.Command;
 import io.raftoral.workflow.engine.state.model.Epoch;
@@ -88,6 +90,15 @@ public final class SleepingRuns implements SleepScheduler {
   /** No sleeping run is due before this time. A run that goes to sleep can only lower it. */
   private volatile long earliestWakeMs = Long.MIN_VALUE;
 
+/** The timer of the next check; null if none is scheduled, or the check has begun. */
+@GuardedBy("this")
+private EngineRuntime.@Nullable Cancellable checkTimer;
+
+/** Identifies the latest timer. An earlier one may fire although it was cancelled. */
+@GuardedBy("this")
+private long timerGeneration;
+
+
   SleepingRuns(RunServices services, Collection<RunHost> hosts, RunMemory memory) {
     this.services = services;
     settings = services.config().sleep();
@@ -101,8 +112,7 @@ public final class SleepingRuns implements SleepScheduler {
    * runs.
    */
   void activate() {
-    earliestWakeMs = Long.MIN_VALUE;
-    scheduleCheck(0);
+    earliestWakeMs = Long.MIN_VALUE; cancelCheck(); scheduleCheck(0);
     scheduleSweep();
   }
 
@@ -278,11 +288,12 @@ public final class SleepingRuns implements SleepScheduler {
 
   /** Called when a run has gone to sleep until {@code wakeMs}. */
   void onRunAsleep(long wakeMs) {
-    if (wakeMs < earliestWakeMs) {
-      earliestWakeMs = wakeMs;
+    if (lowerEarliestWake(wakeMs)) {
+// The scheduled check is for a later run.
+ cancelCheck();
     }
     if (wakeMs != RunHead.NEVER && services.proposer().isLeader()) {
-      scheduleCheck(delayMs());
+      scheduleCheck(0);
     }
   }
 
@@ -294,18 +305,37 @@ public final class SleepingRuns implements SleepScheduler {
         : Math.clamp(earliest - nowMs - wakeAheadMs, 0, services.runtime().longestWaitMs());
   }
 
-  private void scheduleCheck(long delayMs) {
-    if (checking.compareAndSet(false, true)) {
-      services.runtime().schedule(delayMs, this::check);
-    }
-  }
+  private synchronized boolean lowerEarliestWake(long wakeMs) {
+boolean lower = wakeMs < earliestWakeMs;
+if (lower) { earliestWakeMs = wakeMs; }
+return lower;
+}
+
+/** Schedules a check for when the earliest run is due, unless one is scheduled or running. */
+private synchronized void scheduleCheck(long minDelayMs) {
+if (checking.compareAndSet(false, true)) {
+long generation = ++timerGeneration;
+checkTimer = services.runtime().schedule(Math.max(minDelayMs, delayMs()), () -> { if (claimTimer(generation)) { check(); } });
+}
+}
+
+private synchronized boolean claimTimer(long generation) {
+boolean current = generation == timerGeneration && checkTimer != null;
+if (current) { checkTimer = null; }
+return current;
+}
+
+/** Cancels the scheduled check. A check that has begun schedules the next one itself. */
+private synchronized void cancelCheck() {
+if (checkTimer != null) { checkTimer.cancel(); checkTimer = null; checking.set(false); }
+}
 
   private void check() {
     if (!services.proposer().isLeader()) {
       checking.set(false);
     } else if (earliestWakeMs > services.clock().nowMs() + wakeAheadMs) {
       checking.set(false);
-      scheduleCheck(delayMs());
+      scheduleCheck(0);
     } else if (!memory.allowsWaking()) {
       checking.set(false);
       scheduleCheck(RECHECK_MS);
@@ -347,12 +377,10 @@ public final class SleepingRuns implements SleepScheduler {
     }
     boolean more = !due.isEmpty();
     long next = more ? Long.MIN_VALUE : services.reader().dueIndex().nextWakeMs();
-    if (next < earliestWakeMs) {
-      earliestWakeMs = next;
-    }
+    lowerEarliestWake(next);
     checking.set(false);
     if (services.proposer().isLeader() && earliestWakeMs != RunHead.NEVER) {
-      scheduleCheck(more ? RECHECK_MS : delayMs());
+      scheduleCheck(more ? RECHECK_MS : 0);
     }
   }
 
