@@ -5,9 +5,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * An ordered key-value store that holds the applied state of every group on a node.
  *
- * <p>Keys are ordered as unsigned bytes. Batches are atomic and are seen by reads at once. They become durable later, in
- * the order in which they were written: after a crash the store opens at a prefix of them. The applier therefore puts the
- * applied index into the same batch, and applies the log again from there.
+ * <p>Keys are ordered as unsigned bytes. Batches are atomic and are seen by reads at once. They
+ * become durable later, in the order in which they were written: after a crash the store opens at a
+ * prefix of them. The applier therefore puts the applied index into the same batch, and applies the
+ * log again from there.
  *
  * <p>Reads may come from any thread; batches of one group from one thread at a time.
  */
@@ -33,17 +34,30 @@ public interface StateStore extends AutoCloseable {
   void scanBackwards(byte[] from, byte[] to, Visitor visitor);
 
   /**
-   * Walks upwards over some keys in {@code [from, to)}, and leaps over the others: cheaper than a {@link #scan} for each where
-   * many keys lie between them. The visitor may read the store.
+   * Walks upwards over some keys in {@code [from, to)}, and leaps over the others: cheaper than a
+   * {@link #scan} for each where many keys lie between them. The visitor may read the store.
    */
   void leap(byte[] from, byte[] to, Leaper visitor);
 
-  /** Holds the store still as it is now, to be read while it moves on. Costs little, but must be closed. */
+  /**
+   * Returns a key, at or above {@code from}, such that the store has no key from {@code from} up to
+   * it. This only lets callers skip empty ranges: a store for which the lookup could be slow, as it
+   * is across RocksDB's tombstones, returns {@code from}.
+   */
+  default byte[] skipGap(byte[] from) {
+    return from;
+  }
+
+  /**
+   * Holds the store still as it is now, to be read while it moves on. Costs little, but must be
+   * closed.
+   */
   View view();
 
   /**
-   * Begins to replace all keys in {@code [from, to)} by others, which may be many more than fit into memory. What an
-   * earlier replacement of the same range has gathered is thrown away. There is one at a time for a range.
+   * Begins to replace all keys in {@code [from, to)} by others, which may be many more than fit
+   * into memory. What an earlier replacement of the same range has gathered is thrown away. There
+   * is one at a time for a range.
    *
    * @param from also names the range: two replacements at a time must differ in it
    */
@@ -57,7 +71,10 @@ public interface StateStore extends AutoCloseable {
 
   /** Changes that take effect together. Not safe for use by several threads. */
   interface Batch {
-    /** Sets {@code key} to {@code value}. Both are copied or must not change until the batch is written. */
+    /**
+     * Sets {@code key} to {@code value}. Both are copied or must not change until the batch is
+     * written.
+     */
     void put(byte[] key, byte[] value);
 
     /** Sets {@code key} to the {@code length} bytes that {@code value} writes right now. */
@@ -97,9 +114,9 @@ public interface StateStore extends AutoCloseable {
     void put(byte[] key, byte[] value);
 
     /**
-     * Puts the new content in the place of the old, all at once for those who read, and durably: when this returns it
-     * survives a power cut, and if power is cut before, the store opens with either the old content or the new. The range
-     * must not be written to meanwhile.
+     * Puts the new content in the place of the old, all at once for those who read, and durably:
+     * when this returns it survives a power cut, and if power is cut before, the store opens with
+     * either the old content or the new. The range must not be written to meanwhile.
      */
     void install();
 
@@ -111,7 +128,9 @@ public interface StateStore extends AutoCloseable {
   /** Sees a key, and says where to go on. */
   @FunctionalInterface
   interface Leaper {
-    /** Returns the least key that is of interest next, greater than {@code key}; null ends the walk. */
+    /**
+     * Returns the least key that is of interest next, greater than {@code key}; null ends the walk.
+     */
     byte @Nullable [] visit(byte[] key, byte[] value);
   }
 

@@ -38,6 +38,12 @@ public enum Invariant {
       Kind.SAFETY,
       "a node that restarts finds one change of members at most above its commit index"),
   COMPACTION(Kind.SAFETY, "the log is never compacted past what is durable in the state"),
+  RAFT_RULES(
+      Kind.SAFETY, "each decision of a Raft node follows from the messages that it has received"),
+  COMMANDS(Kind.SAFETY, "each command changes runs, schedules and queues as documented"),
+  TIMELY(
+      Kind.LIVENESS,
+      "a healthy cluster serves each request without a retry, and meets its deadlines"),
   PROGRESS(Kind.LIVENESS, "a healed cluster has a leader, serves its clients and converges"),
   NO_CRASH(Kind.CRASH, "production code throws nothing that no fault explains"),
   SAME_SEED_SAME_RUN(Kind.NON_DETERMINISM, "the same plan gives the same run");

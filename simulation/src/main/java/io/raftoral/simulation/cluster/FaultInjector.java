@@ -37,7 +37,25 @@ final class FaultInjector {
   void inject(Fault fault) {
     SimRandom random = world.random("fault." + fault);
     cluster.trace(TraceLine.Kind.FAULT, 0, fault);
+    cluster.health().onFault(fault);
     switch (fault) {
+      case Fault.Load f -> load(f, random);
+      case Fault.Replay f -> cluster.network().faults.begin(f);
+      case Fault.Filter f -> {
+        SimNode node = find(f.target(), random);
+        if (node != null) {
+          cluster.network().faults.begin(f, node.id);
+        }
+      }
+      case Fault.Trigger f -> cluster.triggers().arm(f, random, this::inject);
+      case Fault.Refusals f -> cluster.triggers().begin(f);
+      case Fault.Shutdown f -> {
+        SimNode node = find(f.target(), random);
+        if (node != null && node.process != null) {
+          node.process.shutDown(f.durationMs());
+        }
+      }
+
       case Fault.Crash f -> {
         SimNode node = find(f.target(), random);
         if (node != null) {
@@ -190,6 +208,21 @@ final class FaultInjector {
       node.clock.suspend(untilNanos - world.nowNanos());
       node.suspend();
     }
+  }
+
+  private void load(Fault.Load load, SimRandom random) {
+    if (cluster.engines() != null
+        || world.nowNanos() / 1_000_000 >= load.atMs() + load.durationMs()) {
+      return;
+    }
+    long group = anyGroup(random);
+    for (int id = 1; id <= cluster.nodes(); id++) {
+      SimProcess process = cluster.node(id).process;
+      if (process != null && process.group(group).leads()) {
+        rush(cluster.node(id), random.pick(1, 1, 4), random);
+      }
+    }
+    after(1 + random.exponential((double) load.intervalMs()), () -> load(load, random));
   }
 
   private long longestLeaseNanos() {

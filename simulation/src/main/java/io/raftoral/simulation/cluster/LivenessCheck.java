@@ -5,7 +5,9 @@ import io.raftoral.raft.driver.Group.ReadListener;
 import io.raftoral.raft.membership.ConfChange;
 import io.raftoral.raft.membership.ConfState;
 import io.raftoral.simulation.check.ClusterChecks;
+import io.raftoral.simulation.check.Invariant;
 import io.raftoral.simulation.check.Marks.Mark;
+import io.raftoral.simulation.plan.Fault;
 import io.raftoral.simulation.world.SimRandom;
 import io.raftoral.simulation.world.World;
 import io.raftoral.simulation.world.World.EventKind;
@@ -49,7 +51,15 @@ public final class LivenessCheck {
 
   private final Deque<Question> open = new ArrayDeque<>();
 
-  private record Question(String what, Runnable ask, BooleanSupplier done) {}
+  /** A request to the cluster. If {@code once} is set, a stable cluster must not need a retry. */
+  private record Question(String what, Runnable ask, BooleanSupplier done, boolean once) {
+    Question(String what, Runnable ask, BooleanSupplier done) {
+      this(what, ask, done, false);
+    }
+  }
+
+  /** Whether the current question was asked of a stable cluster without late messages. */
+  private boolean askedWhileStable;
 
   /** Begins with the rest. */
   LivenessCheck(SimCluster cluster, World world) {
@@ -102,7 +112,7 @@ public final class LivenessCheck {
     long heartbeats =
         REST_ELECTION_TIMEOUTS * cluster.knobs().electionTicks() / cluster.knobs().heartbeatTicks()
             + 1;
-    if (cluster.workflows() != null) {
+    if (cluster.engines() != null) {
       heartbeats += REST_ELECTION_TIMEOUTS * ROUNDS_FOR_PERMITS;
     }
     long bound =
@@ -129,6 +139,11 @@ public final class LivenessCheck {
     int wanted = cluster.plan().workload().questions();
     while (wanted > 0 && topics.size() > wanted) {
       topics.remove(random.nextInt(topics.size()));
+    }
+    if (leading(1).registers() != null) {
+      IdleProbe probe = new IdleProbe(cluster, world, 1L + random.nextInt(cluster.groups()));
+      probe.start();
+      open.add(new Question("the probe of the idle cluster", () -> {}, probe::isDone));
     }
     topics.forEach(open::addAll);
     askAgain();
@@ -215,7 +230,8 @@ public final class LivenessCheck {
               new Question(
                   "leadership of group " + group + " to be handed to node " + target,
                   () -> leading(group).transferLeadership(target),
-                  () -> leading(group).node() == target)));
+                  () -> leading(group).node() == target,
+                  true)));
       int before = checks.configurations(group, 0).size();
       ConfChange again =
           new ConfChange(
@@ -226,7 +242,8 @@ public final class LivenessCheck {
               new Question(
                   "the members of group " + group + " to be changed",
                   () -> leading(group).handle().proposeChange(again, ProposalListener.IGNORE),
-                  () -> checks.configurations(group, 0).size() > before)));
+                  () -> checks.configurations(group, 0).size() > before,
+                  true)));
     }
   }
 
@@ -274,7 +291,8 @@ public final class LivenessCheck {
                             });
                   }
                 },
-                () -> confirmed[0])));
+                () -> confirmed[0],
+                true)));
   }
 
   private void askAgain() {
@@ -287,6 +305,11 @@ public final class LivenessCheck {
       askAgain();
       return;
     }
+    askedWhileStable =
+        cluster.health().isStableSince(world.nowNanos())
+            && cluster.health().hasAmpleTimeout()
+            && cluster.plan().faults().stream()
+                .noneMatch(fault -> fault instanceof Fault.Links links && links.late() > 0);
     question.ask().run();
     watch(question, 10);
   }
@@ -298,7 +321,16 @@ public final class LivenessCheck {
         World.NOBODY,
         EventKind.CLIENT,
         () -> {
-          if (looks == 0 || question.done().getAsBoolean()) {
+          if (looks == 0
+              && question.once()
+              && askedWhileStable
+              && !question.done().getAsBoolean()) {
+            cluster.violated(
+                Invariant.TIMELY,
+                0,
+                question.what() + " at the first attempt",
+                "that has not happened in two election timeouts");
+          } else if (looks == 0 || question.done().getAsBoolean()) {
             askAgain();
           } else {
             watch(question, looks - 1);

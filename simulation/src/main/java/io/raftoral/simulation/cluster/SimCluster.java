@@ -1,6 +1,7 @@
 package io.raftoral.simulation.cluster;
 
 import io.raftoral.raft.membership.ConfState;
+import io.raftoral.raft.trace.TraceEvent;
 import io.raftoral.simulation.check.ClusterChecks;
 import io.raftoral.simulation.check.ClusterChecks.ClusterInspection;
 import io.raftoral.simulation.check.Invariant;
@@ -16,6 +17,7 @@ import io.raftoral.simulation.trace.Trace.TraceLine;
 import io.raftoral.simulation.workflow.EngineMachine;
 import io.raftoral.simulation.workflow.EngineSetup;
 import io.raftoral.simulation.workflow.EngineThreads;
+import io.raftoral.simulation.workflow.OperationsWorkload;
 import io.raftoral.simulation.workflow.RandomWorkflows;
 import io.raftoral.simulation.workflow.StateKey;
 import io.raftoral.simulation.workflow.WorkflowCluster;
@@ -24,7 +26,9 @@ import io.raftoral.simulation.world.World;
 import io.raftoral.simulation.world.World.EventKind;
 import io.raftoral.storage.LogLayout;
 import io.raftoral.workflow.engine.WorkflowEngine;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Consumer;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
@@ -58,6 +62,12 @@ public final class SimCluster implements ClusterInspection, WorkflowCluster {
   private final Obituaries obituaries;
   private final @Nullable RandomWorkflows workflows;
   private final @Nullable EngineSetup engines;
+  private final Health health;
+  private final Triggers triggers;
+  private final Map<Long, RaftRules> rules = new HashMap<>();
+  private final boolean checksDecisions;
+  private final @Nullable EngineChecks engineChecks;
+  private final @Nullable OperationsWorkload operations;
   private int faultsInjected;
   private boolean healed;
 
@@ -80,6 +90,9 @@ public final class SimCluster implements ClusterInspection, WorkflowCluster {
     this.knobs = plan.knobs();
     this.trace = trace;
     this.marks = marks;
+    this.health = new Health(this, knobs);
+    this.triggers = new Triggers(this, world);
+    this.checksDecisions = given == null;
     List<Long> bootstrap = LongStream.rangeClosed(1, plan.nodes()).boxed().toList();
     this.configs = new NodeConfigs(this, world, knobs, bootstrap, given != null);
     this.nodes = new SimNode[plan.allNodes() + 1];
@@ -120,8 +133,17 @@ public final class SimCluster implements ClusterInspection, WorkflowCluster {
       nodes[id] = node;
     }
     this.network = new SimNetwork(this, world);
-    this.workflows =
+    this.engineChecks =
         given == null && plan.workload().workflows() > 0
+            ? new EngineChecks(this, world, ConfState.ofVoters(bootstrap))
+            : null;
+    this.operations =
+        engineChecks != null && plan.profile() == Profile.OPERATIONS
+            ? new OperationsWorkload(
+                world, this, marks, plan.workload(), engineChecks.reference, threads)
+            : null;
+    this.workflows =
+        given == null && operations == null && plan.workload().workflows() > 0
             ? new RandomWorkflows(
                 world,
                 this,
@@ -132,7 +154,7 @@ public final class SimCluster implements ClusterInspection, WorkflowCluster {
                 plan.profile(),
                 plan.workload().owners())
             : null;
-    this.engines = given == null ? workflows : given;
+    this.engines = given != null ? given : operations != null ? operations : workflows;
   }
 
   // --- assembling
@@ -151,6 +173,61 @@ public final class SimCluster implements ClusterInspection, WorkflowCluster {
   /** Who hears that a process has ended. */
   Obituaries obituaries() {
     return obituaries;
+  }
+
+  Health health() {
+    return health;
+  }
+
+  Triggers triggers() {
+    return triggers;
+  }
+
+  /**
+   * Whether Raftoral's own decisions and deadlines are checked. A test of an application does not
+   * pay for that.
+   */
+  boolean checksDecisions() {
+    return checksDecisions;
+  }
+
+  RaftRules rules(long group) {
+    return rules.computeIfAbsent(group, _ -> new RaftRules(this, group));
+  }
+
+  void onTransition(int node, long group, TraceEvent event) {
+    checks.core(node, group, event);
+    if (checksDecisions) {
+      rules(group).onTransition(event);
+      triggers.onTransition(node, event);
+    }
+  }
+
+  /** Runs the checks that depend on elapsed time. Call this periodically, between events. */
+  public void sample() {
+    health.sample();
+    if (engineChecks != null) {
+      engineChecks.sample();
+    }
+  }
+
+  @Nullable EngineChecks engineChecks() {
+    return engineChecks;
+  }
+
+  @Override
+  public long responsiveMs() {
+    return health.responsiveMs();
+  }
+
+  @Override
+  public long nanoTime(int node) {
+    return nodes[node].clock.nanoTime();
+  }
+
+  /** The workload of the {@code operations} profile; null in other plans. */
+  public @Nullable OperationsWorkload operations() {
+    return operations;
   }
 
   int valueBytes() {
@@ -258,8 +335,12 @@ public final class SimCluster implements ClusterInspection, WorkflowCluster {
    */
   public void heal() {
     healed = true;
+    health.onHealed();
     recovery.heal();
     clients.heal();
+    if (operations != null) {
+      operations.heal();
+    }
     if (workflows != null) {
       workflows.heal();
     }
@@ -345,6 +426,9 @@ public final class SimCluster implements ClusterInspection, WorkflowCluster {
 
   /** Which workflow has not ended yet, null if none. */
   public @Nullable String workflowsWaitFor() {
+    if (operations != null) {
+      return operations.waitsFor();
+    }
     return workflows == null ? null : workflows.waitsFor();
   }
 

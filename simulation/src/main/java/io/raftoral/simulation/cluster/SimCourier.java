@@ -1,14 +1,17 @@
 package io.raftoral.simulation.cluster;
 
+import io.raftoral.simulation.plan.Fault;
 import io.raftoral.simulation.world.World;
 import io.raftoral.simulation.world.World.EventKind;
 import io.raftoral.workflow.base.Futures;
+import io.raftoral.workflow.engine.WorkflowEngine;
 import io.raftoral.workflow.engine.owners.PeerChannel;
 import io.raftoral.workflow.engine.owners.PeerConnections;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Request;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
 
 /**
  * What one process asks of others, over the same links as Raft's messages and with their faults.
@@ -41,26 +44,46 @@ final class SimCourier implements PeerChannel, PeerConnections {
             here(
                 () ->
                     answer.completeExceptionally(new TimeoutException("no answer of node " + to))));
+    long sentNanos = cluster.nanoTime(node);
     network.carry(
         node,
         to,
         () ->
             cluster.onNode(
                 to,
-                engine ->
-                    Futures.whenDone(
-                        engine.serve(request),
-                        given -> {
-                          WatchedGroup asking = cluster.node(to).watched;
-                          if (asking != null
-                              && request instanceof Request.AskPermit question
-                              && given instanceof Answer.Permit) {
-                            asking.permitted(question.holder());
-                          }
-                          network.carry(to, node, () -> here(() -> answer.complete(given)));
-                        },
-                        failure -> {})));
+                engine -> serve(to, engine, request, given -> receive(given, sentNanos, answer))));
     return answer;
+  }
+
+  private void serve(
+      int to, WorkflowEngine engine, Request.OfOwner request, Consumer<Answer> respond) {
+    long arrivedNanos = world.nowNanos();
+    Futures.whenDone(
+        engine.serve(request),
+        given -> {
+          WatchedGroup serving = cluster.node(to).watched;
+          if (serving != null && given instanceof Answer.Permit lease) {
+            serving.permitted(request.holder());
+            EngineChecks checks = cluster.engineChecks();
+            if (checks != null) {
+              checks.owners.onGranted(to, request.holder(), arrivedNanos, lease);
+            }
+          }
+          network.carry(to, node, Fault.Traffic.RESPONSES, () -> here(() -> respond.accept(given)));
+        },
+        failure -> {});
+  }
+
+  private void receive(Answer given, long sentLocalNanos, CompletableFuture<Answer> answer) {
+    EngineChecks checks = cluster.engineChecks();
+    if (answer.complete(given) && given instanceof Answer.Permit lease && checks != null) {
+      cluster.onNode(
+          node,
+          engine -> {
+            checks.owners.onRenewed(engine.ownership().self(), lease.version(), sentLocalNanos);
+            checks.owners.checkLease(node, engine.ownership());
+          });
+    }
   }
 
   @Override

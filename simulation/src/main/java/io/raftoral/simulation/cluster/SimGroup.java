@@ -72,7 +72,7 @@ final class SimGroup implements EngineMachine.Observer {
             cluster
                 .configs()
                 .group(node, world.random("raft." + life))
-                .withTracer(event -> cluster.checks().core(node.id, id, event)),
+                .withTracer(event -> cluster.onTransition(node.id, id, event)),
             machine);
     if (machine instanceof EngineMachine engine) {
       SimCourier courier = new SimCourier(cluster, cluster.network(), world, node);
@@ -167,6 +167,7 @@ final class SimGroup implements EngineMachine.Observer {
         // The group is asked without the engine.
       }
     }
+    node.onTransferRequested();
     group.transferLeadership(to);
   }
 
@@ -189,6 +190,9 @@ final class SimGroup implements EngineMachine.Observer {
       leaseSeenNanos = until;
       if (holdsLease()) {
         cluster.checks().leased(node.id, id, leaseTerm);
+        if (cluster.checksDecisions()) {
+          cluster.rules(id).checkLease(node.id, until);
+        }
       }
     }
   }
@@ -199,6 +203,10 @@ final class SimGroup implements EngineMachine.Observer {
         entry instanceof Committed.Configuration change ? change.confState() : null;
     world.note(digest);
     cluster.checks().applied(node.id, id, entry.index(), entry.term(), digest, configuration);
+    EngineChecks checks = cluster.engineChecks();
+    if (checks != null) {
+      checks.reference.onApplied(node.id, entry, digest);
+    }
     if (configuration != null) {
       cluster.trace(TraceLine.Kind.APPLY, node.id, configuration);
     }

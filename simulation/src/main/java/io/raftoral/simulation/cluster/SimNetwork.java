@@ -4,6 +4,7 @@ import io.raftoral.raft.message.Message;
 import io.raftoral.simulation.check.Invariant;
 import io.raftoral.simulation.check.Marks.Mark;
 import io.raftoral.simulation.disk.LogImage;
+import io.raftoral.simulation.plan.Fault;
 import io.raftoral.simulation.plan.SimPlan.Knobs;
 import io.raftoral.simulation.trace.Trace.TraceLine;
 import io.raftoral.simulation.workflow.EngineSetup;
@@ -43,6 +44,8 @@ final class SimNetwork {
   /** The last append to each node that did not fit to its log. */
   private final Message.@Nullable AppendRequest[] conflicting;
 
+  final MessageFaults faults;
+
   private double loss;
   private double duplicate;
   private double reorder;
@@ -56,6 +59,7 @@ final class SimNetwork {
     this.world = world;
     this.nodes = cluster.nodes();
     this.knobs = cluster.knobs();
+    this.faults = new MessageFaults(cluster, world);
     int links = (nodes + 1) * (nodes + 1);
     this.random = new SimRandom[links];
     this.requests = new SimRandom[links];
@@ -85,6 +89,7 @@ final class SimNetwork {
   /** Cuts a link once more, or takes one cut back: cuts that overlap add up. */
   void cut(int from, int to, boolean cut) {
     cuts[link(from, to)] += cut ? 1 : -1;
+    cluster.health().disturb(0);
   }
 
   /** Whether a link is cut. */
@@ -105,6 +110,7 @@ final class SimNetwork {
   /** All links are whole and as the knobs have them, without loss. */
   void heal() {
     Arrays.fill(cuts, 0);
+    faults.heal();
     quality(0, 0, 0, 0, 1);
   }
 
@@ -114,6 +120,7 @@ final class SimNetwork {
    */
   void forget(int node) {
     machines[node]++;
+    faults.forget(node);
   }
 
   /** As the knobs have it. */
@@ -139,20 +146,33 @@ final class SimNetwork {
     sent++;
     int life = cluster.node(from).incarnation;
     SimRandom luck = random[link(from, to)];
-    if (isCut(from, to) || luck.chance(loss)) {
+    Fault.Traffic traffic = MessageFaults.classify(message);
+    if (traffic == Fault.Traffic.SNAPSHOTS || traffic == Fault.Traffic.TRANSFERS) {
+      cluster.health().disturb(0);
+    }
+    cluster.triggers().onSent(from, message);
+    faults.onSent(from, to, traffic, () -> deliver(from, life, to, group, message, true));
+    long heldNanos = faults.delayNanos(from, to, traffic);
+    if (isCut(from, to) || luck.chance(loss) || heldNanos == MessageFaults.DROPPED) {
       lost(from, to, group, message);
       return;
     }
-    transmit(from, life, to, group, message, luck);
+    transmit(from, life, to, group, message, luck, heldNanos);
     if (luck.chance(duplicate)) {
-      transmit(from, life, to, group, message, luck);
+      transmit(from, life, to, group, message, luck, heldNanos);
     }
   }
 
   /** Something else travels between two processes, on the same link. */
   void carry(int from, int to, Runnable arrives) {
+    carry(from, to, Fault.Traffic.REQUESTS, arrives);
+  }
+
+  void carry(int from, int to, Fault.Traffic traffic, Runnable arrives) {
     SimRandom luck = requests[link(from, to)];
-    if (isCut(from, to) || luck.chance(loss)) {
+    faults.onSent(from, to, traffic, arrives);
+    long heldNanos = faults.delayNanos(from, to, traffic);
+    if (isCut(from, to) || luck.chance(loss) || heldNanos == MessageFaults.DROPPED) {
       return;
     }
     int copies = luck.chance(duplicate) ? 2 : 1;
@@ -161,7 +181,17 @@ final class SimNetwork {
           (knobs.latencyMicros() * 1_000 + luck.exponential(knobs.jitterMicros() * 1_000.0))
               * slowdown;
       long lateNanos = luck.chance(late) ? luck.exponential(LATE_MEAN_NANOS) : 0;
-      world.after((long) nanos + lateNanos, to, EventKind.DELIVER, arrives);
+      cluster.health().onDelay((long) nanos + heldNanos);
+      world.after(
+          (long) nanos + heldNanos + lateNanos,
+          to,
+          EventKind.DELIVER,
+          () -> {
+            if (lateNanos > 0) {
+              cluster.health().disturb(0);
+            }
+            arrives.run();
+          });
     }
   }
 
@@ -180,7 +210,8 @@ final class SimNetwork {
     }
   }
 
-  private void transmit(int from, int life, int to, long group, Message message, SimRandom luck) {
+  private void transmit(
+      int from, int life, int to, long group, Message message, SimRandom luck, long heldNanos) {
     int link = link(from, to);
     boolean veryLate = luck.chance(late);
     double nanos =
@@ -189,10 +220,13 @@ final class SimNetwork {
     long at = world.nowNanos() + (long) nanos;
     if (veryLate) {
       at += luck.exponential(LATE_MEAN_NANOS);
+    } else if (heldNanos > 0) {
+      at += heldNanos;
     } else if (knobs.ordered() && !luck.chance(reorder)) {
       at = Math.max(at, lastNanos[link] + 1);
       lastNanos[link] = at;
     }
+    cluster.health().onDelay(veryLate ? 0 : at - world.nowNanos());
     int machine = machines[to];
     world.at(
         at,
@@ -222,6 +256,7 @@ final class SimNetwork {
                         && entry.index() <= log.lastIndex()
                         && log.termAt(entry.index()) != entry.term())) {
       conflicting[to] = append;
+      cluster.triggers().reached(to, Fault.Moment.LOG_TRUNCATED);
     }
   }
 
@@ -249,6 +284,7 @@ final class SimNetwork {
     }
     if (late) {
       cluster.marks().hit(Mark.LATE_MESSAGE_DELIVERED);
+      cluster.health().disturb(0);
     }
     if (senderLife != cluster.node(from).incarnation) {
       cluster.marks().hit(Mark.MESSAGE_OF_EARLIER_LIFE);

@@ -39,6 +39,12 @@ final class SimNode {
   @Nullable SimProcess process;
   int incarnation;
 
+  /** The ticks of all its processes. */
+  long ticks;
+
+  /** When it was last asked to transfer leadership. */
+  long transferAtTick;
+
   /** When its process was gone last. */
   long diedNanos = Long.MIN_VALUE / 2;
 
@@ -91,6 +97,11 @@ final class SimNode {
     lostData = true;
   }
 
+  void onTransferRequested() {
+    transferAtTick = ticks;
+    cluster.health().disturb(0);
+  }
+
   boolean isUp() {
     return process != null;
   }
@@ -104,6 +115,7 @@ final class SimNode {
       return;
     }
     incarnation++;
+    cluster.health().disturb(0);
     pausedUntilNanos = Math.min(pausedUntilNanos, world.nowNanos());
     clock.resume();
     trace((incarnation == 1 ? "starts" : "restarts") + " (life " + incarnation + ")");
@@ -149,6 +161,7 @@ final class SimNode {
       return;
     }
     dying.kill();
+    cluster.health().disturb(0);
     process = null;
     diedNanos = world.nowNanos();
     int lost = disk.crash(power);
@@ -207,6 +220,7 @@ final class SimNode {
 
   /** A snapshot is in place of its state, and its log is not written yet. */
   void installedSnapshot() {
+    cluster.triggers().reached(id, Fault.Moment.SNAPSHOT_INSTALLED);
     if (diesAfterSnapshot) {
       diesAfterSnapshot = false;
       world.after(0, id, EventKind.PROCESS, this::crashedAtDisk);

@@ -4,6 +4,7 @@ import io.raftoral.raft.driver.DriverHost;
 import io.raftoral.raft.driver.RaftDriver;
 import io.raftoral.raft.driver.Transport;
 import io.raftoral.raft.message.Message;
+import io.raftoral.simulation.check.Marks.Mark;
 import io.raftoral.simulation.disk.SimDisk;
 import io.raftoral.simulation.workflow.EngineMachine;
 import io.raftoral.simulation.workflow.SimRuntime;
@@ -23,6 +24,7 @@ import java.util.function.Consumer;
  */
 final class SimProcess implements DriverHost, Transport, SimRuntime.Host {
   private static final long PUMP_NANOS = 3_000;
+  private static final int DRAIN_CHECKS = 30;
 
   /** How long applying stands still now and then, on some nodes, as a store does that compacts. */
   private static final double APPLY_STALL_NANOS = 400_000_000;
@@ -55,7 +57,7 @@ final class SimProcess implements DriverHost, Transport, SimRuntime.Host {
     this.random = world.random("process." + node.id + "." + incarnation);
     this.log = node.disk.open();
     this.stallChance =
-        cluster.engines() == null
+        cluster.engines() == null || cluster.operations() != null
             ? 0
             : world.random("stalls." + node.id + "." + incarnation).pick(0.0, 0.0, 0.01, 0.1);
     this.driver = new RaftDriver(cluster.configs().driver(node.id), log, this, this);
@@ -174,6 +176,7 @@ final class SimProcess implements DriverHost, Transport, SimRuntime.Host {
         EventKind.TICK,
         () -> {
           scheduleTick(cluster.configs().tickNanos());
+          node.ticks++;
           driver.tick();
           turn();
         });
@@ -273,9 +276,12 @@ final class SimProcess implements DriverHost, Transport, SimRuntime.Host {
 
   private long applyNanos() {
     boolean stalls = stallChance > 0 && !cluster.healed() && random.chance(stallChance);
-    return random.exponential(cluster.knobs().applyMicros() * 1_000.0)
-        + node.slowApplyNanos
-        + (stalls ? random.exponential(APPLY_STALL_NANOS) : 0);
+    long usualNanos = random.exponential(cluster.knobs().applyMicros() * 1_000.0);
+    long extraNanos = node.slowApplyNanos + (stalls ? random.exponential(APPLY_STALL_NANOS) : 0);
+    if (extraNanos > 0) {
+      cluster.health().disturb(extraNanos);
+    }
+    return usualNanos + extraNanos;
   }
 
   @Override
@@ -332,6 +338,44 @@ final class SimProcess implements DriverHost, Transport, SimRuntime.Host {
 
   void snapshotLost(long groupId, long to) {
     run(EventKind.DELIVER, () -> driver.snapshotLost(groupId, to));
+  }
+
+  void unreachable(long other) {
+    plan(0, EventKind.DELIVER, () -> driver.unreachable(other));
+  }
+
+  /** Hands off work and leadership, for a few election timeouts at most, and then exits. */
+  void shutDown(long downMs) {
+    drain(DRAIN_CHECKS, downMs);
+  }
+
+  private void drain(int checksLeft, long downMs) {
+    long intervalNanos = cluster.electionTimeoutMs() * 1_000_000 / 10;
+    cluster.health().disturb(2 * intervalNanos);
+    plan(
+        intervalNanos,
+        EventKind.PROCESS,
+        () -> {
+          EngineMachine machine = groups[0].engine();
+          if (machine != null
+              && !machine.engine().tryDrain()
+              && checksLeft > 0
+              && !cluster.healed()) {
+            drain(checksLeft - 1, downMs);
+            return;
+          }
+          if (machine != null) {
+            machine.engine().stopEffects();
+          }
+          driver.leave();
+          driver.handOver();
+          node.onTransferRequested();
+          cluster.marks().hit(Mark.SHUT_DOWN_GRACEFULLY);
+          plan(
+              intervalNanos,
+              EventKind.PROCESS,
+              () -> node.crash(false, cluster.healed() ? 1 : downMs, "shuts down"));
+        });
   }
 
   void gone(int other) {

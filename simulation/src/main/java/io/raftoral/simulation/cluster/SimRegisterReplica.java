@@ -104,6 +104,15 @@ final class SimRegisterReplica implements StateMachine {
                 told = once(told, "a proposal");
                 proposals--;
                 cluster.checks().proposals().refused(home.node(), proposal);
+                if (home.leads()
+                    && reason != ProposalResult.Reason.OVERLOADED
+                    && cluster.health().isStableSince(cluster.nowNanos())) {
+                  cluster.violated(
+                      Invariant.TIMELY,
+                      home.node(),
+                      "a healthy leader to accept every proposal",
+                      "refused: " + reason);
+                }
                 waiting.remove(command, answer);
                 answer.refused((int) leader, Mark.COMMAND_REFUSED);
               }
@@ -119,7 +128,9 @@ final class SimRegisterReplica implements StateMachine {
       cluster.marks().hit(Mark.READ_BY_PAUSED_LEADER);
     }
     long committed = cluster.checks().committed(home.id());
+    long arrivedNanos = cluster.nowNanos();
     reads++;
+    boolean admissible = reads <= cluster.configs().limits().maxReads();
     home.handle()
         .read(
             new ReadListener() {
@@ -129,6 +140,9 @@ final class SimRegisterReplica implements StateMachine {
               public void confirmed(long index) {
                 told = once(told, "a read");
                 reads--;
+                if (!cluster.knobs().leaseReads()) {
+                  cluster.rules(home.id()).checkConfirmed(home.node(), arrivedNanos, "a read");
+                }
                 if (index < committed) {
                   cluster
                       .checks()
@@ -153,6 +167,13 @@ final class SimRegisterReplica implements StateMachine {
               public void failed() {
                 told = once(told, "a read");
                 reads--;
+                if (admissible && cluster.health().isStableSince(arrivedNanos)) {
+                  cluster.violated(
+                      Invariant.TIMELY,
+                      home.node(),
+                      "a healthy cluster to serve every read",
+                      "a read has failed");
+                }
                 answer.refused(0, Mark.READ_FAILED);
               }
             });
@@ -259,6 +280,13 @@ final class SimRegisterReplica implements StateMachine {
   @Override
   public void restore(SnapshotStaging staging) {
     ImageStaging image = (ImageStaging) staging;
+    if (image.metadata().index() < state.applied().index()) {
+      cluster.violated(
+          Invariant.I5_SAME_STATE,
+          home.node(),
+          "no snapshot that is older than " + state.applied(),
+          "" + image.metadata());
+    }
     state = KvState.decode(image.metadata(), image.image());
     disk.store(state);
     home.restored(image.metadata(), state.digest());
@@ -267,7 +295,28 @@ final class SimRegisterReplica implements StateMachine {
 
   @Override
   public SnapshotView view() {
-    return new ImageView(state.applied(), state.encode());
+    ImageView image = new ImageView(state.applied(), state.encode());
+    return new SnapshotView() {
+      private boolean closed;
+
+      @Override
+      public SnapshotMetadata metadata() {
+        return image.metadata();
+      }
+
+      @Override
+      public Part read(byte[] cursor, int maxBytes) {
+        if (closed) {
+          throw new IllegalStateException("a snapshot view is read after it was closed");
+        }
+        return image.read(cursor, maxBytes);
+      }
+
+      @Override
+      public void close() {
+        closed = true;
+      }
+    };
   }
 
   @Override

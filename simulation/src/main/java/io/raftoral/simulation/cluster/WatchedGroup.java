@@ -8,6 +8,7 @@ import io.raftoral.raft.driver.Group;
 import io.raftoral.raft.membership.ConfChange;
 import io.raftoral.raft.message.Message;
 import io.raftoral.simulation.check.Invariant;
+import io.raftoral.simulation.plan.Fault;
 import io.raftoral.simulation.workflow.RandomWorkflows;
 import io.raftoral.workflow.engine.WorkflowEngine;
 import io.raftoral.workflow.engine.state.model.OwnerTable;
@@ -95,10 +96,25 @@ final class WatchedGroup implements Group {
 
   @Override
   public void propose(List<byte[]> commands, long term, ProposalListener listener) {
+    if (cluster.triggers().refuses()) {
+      commands.forEach(_ -> listener.refused(ProposalResult.Reason.OVERLOADED, Message.NOBODY));
+      return;
+    }
     Map<Holder, BitSet> moved = moved(commands);
+    moved.keySet().stream()
+        .filter(holder -> !holder.equals(Holder.NOBODY))
+        .forEach(
+            holder -> {
+              cluster.triggers().reached(node, Fault.Moment.SLOTS_ASSIGNED);
+              cluster.triggers().reached((int) holder.node(), Fault.Moment.SLOTS_ASSIGNED);
+            });
     Map<Holder, BitSet> robbed =
         new HashMap<>(listener.origin() == Message.NOBODY ? moved : Map.of());
     robbed.remove(engine.ownership().self());
+    EngineChecks checks = cluster.engineChecks();
+    if (checks != null) {
+      robbed.forEach((holder, slots) -> checks.owners.onRevoking(node, term, holder, slots));
+    }
     robbed.forEach(
         (holder, slots) ->
             taking.put(holder, new Take(term, engine.ownership().owners().version(), slots)));
@@ -134,6 +150,7 @@ final class WatchedGroup implements Group {
           @Override
           public void refused(ProposalResult.Reason reason, long leader) {
             taking.keySet().removeAll(robbed.keySet());
+            cluster.health().onOverload();
             listener.refused(reason, leader);
           }
         });
@@ -146,7 +163,29 @@ final class WatchedGroup implements Group {
 
   @Override
   public void propose(byte[] command, ProposalListener listener) {
-    group.propose(command, listener);
+    if (cluster.triggers().refuses()) {
+      listener.refused(ProposalResult.Reason.OVERLOADED, Message.NOBODY);
+      return;
+    }
+    group.propose(
+        command,
+        new ProposalListener() {
+          @Override
+          public long origin() {
+            return listener.origin();
+          }
+
+          @Override
+          public void appended(long term, long index) {
+            listener.appended(term, index);
+          }
+
+          @Override
+          public void refused(ProposalResult.Reason reason, long leader) {
+            cluster.health().onOverload();
+            listener.refused(reason, leader);
+          }
+        });
   }
 
   @Override
@@ -161,12 +200,22 @@ final class WatchedGroup implements Group {
 
   @Override
   public void confirmLeadership(long term, ReadListener listener) {
+    long askedNanos = cluster.nowNanos();
+    long askedLocalNanos = cluster.nanoTime(node);
     group.confirmLeadership(
         term,
         new ReadListener() {
           @Override
           public void confirmed(long index) {
             confirmedTerm = term;
+            EngineChecks checks = cluster.engineChecks();
+            if (checks != null) {
+              cluster
+                  .rules(group.id())
+                  .checkConfirmed(node, askedNanos, "a confirmation of leadership");
+              // The leader renews its own lease without a message.
+              checks.owners.onRenewed(engine.ownership().self(), 0, askedLocalNanos);
+            }
             listener.confirmed(index);
           }
 
@@ -179,6 +228,7 @@ final class WatchedGroup implements Group {
 
   @Override
   public void transferLeadership(long successor, long term) {
+    cluster.node(node).onTransferRequested();
     group.transferLeadership(successor, term);
   }
 

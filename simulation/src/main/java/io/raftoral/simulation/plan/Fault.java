@@ -33,7 +33,13 @@ import java.util.Locale;
   @JsonSubTypes.Type(value = Fault.Reconfigure.class, name = "reconfigure"),
   @JsonSubTypes.Type(value = Fault.Transfer.class, name = "transfer"),
   @JsonSubTypes.Type(value = Fault.Membership.class, name = "membership"),
-  @JsonSubTypes.Type(value = Fault.Rush.class, name = "rush")
+  @JsonSubTypes.Type(value = Fault.Rush.class, name = "rush"),
+  @JsonSubTypes.Type(value = Fault.Load.class, name = "load"),
+  @JsonSubTypes.Type(value = Fault.Replay.class, name = "replay"),
+  @JsonSubTypes.Type(value = Fault.Filter.class, name = "filter"),
+  @JsonSubTypes.Type(value = Fault.Trigger.class, name = "trigger"),
+  @JsonSubTypes.Type(value = Fault.Refusals.class, name = "refusals"),
+  @JsonSubTypes.Type(value = Fault.Shutdown.class, name = "shutdown")
 })
 public sealed interface Fault {
   /** When it begins. */
@@ -238,6 +244,94 @@ public sealed interface Fault {
    * @param writes how many, or how many clients
    */
   record Rush(long atMs, Target target, int writes) implements Fault {}
+
+  /**
+   * Old messages arrive again, including those of earlier terms and processes.
+   *
+   * @param chance probability that a message is followed by an old one in the opposite direction
+   */
+  record Replay(long atMs, long durationMs, double chance) implements Fault {}
+
+  /**
+   * Register clients keep writing to every node that considers itself the leader, without waiting
+   * for responses. Each deposed leader so gets a conflicting tail, and each absent node falls
+   * behind.
+   */
+  record Load(long atMs, long durationMs, long intervalMs) implements Fault {}
+
+  /** A class of messages. */
+  enum Traffic {
+    APPENDS,
+    APPEND_RESPONSES,
+    HEARTBEATS,
+    HEARTBEAT_RESPONSES,
+    VOTE_REQUESTS,
+    VOTE_RESPONSES,
+    SNAPSHOTS,
+    READS,
+    TRANSFERS,
+    /** Requests between processes outside Raft, such as lease renewals and forwarded commands. */
+    REQUESTS,
+    /** The responses to {@link #REQUESTS}. */
+    RESPONSES
+  }
+
+  /**
+   * One class of messages from and to a node is impaired, while all others arrive normally.
+   *
+   * @param chance probability that such a message is affected
+   * @param delayMs the maximum delay of an affected message; 0 drops it
+   */
+  record Filter(
+      long atMs, Target target, long durationMs, Traffic traffic, double chance, long delayMs)
+      implements Fault {}
+
+  /** A protocol step of a node. */
+  enum Moment {
+    STARTED,
+    CAMPAIGNED,
+    VOTED,
+    ELECTED,
+    DEPOSED,
+    COMMITTED,
+    ACKNOWLEDGED,
+    LOG_TRUNCATED,
+    MEMBERS_CHANGED,
+    TRANSFER_SENT,
+    SNAPSHOT_PART_SENT,
+    SNAPSHOT_INSTALLED,
+    SLOTS_ASSIGNED
+  }
+
+  /** What a {@link Trigger} does to a node. */
+  enum Reaction {
+    KILL,
+    POWER_CUT,
+    ISOLATE,
+    MUTE,
+    PAUSE,
+    SLOW_DISK,
+    DISK_ERROR,
+    SLOW_APPLY,
+    MAKE_LEADER
+  }
+
+  /**
+   * A fault hits a node right after a protocol step. Random times rarely fall into such windows.
+   *
+   * @param times how often the trigger fires at most
+   */
+  record Trigger(long atMs, long durationMs, Moment moment, Reaction reaction, int times)
+      implements Fault {}
+
+  /**
+   * Operations that may fail at any time do so with this probability: drivers refuse the engine's
+   * proposals as overloaded, and transports report peers as unreachable.
+   */
+  record Refusals(long atMs, long durationMs, double chance) implements Fault {}
+
+  /** A process hands off its work and leadership, exits, and starts again. */
+  record Shutdown(long atMs, Target target, long durationMs) implements Fault {}
 
   /**
    * Which node a fault hits. Symbolic targets are looked up when the fault fires, so that a fault

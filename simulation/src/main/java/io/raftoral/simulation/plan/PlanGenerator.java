@@ -17,7 +17,7 @@ import java.util.Set;
  *
  * <p>Most plans are small: few nodes live for a few seconds, and one thing goes wrong. A fault in
  * the code that shows there shows soon, for such a run costs a twentieth of a large one. Every
- * tenth plan is large: what needs a long history, many nodes or several things that go wrong at
+ * fortieth plan is large: what needs a long history, many nodes or several things that go wrong at
  * once is found there.
  */
 public final class PlanGenerator {
@@ -29,7 +29,10 @@ public final class PlanGenerator {
 
   private static final int MAX_FAULTS = 60;
 
-  private static final long LARGE_EVERY = 10;
+  private static final long LARGE_EVERY = 40;
+
+  /** A workflow plan costs ten times as much as one with registers, and has profiles of its own. */
+  private static final double SWARM_WORKFLOW_CHANCE = 0.12;
 
   /** After how many entries a small cluster compacts its log at the latest. */
   private static final int MAX_SMALL_LOG = 200;
@@ -55,7 +58,7 @@ public final class PlanGenerator {
   private static final long SETTLING_ELECTION_TIMEOUTS = 4;
 
   /** The kinds of faults that a plan may know. */
-  private enum Kind {
+  enum Kind {
     CRASH,
     CRASH_AT_DISK,
     POWER_CUT,
@@ -85,6 +88,10 @@ public final class PlanGenerator {
    * @param nodes how many nodes vote, 0 to draw that too
    */
   public static SimPlan generate(long seed, Profile profile, int nodes) {
+    SimPlan dense = DensePlans.generate(seed, profile, nodes);
+    if (dense != null) {
+      return dense;
+    }
     if (profile == Profile.OWNERS) {
       return owners(seed, nodes);
     }
@@ -106,8 +113,8 @@ public final class PlanGenerator {
           case WORKFLOW -> (int) random.between(2, 8);
           case UPGRADE -> (int) random.between(6, 12);
           case DEPLOY -> 1;
-          case SWARM -> random.chance(0.4) ? (int) random.between(1, 6) : 0;
-          case ELECTION, PARTITION, CRASH, DISK, MEMBERSHIP, OWNERS, QUEUES -> 0;
+          case SWARM -> random.chance(SWARM_WORKFLOW_CHANCE) ? (int) random.between(1, 6) : 0;
+          case ELECTION, PARTITION, CRASH, DISK, MEMBERSHIP, OWNERS, QUEUES, OPERATIONS -> 0;
         };
     int schedules = workflows > 0 && random.chance(0.2) ? 1 : 0;
     long retentionMs =
@@ -156,7 +163,7 @@ public final class PlanGenerator {
         workload(random).withWorkflows((int) random.between(2, 3L * voters)).withQuestions(1);
     List<Fault> faults = new ArrayList<>();
     long endMs = OWNERS_MS + SETTLING_ELECTION_TIMEOUTS * knobs.electionTimeoutMs();
-    for (int more = seed % LARGE_EVERY == 0 ? 3 : 1; more > 0; more--) {
+    for (int more = seed % 10 == 0 ? 3 : 1; more > 0; more--) {
       faults.addAll(
           OwnerScenarios.draw(
               random, endMs + random.between(0, 2 * knobs.electionTimeoutMs()), voters, knobs));
@@ -214,7 +221,7 @@ public final class PlanGenerator {
   }
 
   /** With leases, without loss, and with little jitter. */
-  private static Knobs goodNetwork(SimRandom random) {
+  static Knobs goodNetwork(SimRandom random) {
     Knobs drawn = quick(knobs(random, Set.of(), true));
     return new Knobs(
         drawn.tickMs(),
@@ -280,7 +287,7 @@ public final class PlanGenerator {
     return drawn < 3 ? 1 : drawn < 8 ? 2 : drawn < 55 ? 3 : drawn < 67 ? 4 : 5;
   }
 
-  private static Set<Kind> kinds(SimRandom random, Profile profile) {
+  static Set<Kind> kinds(SimRandom random, Profile profile) {
     EnumSet<Kind> kinds = EnumSet.noneOf(Kind.class);
     switch (profile) {
       case SWARM -> {
@@ -318,7 +325,8 @@ public final class PlanGenerator {
           kinds.addAll(
               List.of(Kind.CRASH, Kind.PARTITION, Kind.TRANSFER, Kind.PAUSE, Kind.SLOW_APPLY));
       case UPGRADE -> kinds.addAll(List.of(Kind.CRASH, Kind.TRANSFER, Kind.RECONFIGURE));
-      case OWNERS, QUEUES -> throw new IllegalArgumentException("these plans have scenarios alone");
+      case OWNERS, QUEUES, OPERATIONS ->
+          throw new IllegalArgumentException("these plans have scenarios alone");
     }
     return kinds;
   }
@@ -328,13 +336,13 @@ public final class PlanGenerator {
     return switch (profile) {
       case WORKFLOW, UPGRADE -> (int) random.between(4, 30);
       case DEPLOY -> (int) random.between(1, 4);
-      case SWARM -> random.chance(0.4) ? (int) random.between(2, 20) : 0;
-      case ELECTION, PARTITION, CRASH, DISK, MEMBERSHIP, OWNERS, QUEUES -> 0;
+      case SWARM -> random.chance(SWARM_WORKFLOW_CHANCE) ? (int) random.between(2, 20) : 0;
+      case ELECTION, PARTITION, CRASH, DISK, MEMBERSHIP, OWNERS, QUEUES, OPERATIONS -> 0;
     };
   }
 
   /** Effects run under a lease alone, so workflows need one. */
-  private static Knobs knobs(SimRandom random, Set<Kind> kinds, boolean needsLease) {
+  static Knobs knobs(SimRandom random, Set<Kind> kinds, boolean needsLease) {
     boolean lease = random.chance(0.4) || needsLease;
     // A lease needs a time-out of many ticks, or nothing is left of it after its margins.
     int electionTicks = (int) (lease ? random.between(20, 40) : random.between(6, 14));
@@ -363,7 +371,7 @@ public final class PlanGenerator {
    * With shorter election time-outs, unless those are short already because a lease depends on
    * them, and smaller logs.
    */
-  private static Knobs quick(Knobs knobs) {
+  static Knobs quick(Knobs knobs) {
     long tickMs = knobs.leaderLease() ? knobs.tickMs() : knobs.tickMs() / 2;
     return knobs.with(tickMs, Math.min(knobs.snapshotEntries(), MAX_SMALL_LOG));
   }
@@ -415,8 +423,7 @@ public final class PlanGenerator {
     return faults;
   }
 
-  private static Fault fault(
-      SimRandom random, Kind kind, long atMs, int voters, int spares, Knobs knobs) {
+  static Fault fault(SimRandom random, Kind kind, long atMs, int voters, int spares, Knobs knobs) {
     Target target = target(random, voters + spares);
     long timeout = knobs.electionTimeoutMs();
     long shortMs = random.between(1, 2 * timeout);
@@ -494,7 +501,7 @@ public final class PlanGenerator {
     return new Fault.Membership(atMs, changes, passage);
   }
 
-  private static Target target(SimRandom random, int all) {
+  static Target target(SimRandom random, int all) {
     return switch (random.nextInt(10)) {
       case 0, 1, 2, 3, 4 -> Target.LEADER;
       case 5 -> Target.LONGEST_LOG;

@@ -418,6 +418,12 @@ public record SimPlan(
     WORKFLOW,
     /** Rolling restarts with other configuration. */
     UPGRADE,
+
+    /**
+     * Concurrent, repeated and conflicting requests of every kind for a few workflows, schedules
+     * and queues.
+     */
+    OPERATIONS,
     /** Partial rollouts and rollbacks of workflow code, with crashes and partitions. */
     DEPLOY,
     /**

@@ -11,6 +11,7 @@ import io.raftoral.simulation.plan.SimPlan;
 import io.raftoral.simulation.trace.Trace;
 import io.raftoral.simulation.trace.Trace.TraceLine;
 import io.raftoral.simulation.workflow.EngineThreads;
+import io.raftoral.simulation.workflow.OperationsWorkload;
 import io.raftoral.simulation.workflow.RandomWorkflows;
 import io.raftoral.simulation.world.World;
 import java.util.function.Consumer;
@@ -38,12 +39,15 @@ public final class Simulation {
 
   private static final int RECOVERY_ELECTION_TIMEOUTS = 60;
 
+  private static final int FINAL_CHECK_EVERY = 5;
+
   private final SimPlan plan;
   private final Trace trace;
   private final Marks marks = new Marks();
   private final World world;
   private final SimCluster cluster;
   private long undecided;
+  private long nextSampleNanos;
 
   /** Whether a group that was founded anew is being watched. */
   private boolean startsAnew;
@@ -116,6 +120,7 @@ public final class Simulation {
 
   private RunResult.Counts counts() {
     RandomWorkflows workflows = cluster.workflows();
+    OperationsWorkload operations = cluster.operations();
     return new RunResult.Counts(
         1,
         world.executed(),
@@ -127,7 +132,7 @@ public final class Simulation {
         cluster.history().completed(),
         cluster.history().pending(),
         cluster.checks().committed(),
-        workflows == null ? 0 : workflows.finished(),
+        operations != null ? operations.finished() : workflows == null ? 0 : workflows.finished(),
         workflows == null ? 0 : workflows.checkpoints(),
         workflows == null ? 0 : workflows.effects(),
         workflows == null ? 0 : workflows.cutEffects(),
@@ -140,6 +145,10 @@ public final class Simulation {
         && (startsAnew || !cluster.checks().foundedAnew())) {
       if (!world.step(untilNanos)) {
         return true;
+      }
+      if (world.nowNanos() >= nextSampleNanos) {
+        nextSampleNanos = world.nowNanos() + POLL_NANOS;
+        cluster.sample();
       }
     }
     return false;
@@ -176,8 +185,7 @@ public final class Simulation {
             Invariant.PROGRESS,
             cluster::nodesDifferIn,
             Math.max(deadline, world.nowNanos() + REST_NANOS))
-        && calm()
-        && (!cluster.canRecover() || passesLivenessCheck());
+        && (isBrief() ? audit() : calm() && (!cluster.canRecover() || passesLivenessCheck()));
   }
 
   /**
@@ -215,11 +223,30 @@ public final class Simulation {
             check::missing,
             world.nowNanos()
                 + RECOVERY_ELECTION_TIMEOUTS * plan.knobs().electionTimeoutMs() * 1_000_000);
+    return passed
+        && (plan.workload().workflows() == 0
+            || await(Invariant.PROGRESS, cluster::nodesDifferIn, world.nowNanos() + REST_NANOS)
+                && audit());
+  }
+
+  /**
+   * Whether to skip the final check of Raft. Plans with registers cover it at a fraction of the
+   * cost, so only some small workflow plans do.
+   */
+  private boolean isBrief() {
+    return plan.workload().workflows() > 0
+        && plan.workload().questions() > 0
+        && plan.seed() % FINAL_CHECK_EVERY != 0;
+  }
+
+  private boolean audit() {
     RandomWorkflows workflows = cluster.workflows();
-    if (passed
-        && workflows != null
-        && await(Invariant.PROGRESS, cluster::nodesDifferIn, world.nowNanos() + REST_NANOS)) {
+    OperationsWorkload operations = cluster.operations();
+    if (cluster.canRecover() && workflows != null) {
       workflows.audit();
+    }
+    if (cluster.canRecover() && operations != null) {
+      operations.audit();
     }
     return cluster.checks().violation() == null;
   }

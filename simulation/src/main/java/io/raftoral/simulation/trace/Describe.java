@@ -21,7 +21,10 @@ public final class Describe {
     };
   }
 
-  /** Whether a person who looks for a cause can do without it: what a leader and its followers always say. */
+  /**
+   * Whether a person who looks for a cause can do without it: what a leader and its followers
+   * always say.
+   */
   public static boolean isRoutine(@Nullable Object subject) {
     return subject instanceof Message.Heartbeat || subject instanceof Message.HeartbeatResponse;
   }
@@ -31,32 +34,71 @@ public final class Describe {
     String lasting = fault.durationMs() > 0 ? " for " + fault.durationMs() + " ms" : "";
     String down = lasting.isEmpty() ? ", and is back at once" : ", down" + lasting;
     return switch (fault) {
+      case Fault.Replay _,
+          Fault.Load _,
+          Fault.Filter _,
+          Fault.Trigger _,
+          Fault.Refusals _,
+          Fault.Shutdown _ ->
+          fault.toString();
       case Fault.Crash f -> f.target() + (f.power() ? " loses power" : " is killed") + down;
       case Fault.CrashAtDisk f ->
-          f.target() + " is to die at its disk operation number " + f.countdown() + ", "
+          f.target()
+              + " is to die at its disk operation number "
+              + f.countdown()
+              + ", "
               + words(f.point());
-      case Fault.PowerCut f -> "all nodes lose power, each comes back within " + f.durationMs() + " ms";
+      case Fault.PowerCut f ->
+          "all nodes lose power, each comes back within " + f.durationMs() + " ms";
       case Fault.Partition f ->
-          "partition: " + cut(f) + lasting + (f.flapMs() > 0 ? ", on and off every " + f.flapMs() + " ms" : "");
+          "partition: "
+              + cut(f)
+              + lasting
+              + (f.flapMs() > 0 ? ", on and off every " + f.flapMs() + " ms" : "");
       case Fault.Links f ->
           String.format(
-              Locale.ROOT, "all links%s: %.0f%% lost, %.0f%% twice, %.0f%% out of order, %.1f%% very late, %.1f times as slow",
-              lasting, 100 * f.loss(), 100 * f.duplicate(), 100 * f.reorder(), 100 * f.late(), f.slowdown());
+              Locale.ROOT,
+              "all links%s: %.0f%% lost, %.0f%% twice, %.0f%% out of order, %.1f%% very late, %.1f times as slow",
+              lasting,
+              100 * f.loss(),
+              100 * f.duplicate(),
+              100 * f.reorder(),
+              100 * f.late(),
+              f.slowdown());
       case Fault.Congestion f -> f.target() + " takes less than it is sent" + lasting;
       case Fault.Suspend f -> f.target() + " is suspended" + lasting;
       case Fault.Pause f -> f.target() + " stands still" + lasting;
-      case Fault.ClockRate f -> String.format(Locale.ROOT, "the clock of %s runs at %.3f%s", f.target(), f.rate(), lasting);
-      case Fault.ClockJump f -> "the wall clock of " + f.target() + " jumps by " + f.jumpMs() + " ms";
-      case Fault.DiskSlow f -> "each sync of " + f.target() + " takes " + f.syncMs() + " ms longer" + lasting;
-      case Fault.DiskError f -> "the next " + (f.sync() ? "sync" : "write") + " of " + f.target() + " fails";
-      case Fault.SlowApply f -> f.target() + " applies each batch " + f.stepMs() + " ms later" + lasting;
+      case Fault.ClockRate f ->
+          String.format(
+              Locale.ROOT, "the clock of %s runs at %.3f%s", f.target(), f.rate(), lasting);
+      case Fault.ClockJump f ->
+          "the wall clock of " + f.target() + " jumps by " + f.jumpMs() + " ms";
+      case Fault.DiskSlow f ->
+          "each sync of " + f.target() + " takes " + f.syncMs() + " ms longer" + lasting;
+      case Fault.DiskError f ->
+          "the next " + (f.sync() ? "sync" : "write") + " of " + f.target() + " fails";
+      case Fault.SlowApply f ->
+          f.target() + " applies each batch " + f.stepMs() + " ms later" + lasting;
       case Fault.NewDisks f ->
-          f.lost() + " nodes after " + f.spared() + " come back with empty disks within " + f.durationMs() + " ms";
-      case Fault.NewDisk f -> f.target() + " comes back with empty disks after " + f.durationMs() + " ms";
+          f.lost()
+              + " nodes after "
+              + f.spared()
+              + " come back with empty disks within "
+              + f.durationMs()
+              + " ms";
+      case Fault.NewDisk f ->
+          f.target() + " comes back with empty disks after " + f.durationMs() + " ms";
       case Fault.Wipe f -> f.target() + " loses its disks for good and is replaced";
       case Fault.Reconfigure f ->
-          f.target() + " restarts with pre-vote " + onOff(f.preVote()) + ", check-quorum " + onOff(f.checkQuorum()) + ", "
-              + f.maxInFlightMessages() + " appends in flight" + down;
+          f.target()
+              + " restarts with pre-vote "
+              + onOff(f.preVote())
+              + ", check-quorum "
+              + onOff(f.checkQuorum())
+              + ", "
+              + f.maxInFlightMessages()
+              + " appends in flight"
+              + down;
       case Fault.BitFlip f -> "a bit in the log of " + f.target() + " flips";
       case Fault.Transfer f -> "leadership is to go to " + f.target();
       case Fault.Membership f ->
@@ -96,22 +138,52 @@ public final class Describe {
   public static String message(Message message) {
     return switch (message) {
       case Message.AppendRequest m ->
-          "append t" + m.term() + " after " + m.prevIndex() + "/" + m.prevTerm() + " " + entries(m.entries()) + " commit " + m.commit();
+          "append t"
+              + m.term()
+              + " after "
+              + m.prevIndex()
+              + "/"
+              + m.prevTerm()
+              + " "
+              + entries(m.entries())
+              + " commit "
+              + m.commit();
       case Message.AppendAccepted m -> "accepted t" + m.term() + " match " + m.matchIndex();
       case Message.AppendRejected m ->
-          "rejected t" + m.term() + " at " + m.rejectedIndex() + " hint " + m.hintIndex() + "/" + m.hintTerm();
-      case Message.Heartbeat m -> "heartbeat t" + m.term() + " #" + m.round() + " commit " + m.commit();
+          "rejected t"
+              + m.term()
+              + " at "
+              + m.rejectedIndex()
+              + " hint "
+              + m.hintIndex()
+              + "/"
+              + m.hintTerm();
+      case Message.Heartbeat m ->
+          "heartbeat t" + m.term() + " #" + m.round() + " commit " + m.commit();
       case Message.HeartbeatResponse m -> "alive t" + m.term() + " #" + m.round();
       case Message.VoteRequest m ->
-          "vote? t" + m.term() + " last " + m.lastIndex() + "/" + m.lastTerm() + (m.transfer() ? " transfer" : "");
+          "vote? t"
+              + m.term()
+              + " last "
+              + m.lastIndex()
+              + "/"
+              + m.lastTerm()
+              + (m.transfer() ? " transfer" : "");
       case Message.VoteResponse m -> (m.granted() ? "vote! t" : "no vote t") + m.term();
-      case Message.PreVoteRequest m -> "prevote? t" + m.term() + " last " + m.lastIndex() + "/" + m.lastTerm();
+      case Message.PreVoteRequest m ->
+          "prevote? t" + m.term() + " last " + m.lastIndex() + "/" + m.lastTerm();
       case Message.PreVoteResponse m -> (m.granted() ? "prevote! t" : "no prevote t") + m.term();
       case Message.InstallSnapshot m ->
-          "snapshot t" + m.term() + " at " + m.snapshot().metadata().index() + "/" + m.snapshot().metadata().term();
+          "snapshot t"
+              + m.term()
+              + " at "
+              + m.snapshot().metadata().index()
+              + "/"
+              + m.snapshot().metadata().term();
       case Message.TimeoutNow m -> "timeout-now t" + m.term();
       case Message.SnapshotRequest m -> "snapshot " + m.index() + " part?";
-      case Message.SnapshotPart m -> "snapshot " + m.index() + " part" + (m.next().length == 0 ? ", last" : "");
+      case Message.SnapshotPart m ->
+          "snapshot " + m.index() + " part" + (m.next().length == 0 ? ", last" : "");
       case Message.ForwardedProposal m -> "forwarded proposal";
       case Message.ForwardedConfChange m -> "forwarded change " + m.change();
       case Message.ReadIndexRequest m -> (m.withoutData() ? "forget me? " : "read? ") + m.context();

@@ -60,7 +60,8 @@ final class FormatFields {
   }
 
   private static @Nullable String strange(Map<String, Set<Integer>> known, Message message) {
-    String name = message.getDescriptorForType().getFullName().replaceFirst(".*\\.v1\\.", "");
+    String fullName = message.getDescriptorForType().getFullName();
+    String name = fullName.substring(fullName.lastIndexOf(".v1.") + ".v1.".length());
     for (Map.Entry<FieldDescriptor, Object> set : message.getAllFields().entrySet()) {
       FieldDescriptor field = set.getKey();
       if (!known.getOrDefault(name, Set.of()).contains(field.getNumber())) {

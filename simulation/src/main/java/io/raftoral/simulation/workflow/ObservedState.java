@@ -148,6 +148,11 @@ final class ObservedState extends ForwardingTable {
   }
 
   @Override
+  public byte[] skipGap(Family family, byte[] from) {
+    return table.skipGap(family, from);
+  }
+
+  @Override
   public void leap(Family family, byte[] from, byte[] to, Leaper visitor) {
     table.leap(family, from, to, visitor);
   }

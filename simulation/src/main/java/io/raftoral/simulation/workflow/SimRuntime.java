@@ -36,7 +36,7 @@ public final class SimRuntime implements EngineRuntime {
    */
   private static final double OVERTAKEN_IN_BACKGROUND = 0.2;
 
-  private static final double OVERTAKEN_AT_A_SLOT = 0.0005;
+  private static final double OVERTAKEN_AT_A_SLOT = 0.03;
 
   private static final long NANOS_PER_MS = 1_000_000;
 

@@ -7,6 +7,7 @@ import io.raftoral.simulation.world.World.EventKind;
 import io.raftoral.workflow.base.Futures;
 import io.raftoral.workflow.client.ClientCodec;
 import io.raftoral.workflow.engine.WorkflowEngine;
+import io.raftoral.workflow.engine.task.TaskBoard;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.worker.WorkerRuntime;
@@ -38,6 +39,11 @@ public final class SimWorker implements WorkerRuntime {
 
     /** Called when a node receives a request. */
     default void onRequest(SimWorker worker, Request request) {}
+
+    /** Passes a request to a node's task board. */
+    default CompletableFuture<Answer> serve(int node, TaskBoard board, Request.OfWorker request) {
+      return board.serve(request);
+    }
 
     /** Called when a node sends a response. */
     default void onResponse(SimWorker worker, Request request, Answer answer) {}
@@ -220,7 +226,7 @@ public final class SimWorker implements WorkerRuntime {
       CompletableFuture<Answer> response) {
     Request.OfWorker request = decodeRequest(bytes);
     environment.onRequest(this, request);
-    CompletableFuture<Answer> served = engine.requests().tasks().serve(request);
+    CompletableFuture<Answer> served = environment.serve(node, engine.requests().tasks(), request);
     if (request instanceof Request.AwaitTasks && !served.isDone()) {
       Runnable expire =
           () -> environment.onNode(node, _ -> served.complete(new Answer.StillRunning()));

@@ -14,6 +14,7 @@ import io.raftoral.workflow.TaskStatus;
 import io.raftoral.workflow.Worker;
 import io.raftoral.workflow.engine.WorkflowEngine;
 import io.raftoral.workflow.engine.runtime.EngineRuntime.EffectRun;
+import io.raftoral.workflow.engine.task.TaskBoard;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Request;
@@ -28,6 +29,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
@@ -79,6 +81,8 @@ final class TaskWorkload implements SimWorker.Environment {
    * Whether the response that is being sent arrives late, and is the last one before a partition.
    */
   private boolean lastResponse;
+
+  private final Map<TaskBoard, TaskBoardCheck> boards = new HashMap<>();
 
   private int started;
   private boolean healed;
@@ -301,6 +305,13 @@ final class TaskWorkload implements SimWorker.Environment {
     return random.chance(lossChance)
         ? List.of(delayNanos, random.between(0, 5 * leaseMs) * NANOS_PER_MS)
         : List.of(delayNanos);
+  }
+
+  @Override
+  public CompletableFuture<Answer> serve(int node, TaskBoard board, Request.OfWorker request) {
+    return boards
+        .computeIfAbsent(board, _ -> new TaskBoardCheck(world, cluster, node, board, leaseMs))
+        .serve(request);
   }
 
   @Override

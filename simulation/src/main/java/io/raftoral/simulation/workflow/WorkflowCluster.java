@@ -37,6 +37,12 @@ public interface WorkflowCluster {
   /** The nodes' election timeout. */
   long electionTimeoutMs();
 
+  /** For how long the cluster has had no fault and no backlog; 0 if it has one. */
+  long responsiveMs();
+
+  /** A node's monotonic clock. */
+  long nanoTime(int node);
+
   /** Whether a node stood still at any time since then. */
   boolean pausedSince(int node, long nanos);
 

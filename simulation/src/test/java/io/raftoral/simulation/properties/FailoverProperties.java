@@ -15,7 +15,10 @@ import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 import net.jqwik.api.lifecycle.AddLifecycleHook;
 
-/** Machines that die in the middle of their work: nothing that was acknowledged is lost, and the work goes on. */
+/**
+ * Machines that die in the middle of their work: nothing that was acknowledged is lost, and the
+ * work goes on.
+ */
 @AddLifecycleHook(Tries.class)
 class FailoverProperties {
   @Property(edgeCases = EdgeCasesMode.NONE)
@@ -24,14 +27,17 @@ class FailoverProperties {
     Assume.that(run.leadersLost() > 0);
 
     assertThat(run.missingInLeaders()).as("committed entries that a leader lacked").isZero();
-    assertThat(run.longestStandstill()).as("election time-outs without progress").isLessThan(Plans.patience(plan));
+    assertThat(run.longestStandstill())
+        .as("election time-outs without progress")
+        .isLessThan(Plans.patience(plan));
     assertThat(run.agreed()).as("all logs are the same in the end").isTrue();
   }
 
   @Provide
   Arbitrary<SimPlan> deaths() {
     Arbitrary<List<Fault>> powerCut =
-        Combinators.combine(Plans.time(), Plans.duration()).as((at, ms) -> List.of(new Fault.PowerCut(at, ms)));
+        Combinators.combine(Plans.time(), Plans.duration())
+            .as((at, ms) -> List.of(new Fault.PowerCut(at, ms)));
     Arbitrary<List<Fault>> atTheDisk =
         Combinators.combine(
                 Plans.time(),
@@ -39,7 +45,17 @@ class FailoverProperties {
                 Plans.duration(),
                 Arbitraries.of(Fault.DiskPoint.values()),
                 Arbitraries.integers().between(1, 10))
-            .as((at, who, ms, point, countdown) -> List.of(new Fault.CrashAtDisk(at, who, ms, point, countdown)));
-    return Plans.of(Arbitraries.oneOf(Plans.deathOfAWriter(), Plans.crash(), atTheDisk, powerCut));
+            .as(
+                (at, who, ms, point, countdown) ->
+                    List.of(new Fault.CrashAtDisk(at, who, ms, point, countdown)));
+    Arbitrary<List<Fault>> atAStep =
+        Plans.trigger()
+            .filter(
+                faults ->
+                    faults.getFirst() instanceof Fault.Trigger trigger
+                        && (trigger.reaction() == Fault.Reaction.KILL
+                            || trigger.reaction() == Fault.Reaction.POWER_CUT));
+    return Plans.of(
+        Arbitraries.oneOf(Plans.deathOfAWriter(), atAStep, Plans.crash(), atTheDisk, powerCut));
   }
 }

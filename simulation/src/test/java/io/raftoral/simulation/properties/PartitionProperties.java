@@ -25,7 +25,9 @@ class PartitionProperties {
     Assume.that(run.askedOfMinorities() > 0);
 
     assertThat(run.doneByMinorities()).as("entries that a minority committed").isZero();
-    assertThat(run.longestStandstill()).as("election time-outs without progress").isLessThan(Plans.patience(plan));
+    assertThat(run.longestStandstill())
+        .as("election time-outs without progress")
+        .isLessThan(Plans.patience(plan));
     assertThat(run.agreed()).as("all logs are the same in the end").isTrue();
   }
 
@@ -39,19 +41,31 @@ class PartitionProperties {
     return Plans.of(Plans.overthrow());
   }
 
-  /** Cuts of every shape, also in one direction and coming and going, and links that lose, repeat and mix up messages. */
+  /**
+   * Cuts of every shape, also in one direction and coming and going, and links that lose, repeat
+   * and mix up messages.
+   */
   @Provide
   Arbitrary<SimPlan> badLinks() {
     Arbitrary<List<Fault>> cut =
         Combinators.combine(
-                Plans.time(), Plans.duration(), Arbitraries.of(Fault.Cut.values()), Plans.target(), Arbitraries.of(0, 50, 200))
-            .as((at, ms, shape, who, flapMs) -> List.of(new Fault.Partition(at, ms, shape, who, flapMs)));
+                Plans.time(),
+                Plans.duration(),
+                Arbitraries.of(Fault.Cut.values()),
+                Plans.target(),
+                Arbitraries.of(0, 50, 200))
+            .as(
+                (at, ms, shape, who, flapMs) ->
+                    List.of(new Fault.Partition(at, ms, shape, who, flapMs)));
     Arbitrary<Double> share = Arbitraries.doubles().between(0, 0.4).ofScale(2);
     Arbitrary<List<Fault>> quality =
         Combinators.combine(Plans.time(), Plans.duration(), share, share, share, Plans.writes())
-            .as((at, ms, loss, duplicate, reorder, writes) ->
-                List.of(
-                    new Fault.Links(at, ms, loss, duplicate, reorder, 0, 10), new Fault.Rush(at + 1, Target.LEADER, writes)));
-    return Plans.of(Arbitraries.oneOf(cut, quality, Plans.overthrow()));
+            .as(
+                (at, ms, loss, duplicate, reorder, writes) ->
+                    List.of(
+                        new Fault.Links(at, ms, loss, duplicate, reorder, 0, 10),
+                        new Fault.Rush(at + 1, Target.LEADER, writes)));
+    return Plans.of(
+        Arbitraries.oneOf(cut, quality, Plans.overthrow(), Plans.messageFaults(), Plans.trigger()));
   }
 }

@@ -48,25 +48,33 @@ class WorkflowProperties {
     }
   }
 
-  /** Does one effect after the other; the odd ones at most once. Returns which of them it does not know the end of. */
+  /**
+   * Does one effect after the other; the odd ones at most once. Returns which of them it does not
+   * know the end of.
+   */
   private static WorkflowType<Integer, int[]> steps(List<Integer> world) {
-    return WorkflowType.of("steps", 1, Integer.class, int[].class, (context, count) -> {
-      var unknown = context.replicated("unknown", int[].class, new int[0]);
-      for (int step = 0; step < count; step++) {
-        int number = step;
-        try {
-          context
-              .<Boolean>sideEffect("step", Boolean.class, effect -> world.add(number))
-              .withDelivery(step % 2 == 1 ? Delivery.AT_MOST_ONCE : Delivery.AT_LEAST_ONCE)
-              .call();
-        } catch (OutcomeUnknownException lost) {
-          int[] more = Arrays.copyOf(unknown.get(), unknown.get().length + 1);
-          more[more.length - 1] = step;
-          unknown.set(more);
-        }
-      }
-      return unknown.get();
-    });
+    return WorkflowType.of(
+        "steps",
+        1,
+        Integer.class,
+        int[].class,
+        (context, count) -> {
+          var unknown = context.replicated("unknown", int[].class, new int[0]);
+          for (int step = 0; step < count; step++) {
+            int number = step;
+            try {
+              context
+                  .<Boolean>sideEffect("step", Boolean.class, effect -> world.add(number))
+                  .withDelivery(step % 2 == 1 ? Delivery.AT_MOST_ONCE : Delivery.AT_LEAST_ONCE)
+                  .call();
+            } catch (OutcomeUnknownException lost) {
+              int[] more = Arrays.copyOf(unknown.get(), unknown.get().length + 1);
+              more[more.length - 1] = step;
+              unknown.set(more);
+            }
+          }
+          return unknown.get();
+        });
   }
 
   @Property(tries = 25, edgeCases = EdgeCasesMode.NONE)
@@ -88,7 +96,9 @@ class WorkflowProperties {
     Assume.that(struck > 0);
 
     assertThat(world).as("steps as the world has seen them").isSorted();
-    assertThat(world.size() - world.stream().distinct().count()).as("steps that were repeated").isLessThanOrEqualTo(struck);
+    assertThat(world.size() - world.stream().distinct().count())
+        .as("steps that were repeated")
+        .isLessThanOrEqualTo(struck);
     assertThat(unknown.size()).as("effects whose end is unknown").isLessThanOrEqualTo(struck);
     for (int step = 0; step < STEPS; step++) {
       int times = Collections.frequency(world, step);
@@ -107,13 +117,16 @@ class WorkflowProperties {
     Onlooker run = Onlooker.of(plan);
     Assume.that(run.leadersLost() > 0);
 
-    assertThat(run.result().counts().workflows()).isGreaterThanOrEqualTo(plan.workload().workflows());
+    assertThat(run.result().counts().workflows())
+        .isGreaterThanOrEqualTo(plan.workload().workflows());
   }
 
   @Provide
   Arbitrary<List<NodeFault>> faults() {
     return Combinators.combine(
-            Arbitraries.integers().between(0, 40), Arbitraries.of(NodeFault.Kind.class), Arbitraries.integers().between(1, 1_500))
+            Arbitraries.integers().between(0, 40),
+            Arbitraries.of(NodeFault.Kind.class),
+            Arbitraries.integers().between(1, 1_500))
         .as(NodeFault::new)
         .list()
         .ofMinSize(1)
@@ -123,9 +136,20 @@ class WorkflowProperties {
   @Provide
   Arbitrary<SimPlan> plans() {
     Arbitrary<List<Fault>> clockJump =
-        Combinators.combine(Plans.time(), Plans.target(), Arbitraries.of(86_400_000L, -3_600_000L, 5_000L, -5_000L))
+        Combinators.combine(
+                Plans.time(),
+                Plans.target(),
+                Arbitraries.of(86_400_000L, -3_600_000L, 5_000L, -5_000L))
             .as((at, who, ms) -> List.of(new Fault.ClockJump(at, who, ms)));
     return Plans.withWorkflows(
-        Plans.of(Arbitraries.oneOf(Plans.crash(), Plans.pause(), Plans.transfer(), Plans.overthrow(), clockJump)));
+        Plans.of(
+            Arbitraries.oneOf(
+                Plans.crash(),
+                Plans.pause(),
+                Plans.transfer(),
+                Plans.overthrow(),
+                clockJump,
+                Plans.messageFaults(),
+                Plans.trigger())));
   }
 }

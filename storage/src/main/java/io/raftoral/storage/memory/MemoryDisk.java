@@ -12,15 +12,17 @@ import java.util.Deque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The disk of one store, in memory: what was written to it, how much of that would survive a power cut, and the faults
- * that a simulator wants. It outlives the stores that are opened on it, as a disk outlives processes.
+ * The disk of one store, in memory: what was written to it, how much of that would survive a power
+ * cut, and the faults that a simulator wants. It outlives the stores that are opened on it, as a
+ * disk outlives processes.
  *
- * <p>Each batch that a store writes is one write; writes become durable in order, by a sync or, as on a real disk,
- * whenever it pleases. {@link #crash} decides how many of the writes that were not synced made it. A write that is cut
- * off in its middle counts as not made: that is what the real stores make of a torn record.
+ * <p>Each batch that a store writes is one write; writes become durable in order, by a sync or, as
+ * on a real disk, whenever it pleases. {@link #crash} decides how many of the writes that were not
+ * synced made it. A write that is cut off in its middle counts as not made: that is what the real
+ * stores make of a torn record.
  *
- * <p>Only one store uses a disk at a time: opening another one, like a crash, is the death of the one before, whose calls
- * then throw {@code CLOSED}. Safe for use by several threads.
+ * <p>Only one store uses a disk at a time: opening another one, like a crash, is the death of the
+ * one before, whose calls then throw {@code CLOSED}. Safe for use by several threads.
  */
 public final class MemoryDisk {
   /** Writes that may be lost. When there are more, the oldest become durable by themselves. */
@@ -40,8 +42,8 @@ public final class MemoryDisk {
   /**
    * The machine loses power or the process is killed. The store on this disk is dead.
    *
-   * @param keep how many of the writes that were not synced survive, counted from the oldest; more than there are means
-   *     all (a process that is killed loses none)
+   * @param keep how many of the writes that were not synced survive, counted from the oldest; more
+   *     than there are means all (a process that is killed loses none)
    */
   public synchronized void crash(int keep) {
     detach();
@@ -67,7 +69,8 @@ public final class MemoryDisk {
   }
 
   /**
-   * Makes durable what was written by a moment in the past: a sync takes time, and others write meanwhile.
+   * Makes durable what was written by a moment in the past: a sync takes time, and others write
+   * meanwhile.
    *
    * @param upTo how many {@linkplain #writes() writes} there were then
    */
@@ -91,7 +94,9 @@ public final class MemoryDisk {
     syncFault = new StorageException(kind, "simulated disk: syncing fails");
   }
 
-  /** Writes and syncs succeed again. A store that has seen them fail stays unusable all the same. */
+  /**
+   * Writes and syncs succeed again. A store that has seen them fail stays unusable all the same.
+   */
   public synchronized void repair() {
     writeFault = null;
     syncFault = null;
@@ -123,7 +128,10 @@ public final class MemoryDisk {
         });
   }
 
-  /** Flips one bit of a record, durable or not; {@code bit} is counted modulo the length of its value. */
+  /**
+   * Flips one bit of a record, durable or not; {@code bit} is counted modulo the length of its
+   * value.
+   */
   public synchronized void flipBit(Family family, byte[] key, long bit) {
     byte[] stored = key(family, key);
     byte[] value = SortedTree.get(newest(), stored);
@@ -145,7 +153,8 @@ public final class MemoryDisk {
     int images = unsynced.size();
     for (int i = 0; i < images; i++) {
       SortedTree tree = unsynced.removeFirst().tree();
-      unsynced.addLast(new Image(SortedTree.get(tree, key) == null ? tree : SortedTree.put(tree, key, flipped)));
+      unsynced.addLast(
+          new Image(SortedTree.get(tree, key) == null ? tree : SortedTree.put(tree, key, flipped)));
     }
   }
 
@@ -155,8 +164,9 @@ public final class MemoryDisk {
   /**
    * Opens the disk as the one who uses it from now on; the process that did before is dead.
    *
-   * <p>{@link MemoryStateStore} does that itself. For a log store, the simulator puts a table of its own in front of this one,
-   * to see each batch on its way, and the production {@code GroupCommitLog} on top.
+   * <p>{@link MemoryStateStore} does that itself. For a log store, the simulator puts a table of
+   * its own in front of this one, to see each batch on its way, and the production {@code
+   * GroupCommitLog} on top.
    */
   public synchronized Table attach() {
     detach();
@@ -191,8 +201,9 @@ public final class MemoryDisk {
   }
 
   /**
-   * Where a family has no key: from {@code from} up to before {@code to}, or its end. Whoever looks for work goes through thousands of
-   * ranges, one after the other, and nearly all of them lie in a few gaps.
+   * Where a family has no key: from {@code from} up to before {@code to}, or its end. Whoever looks
+   * for work goes through thousands of ranges, one after the other, and nearly all of them lie in a
+   * few gaps.
    */
   private record Gap(@Nullable SortedTree tree, Family family, byte[] from, byte @Nullable [] to) {
     boolean holds(@Nullable SortedTree image, Family asked, byte[] rangeFrom, byte[] rangeTo) {
@@ -226,9 +237,21 @@ public final class MemoryDisk {
       if (first != null && Arrays.compareUnsigned(first, end) < 0) {
         SortedTree.walk(image, start, end, walker(this, visitor));
       } else {
-        byte[] next = first == null || first[0] != start[0] ? null : Arrays.copyOfRange(first, 1, first.length);
+        byte[] next =
+            first == null || first[0] != start[0]
+                ? null
+                : Arrays.copyOfRange(first, 1, first.length);
         gap = new Gap(image, family, from.clone(), next);
       }
+    }
+
+    @Override
+    public byte[] skipGap(Family family, byte[] from) {
+      byte[] start = key(family, from);
+      byte[] first = SortedTree.firstAtOrAbove(image(), start);
+      return first == null || first[0] != start[0]
+          ? from
+          : Arrays.copyOfRange(first, 1, first.length);
     }
 
     @Override
@@ -266,7 +289,8 @@ public final class MemoryDisk {
               switch (at.kind()) {
                 case PUT -> SortedTree.put(tree, key, at.second());
                 case DELETE -> SortedTree.remove(tree, key);
-                case DELETE_RANGE -> SortedTree.removeRange(tree, key, key(at.family(), at.second()));
+                case DELETE_RANGE ->
+                    SortedTree.removeRange(tree, key, key(at.family(), at.second()));
               };
         }
         unsynced.addLast(new Image(tree));
@@ -303,7 +327,8 @@ public final class MemoryDisk {
 
     private void requireOpen() {
       if (closed) {
-        throw new StorageException(StorageException.Kind.CLOSED, "store on simulated disk is closed");
+        throw new StorageException(
+            StorageException.Kind.CLOSED, "store on simulated disk is closed");
       }
     }
   }

@@ -130,6 +130,11 @@ public class TableStateStore implements StateStore {
         Family.STATE, from, to, (key, stored) -> visitor.visit(key, open(name, key, stored)));
   }
 
+  @Override
+  public byte[] skipGap(byte[] from) {
+    return table.skipGap(Family.STATE, from);
+  }
+
   private Visitor opening(Visitor visitor) {
     return (key, stored) -> visitor.visit(key, open(name, key, stored));
   }

@@ -71,7 +71,7 @@ public final class SimulateCommand implements Callable<Integer> {
       defaultValue = "swarm",
       description =
           "Fault profile: swarm, election, partition, crash, disk, membership, workflow, upgrade, deploy,"
-              + " owners, queues (default: swarm).")
+              + " owners, queues, operations (default: swarm).")
   private String profile = "swarm";
 
   @Option(
@@ -133,8 +133,8 @@ public final class SimulateCommand implements Callable<Integer> {
 
   @Option(
       names = "--max-seeds",
-      defaultValue = "2000",
-      description = "Maximum number of seeds per planted bug (default: 2000).")
+      defaultValue = "10000",
+      description = "Maximum number of seeds per planted bug (default: 10000).")
   private long maxSeeds;
 
   private final PrintStream console;
@@ -263,12 +263,7 @@ public final class SimulateCommand implements Callable<Integer> {
       return one(plan(range.first(), drawn));
     }
     long limit = timeLimit == null ? Long.MAX_VALUE : positive(timeLimit).toNanos();
-    if (range.count() > 1 && nodes == 0) {
-      int regression = regressions();
-      if (regression != ExitCodes.OK) {
-        return regression;
-      }
-    }
+
     AtomicBoolean interrupted = new AtomicBoolean();
     CountDownLatch summarized = new CountDownLatch(1);
     Thread onInterrupt = Thread.ofPlatform().unstarted(() -> awaitSummary(interrupted, summarized));
@@ -283,9 +278,12 @@ public final class SimulateCommand implements Callable<Integer> {
     }
   }
 
-  /** What failed once is tried first. */
-  private int regressions() {
+  /** Replays the plans of a profile that have failed before. */
+  private int regressions(Profile drawn) {
     for (Map.Entry<String, SimPlan> plan : PlanJson.regressions().entrySet()) {
+      if (plan.getValue().profile() != drawn) {
+        continue;
+      }
       RunResult result = Simulation.run(plan.getValue());
       Violation violation = result.violation();
       if (violation != null) {
@@ -377,7 +375,13 @@ public final class SimulateCommand implements Callable<Integer> {
       console.println(FailureReport.of(failure, shrinkRuns, out).text());
       return ExitCodes.of(Objects.requireNonNull(failure.violation()).invariant());
     }
-    return summary(range, drawn, runner[0], progress.elapsed());
+    // They come last, so that a short search spends its time on new plans.
+    boolean complete = runner[0].counts().runs() == range.count();
+    int regression =
+        complete && range.count() > 1 && nodes == 0 ? regressions(drawn) : ExitCodes.OK;
+    return regression != ExitCodes.OK
+        ? regression
+        : summary(range, drawn, runner[0], progress.elapsed());
   }
 
   private int summary(SeedRange range, Profile drawn, SeedRunner runner, Duration elapsed) {

@@ -307,6 +307,42 @@ public enum PlantedBug {
   RECORDS_LEFT_BEHIND(
       "a run is removed, and its journal stays",
       new CallAnswers(Names.STATE_WRITER, "deleteExpiredRuns", "deleteRange", 0)),
+  EARLIER_SLEEPER_WOKEN_LATE(
+      "a run that goes to sleep is not woken before the runs that already sleep",
+      Profile.OPERATIONS,
+      new Skips("io.raftoral.workflow.engine.lifecycle.SleepingRuns", "cancelCheck")),
+  REQUEST_IDS_NOT_CARRIED(
+      "a new run forgets the requests of its predecessors",
+      Profile.OPERATIONS,
+      new Skips("io.raftoral.workflow.engine.state.apply.Signals", "copyRecentRequests")),
+  WAITERS_LOST_WITH_A_SNAPSHOT(
+      "a wait misses an event that arrives in a snapshot",
+      Profile.OPERATIONS,
+      new Skips("io.raftoral.workflow.engine.Waits", "onSnapshotRestored")),
+  LOST_REQUEST_NOT_REPORTED(
+      "a request whose entry was overwritten gets no response",
+      Profile.OPERATIONS,
+      new Returns("io.raftoral.workflow.engine.EngineRequests$Proposal", "isLost", 0)),
+  QUEUE_ALARM_NOT_ARMED(
+      "a new leader does not dispatch a queue that waits for its rate",
+      Profile.OPERATIONS,
+      new Skips("io.raftoral.workflow.engine.schedule.DueAlarm", "activate")),
+  RUN_CACHE_SURVIVES_A_SNAPSHOT(
+      "the applier keeps cached records when a snapshot replaces the state",
+      Profile.OPERATIONS,
+      new CallAnswers(Names.STATE_WRITER, "load", "clear", 0)),
+  TASK_HEARTBEAT_IGNORED(
+      "a node expires a lease that its worker has renewed",
+      new CallAnswers("io.raftoral.workflow.engine.task.TaskBoard", "onReport", "renew", 0)),
+  TRANSFER_TO_A_LAGGING_VOTER(
+      "leadership is transferred before the successor has the whole log",
+      new Returns(Names.RAFT + "Replication", "isCaughtUp", 1)),
+  COMMIT_WAITS_FOR_A_HEARTBEAT(
+      "followers learn of a commit only from the next heartbeat",
+      new CallAnswers(Names.RAFT + "Replication", "maybeCommit", "broadcastAppend", 0)),
+  FAILED_READS_KEEP_THEIR_QUOTA(
+      "a read that times out is counted forever",
+      new CallAnswers(Names.DRIVER + "ReadBatches", "fail", "release", 0)),
   SLEEP_WITHOUT_A_LAST_LOOK(
       "a thread sleeps on though something was applied since it looked",
       new ComparesEqual(Names.REPLICA + "BranchJournal", "shouldPollAgain", 1)),

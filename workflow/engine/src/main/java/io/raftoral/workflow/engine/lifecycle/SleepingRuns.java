@@ -90,14 +90,13 @@ public final class SleepingRuns implements SleepScheduler {
   /** No sleeping run is due before this time. A run that goes to sleep can only lower it. */
   private volatile long earliestWakeMs = Long.MIN_VALUE;
 
-/** The timer of the next check; null if none is scheduled, or the check has begun. */
-@GuardedBy("this")
-private EngineRuntime.@Nullable Cancellable checkTimer;
+  /** The timer of the next check; null if none is scheduled, or the check has begun. */
+  @GuardedBy("this")
+  private EngineRuntime.@Nullable Cancellable checkTimer;
 
-/** Identifies the latest timer. An earlier one may fire although it was cancelled. */
-@GuardedBy("this")
-private long timerGeneration;
-
+  /** Identifies the latest timer. An earlier one may fire although it was cancelled. */
+  @GuardedBy("this")
+  private long timerGeneration;
 
   SleepingRuns(RunServices services, Collection<RunHost> hosts, RunMemory memory) {
     this.services = services;
@@ -112,7 +111,9 @@ private long timerGeneration;
    * runs.
    */
   void activate() {
-    earliestWakeMs = Long.MIN_VALUE; cancelCheck(); scheduleCheck(0);
+    earliestWakeMs = Long.MIN_VALUE;
+    cancelCheck();
+    scheduleCheck(0);
     scheduleSweep();
   }
 
@@ -289,8 +290,8 @@ private long timerGeneration;
   /** Called when a run has gone to sleep until {@code wakeMs}. */
   void onRunAsleep(long wakeMs) {
     if (lowerEarliestWake(wakeMs)) {
-// The scheduled check is for a later run.
- cancelCheck();
+      // The scheduled check is for a later run.
+      cancelCheck();
     }
     if (wakeMs != RunHead.NEVER && services.proposer().isLeader()) {
       scheduleCheck(0);
@@ -306,29 +307,46 @@ private long timerGeneration;
   }
 
   private synchronized boolean lowerEarliestWake(long wakeMs) {
-boolean lower = wakeMs < earliestWakeMs;
-if (lower) { earliestWakeMs = wakeMs; }
-return lower;
-}
+    boolean lower = wakeMs < earliestWakeMs;
+    if (lower) {
+      earliestWakeMs = wakeMs;
+    }
+    return lower;
+  }
 
-/** Schedules a check for when the earliest run is due, unless one is scheduled or running. */
-private synchronized void scheduleCheck(long minDelayMs) {
-if (checking.compareAndSet(false, true)) {
-long generation = ++timerGeneration;
-checkTimer = services.runtime().schedule(Math.max(minDelayMs, delayMs()), () -> { if (claimTimer(generation)) { check(); } });
-}
-}
+  /** Schedules a check for when the earliest run is due, unless one is scheduled or running. */
+  private synchronized void scheduleCheck(long minDelayMs) {
+    if (checking.compareAndSet(false, true)) {
+      long generation = ++timerGeneration;
+      checkTimer =
+          services
+              .runtime()
+              .schedule(
+                  Math.max(minDelayMs, delayMs()),
+                  () -> {
+                    if (claimTimer(generation)) {
+                      check();
+                    }
+                  });
+    }
+  }
 
-private synchronized boolean claimTimer(long generation) {
-boolean current = generation == timerGeneration && checkTimer != null;
-if (current) { checkTimer = null; }
-return current;
-}
+  private synchronized boolean claimTimer(long generation) {
+    boolean current = generation == timerGeneration && checkTimer != null;
+    if (current) {
+      checkTimer = null;
+    }
+    return current;
+  }
 
-/** Cancels the scheduled check. A check that has begun schedules the next one itself. */
-private synchronized void cancelCheck() {
-if (checkTimer != null) { checkTimer.cancel(); checkTimer = null; checking.set(false); }
-}
+  /** Cancels the scheduled check. A check that has begun schedules the next one itself. */
+  private synchronized void cancelCheck() {
+    if (checkTimer != null) {
+      checkTimer.cancel();
+      checkTimer = null;
+      checking.set(false);
+    }
+  }
 
   private void check() {
     if (!services.proposer().isLeader()) {

@@ -223,6 +223,17 @@ public final class OpenBatch {
     }
 
     @Override
+    public byte[] skipGap(byte[] from) {
+      try {
+        writePending();
+        return store.skipGap(from);
+      } catch (StorageException e) {
+        onReadFailure.accept(e);
+        throw e;
+      }
+    }
+
+    @Override
     public View view() {
       writePending();
       return store.view();

@@ -264,6 +264,18 @@ public final class KeyLayout {
     return before(slot, ENDED, endedMs);
   }
 
+  /** Returns a key below all keys of a slot, and above those of earlier slots. */
+  public byte[] slotStart(int slot) {
+    return allocateKey(slot, (byte) 0, 0);
+  }
+
+  /** Returns the slot of a key; {@link #SLOTS} if it belongs to no slot of this group. */
+  public int slotOrEnd(byte[] key) {
+    boolean ofGroup =
+        key.length >= SLOT_PREFIX_BYTES && Arrays.equals(key, 0, Long.BYTES, prefix, 0, Long.BYTES);
+    return ofGroup ? Math.min(slotOf(key), SLOTS) : SLOTS;
+  }
+
   /** Extracts the slot from any key. */
   public static int slotOf(byte[] key) {
     return Short.toUnsignedInt(ByteBuffer.wrap(key).getShort(Long.BYTES));

@@ -85,7 +85,9 @@ public final class DueIndex {
    */
   public List<SleepingRun> runsToWake(long beforeMs, int limit) {
     List<SleepingRun> due = new ArrayList<>();
-    for (int slot = 0; slot < KeyLayout.SLOTS && due.size() < limit; slot++) {
+    for (int slot = 0;
+        slot < KeyLayout.SLOTS && due.size() < limit;
+        slot = reader.slotAfter(slot)) {
       int of = slot;
       reader.scan(
           keys.asleepBefore(slot, beforeMs),
@@ -102,7 +104,7 @@ public final class DueIndex {
    */
   public long nextWakeMs() {
     long[] next = {RunHead.NEVER};
-    for (int slot = 0; slot < KeyLayout.SLOTS; slot++) {
+    for (int slot = 0; slot < KeyLayout.SLOTS; slot = reader.slotAfter(slot)) {
       reader.scan(
           keys.asleep(slot),
           (key, value) -> {

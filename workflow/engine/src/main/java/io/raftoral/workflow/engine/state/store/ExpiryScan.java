@@ -68,7 +68,7 @@ public final class ExpiryScan {
         fromMs[slot] = Math.max(fromMs[slot], Math.min(firstExpiredMs, settledMs));
         firstExpiredMs = Long.MAX_VALUE;
         nextKey = null;
-        slot++;
+        slot = reader.slotAfter(slot);
       } else {
         nextKey = Arrays.copyOf(keys.getLast(), keys.getLast().length + 1);
       }

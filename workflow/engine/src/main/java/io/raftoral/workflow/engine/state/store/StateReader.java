@@ -127,6 +127,11 @@ public sealed class StateReader permits StateWriter {
         });
   }
 
+  /** Returns the next slot that may have keys; {@link KeyLayout#SLOTS} if there is none. */
+  int slotAfter(int slot) {
+    return keys.slotOrEnd(store.skipGap(keys.slotStart(slot + 1)));
+  }
+
   final byte[] getRequired(byte[] key) {
     byte[] value = get(key);
     if (value == null) {
@@ -306,7 +311,7 @@ public sealed class StateReader permits StateWriter {
       long minRun, long endRun, int fromSlot, long fromRun, RunVisitor visitor) {
     boolean[] more = {true};
     @Nullable RunInfo[] info = new RunInfo[1];
-    for (int slot = fromSlot; slot < KeyLayout.SLOTS && more[0]; slot++) {
+    for (int slot = fromSlot; slot < KeyLayout.SLOTS && more[0]; slot = slotAfter(slot)) {
       int currentSlot = slot;
       KeyLayout.Range runs =
           keys.runs(slot, Math.max(minRun, slot == fromSlot ? fromRun : 0), endRun);
@@ -332,7 +337,7 @@ public sealed class StateReader permits StateWriter {
    * cost.
    */
   public void scanOpenRuns(int fromSlot, long fromRun, RunVisitor visitor) {
-    for (int slot = fromSlot; slot < KeyLayout.SLOTS; slot++) {
+    for (int slot = fromSlot; slot < KeyLayout.SLOTS; slot = slotAfter(slot)) {
       NavigableSet<Long> numbers = new TreeSet<>(awakeRunNumbers(slot));
       forEach(keys.asleep(slot), (key, value) -> numbers.add(KeyLayout.runOfTimeIndex(key)));
       // Read the awake index again: a run that woke between the two scans was missed by both.
@@ -359,7 +364,7 @@ public sealed class StateReader permits StateWriter {
    */
   public Map<RunInfo, RunHead> awakeRuns() {
     Map<RunInfo, RunHead> awake = new LinkedHashMap<>();
-    for (int slot = 0; slot < KeyLayout.SLOTS; slot++) {
+    for (int slot = 0; slot < KeyLayout.SLOTS; slot = slotAfter(slot)) {
       for (long run : awakeRunNumbers(slot)) {
         RunInfo info =
             RecordCodec.decodeInfo(run, getRequired(keys.info(slot, run))).withoutLargeInput();

@@ -169,6 +169,12 @@ public final class StateWriter extends StateReader {
     return last != null ? last.value() : isDeleted(key) ? null : super.get(key);
   }
 
+  /** Skips nothing, because the store does not know the pending batch. */
+  @Override
+  int slotAfter(int slot) {
+    return slot + 1;
+  }
+
   private boolean isDeleted(byte[] key) {
     Map.Entry<byte[], byte[]> range = deletedRanges.floorEntry(key);
     return range != null && Arrays.compareUnsigned(key, range.getValue()) < 0;
