@@ -40,6 +40,9 @@ public final class NodeAssembly {
   /** The ID of a node's only Raft group. */
   public static final long GROUP = 1;
 
+  /** The default rate limit for sending snapshots. */
+  public static final long TRANSFER_BYTES_PER_SECOND = 64L << 20;
+
   /**
    * Ticks per election timeout: enough that the randomized timeouts of several nodes rarely
    * coincide.
@@ -81,6 +84,7 @@ public final class NodeAssembly {
       TransportLimits limits,
       Duration electionTimeout,
       long logBytes,
+      long snapshotTransferBytesPerSecond,
       BootstrapGuard.Settings bootstrap) {}
 
   /** Creates an assembly with nothing open. */
@@ -124,7 +128,9 @@ public final class NodeAssembly {
     if (options.security().equals(Security.loopbackOnly())) {
       members.restrictToLoopback();
     }
-    DriverConfig driverConfig = driverConfig(self.nodeId(), options.electionTimeout());
+    DriverConfig driverConfig =
+        driverConfig(
+            self.nodeId(), options.electionTimeout(), options.snapshotTransferBytesPerSecond());
     DriverThread host =
         open(
             "driver",
@@ -141,9 +147,22 @@ public final class NodeAssembly {
         transport, host, driver, driver.open(GROUP, config, machine, bootstrap), bootstrap);
   }
 
-  /** Returns the driver configuration of a production node. */
+  /**
+   * Returns the driver configuration of a production node, with the default snapshot transfer rate.
+   */
   public static DriverConfig driverConfig(long node, Duration electionTimeout) {
-    return DriverConfig.defaults(node).withTick(electionTimeout.dividedBy(ELECTION_TICKS));
+    return driverConfig(node, electionTimeout, TRANSFER_BYTES_PER_SECOND);
+  }
+
+  static DriverConfig driverConfig(
+      long node, Duration electionTimeout, long transferBytesPerSecond) {
+    DriverConfig config =
+        DriverConfig.defaults(node).withTick(electionTimeout.dividedBy(ELECTION_TICKS));
+    DriverConfig.SnapshotTransfer transfer = config.transfer();
+    long bytesPerTick = Math.round(transferBytesPerSecond * (config.tickNanos() / 1e9));
+    return config.withTransfer(
+        new DriverConfig.SnapshotTransfer(
+            transfer.partBytes(), bytesPerTick, transfer.retryTicks(), transfer.timeoutTicks()));
   }
 
   /** Returns the group configuration of a production node, with default compaction thresholds. */

@@ -2,6 +2,7 @@ package io.raftoral.server;
 
 import io.raftoral.node.BootstrapGuard;
 import io.raftoral.node.MemberChanges;
+import io.raftoral.node.NodeAssembly;
 import io.raftoral.node.NodeIdentity;
 import io.raftoral.raft.BootstrapPolicy;
 import io.raftoral.server.internal.ReplicaOptions;
@@ -47,6 +48,7 @@ public final class RaftServerBuilder {
   private int maxPending = RequestLimits.DEFAULTS.maxPending();
   private long maxPendingBytes = RequestLimits.DEFAULTS.maxPendingBytes();
   private long snapshotThresholdBytes = 64L << 20;
+  private long snapshotTransferBytesPerSecond = NodeAssembly.TRANSFER_BYTES_PER_SECOND;
   private Duration snapshotOnClose = Duration.ZERO;
   private @Nullable Duration requestIdRetention;
   private long maxRequestIdBytes = ReplicaOptions.MAX_REQUEST_ID_BYTES;
@@ -271,6 +273,17 @@ public final class RaftServerBuilder {
   }
 
   /**
+   * Limits the rate at which this server sends snapshots while it leads, shared by all receiving
+   * followers: at least 1 MiB per second, 64 MiB by default. A higher rate replaces a member
+   * sooner, and leaves less disk and network bandwidth for requests.
+   */
+  public RaftServerBuilder snapshotTransferBytesPerSecond(long bytes) {
+    checkRange("snapshotTransferBytesPerSecond", bytes, 1 << 20, Long.MAX_VALUE);
+    snapshotTransferBytesPerSecond = bytes;
+    return this;
+  }
+
+  /**
    * Makes {@link RaftServer#close} store a snapshot, so that the next start replays no command that
    * this process has applied. If that takes longer than {@code timeLimit}, the server logs a
    * warning and closes without it. The default is zero: no snapshot.
@@ -353,6 +366,7 @@ public final class RaftServerBuilder {
             security(),
             electionTimeout,
             snapshotThresholdBytes,
+            snapshotTransferBytesPerSecond,
             new RequestLimits(requestTimeout, maxCommandBytes, maxPending, maxPendingBytes),
             replicaOptions(),
             snapshotOnClose);

@@ -82,6 +82,21 @@ public final class RaftServerMetrics implements MeterBinder {
         "Snapshots that could not be written",
         Tags.empty(),
         replica.snapshots.failures);
+    meters.gauge(
+        "snapshots.sending",
+        "Followers that are catching up from a snapshot of this server",
+        () -> process.transfers().followers().size());
+    meters.gauge(
+        "log.held.bytes",
+        "Size of the log that is kept for followers that catch up from a snapshot",
+        () -> process.transfers().heldLogBytes());
+    FunctionCounter.builder(
+            meters.replace("snapshots.abandoned", meters.common()),
+            process,
+            server -> server.transfers().abandoned())
+        .description("Snapshot transfers that this server has abandoned")
+        .tags(meters.common())
+        .register(registry);
     process.memberObservers.add(() -> bindMembers(meters));
     bindMembers(meters);
   }

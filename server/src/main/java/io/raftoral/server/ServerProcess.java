@@ -3,9 +3,11 @@ package io.raftoral.server;
 import io.raftoral.node.MemberTable;
 import io.raftoral.node.NodeAssembly;
 import io.raftoral.node.NodeIdentity;
+import io.raftoral.node.TransferMonitor;
 import io.raftoral.proto.Roster;
 import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.proto.log.Workers;
+import io.raftoral.raft.driver.TransferStatus;
 import io.raftoral.raft.message.Message;
 import io.raftoral.server.internal.ReplicaHost;
 import io.raftoral.storage.Identity;
@@ -112,6 +114,7 @@ final class ServerProcess implements ReplicaHost {
               TransportLimits.defaults(),
               settings.electionTimeout(),
               settings.snapshotThresholdBytes(),
+              settings.snapshotTransferBytesPerSecond(),
               settings.bootstrap());
       replication = assembly.openReplication(storage, options, members, state, this::failed);
       ServerReplica.OpenGroup group =
@@ -134,6 +137,7 @@ final class ServerProcess implements ReplicaHost {
       replication.transport().connectAhead();
       replication.host().start(replication.driver());
       replica.start();
+      new TransferMonitor(replication.group(), members, this).start();
       replication.bootstrap().listening(this);
       started.complete(true);
       replication.bootstrap().awaitIfAlone();
@@ -159,6 +163,10 @@ final class ServerProcess implements ReplicaHost {
       }
     }
     return newest;
+  }
+
+  TransferStatus transfers() {
+    return replication.group().transfers();
   }
 
   /** Returns a measurement of the log store; NaN once the server is closing. */

@@ -30,6 +30,7 @@ record ServerSettings(
     Security security,
     Duration electionTimeout,
     long snapshotThresholdBytes,
+    long snapshotTransferBytesPerSecond,
     RequestLimits limits,
     ReplicaOptions replica,
     Duration snapshotOnClose) {

@@ -51,6 +51,7 @@ public final class NodeBuilder {
   private int maxConcurrentRequests = 4096;
   private int maxClients = 5_000;
   private long logBytes = 64 << 20;
+  private long snapshotTransferBytesPerSecond = 64 << 20;
   private LogStoreType logStore = LogStoreType.SEGMENTS;
   private @Nullable Duration retention;
   private final List<NodeSettings.RetentionRule> retentionRules = new ArrayList<>();
@@ -384,6 +385,16 @@ public final class NodeBuilder {
   }
 
   /**
+   * Limits the rate at which this node sends snapshots while it leads, shared by all receiving
+   * followers: at least 1 MiB per second, 64 MiB by default. A higher rate replaces a member
+   * sooner, and leaves less disk and network bandwidth for requests.
+   */
+  public NodeBuilder snapshotTransferBytesPerSecond(long bytes) {
+    snapshotTransferBytesPerSecond = bytes;
+    return this;
+  }
+
+  /**
    * Sets the storage format of this node's log. An existing log in the other format is migrated at
    * startup. The nodes of a cluster may use different formats. Default: {@link
    * LogStoreType#SEGMENTS}.
@@ -648,6 +659,7 @@ public final class NodeBuilder {
                 maxConcurrentRequests,
                 maxClients,
                 logBytes,
+                snapshotTransferBytesPerSecond,
                 logStore,
                 retention,
                 retentionRules,

@@ -32,6 +32,7 @@ import org.jspecify.annotations.Nullable;
  *     for results
  * @param maxClients the maximum number of connected clients
  * @param logBytes see {@code NodeBuilder.logBytes}
+ * @param snapshotTransferBytesPerSecond the rate limit for sending snapshots
  * @param logStore the storage format of the log
  * @param retention how long finished runs are kept; null for forever
  * @param retentionRules exceptions to {@code retention}
@@ -62,6 +63,7 @@ public record NodeSettings(
     int maxConcurrentRequests,
     int maxClients,
     long logBytes,
+    long snapshotTransferBytesPerSecond,
     LogStoreType logStore,
     @Nullable Duration retention,
     List<RetentionRule> retentionRules,
@@ -107,6 +109,8 @@ public record NodeSettings(
    * lagging followers would need a snapshot.
    */
   public static final long MIN_LOG_BYTES = 1 << 20;
+
+  private static final long MIN_TRANSFER_BYTES_PER_SECOND = 1 << 20;
 
   /** A smaller budget would reject starts after a few hundred runs. */
   private static final long MIN_RUN_MEMORY_BYTES = 1 << 20;
@@ -168,6 +172,13 @@ public record NodeSettings(
     if (logBytes < MIN_LOG_BYTES) {
       throw new ConfigurationException(
           "logBytes must be at least " + MIN_LOG_BYTES + ", but is " + logBytes);
+    }
+    if (snapshotTransferBytesPerSecond < MIN_TRANSFER_BYTES_PER_SECOND) {
+      throw new ConfigurationException(
+          "snapshotTransferBytesPerSecond must be at least "
+              + MIN_TRANSFER_BYTES_PER_SECOND
+              + ", but is "
+              + snapshotTransferBytesPerSecond);
     }
     checkRange("maxConcurrentRequests", maxConcurrentRequests, 1, 1_000_000);
     checkRange("maxClients", maxClients, 1, 1_000_000);

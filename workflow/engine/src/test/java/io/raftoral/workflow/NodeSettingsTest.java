@@ -142,6 +142,7 @@ class NodeSettingsTest {
         10,
         10,
         1 << 20,
+        64 << 20,
         LogStoreType.SEGMENTS,
         null,
         List.of(),

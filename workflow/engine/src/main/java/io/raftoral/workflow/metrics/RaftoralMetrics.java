@@ -330,6 +330,16 @@ public final class RaftoralMetrics implements MeterBinder {
         "raftoral.raft.snapshots.sending",
         "Followers that are being sent a snapshot",
         now -> now.raft().peers().stream().filter(peer -> peer.pendingSnapshot() > 0).count());
+    to.liveGauge(
+        "raftoral.raft.log.held",
+        "bytes",
+        "Size of the log that is kept for followers that catch up from a snapshot",
+        Tags.empty(),
+        now -> now.transfers().heldLogBytes());
+    to.counter(
+        "raftoral.raft.snapshots.abandoned",
+        "Snapshot transfers that this node has abandoned",
+        now -> now.transfers().abandoned());
     to.counter(
         "raftoral.raft.snapshots.installed",
         "Snapshots received from a leader and installed",

@@ -2,6 +2,7 @@ package io.raftoral.workflow.node;
 
 import io.raftoral.raft.Status;
 import io.raftoral.raft.driver.RaftDriver.DriverStats;
+import io.raftoral.raft.driver.TransferStatus;
 import io.raftoral.storage.log.LogStats;
 import io.raftoral.transport.NodeCondition;
 import io.raftoral.transport.TransportStats;
@@ -46,6 +47,7 @@ public record Measurements(
     String node,
     Status raft,
     DriverStats driver,
+    TransferStatus transfers,
     LogStats log,
     long logBytes,
     long stateBytes,

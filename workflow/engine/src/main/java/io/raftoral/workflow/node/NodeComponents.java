@@ -6,6 +6,7 @@ import io.raftoral.node.MemberChanges;
 import io.raftoral.node.MembershipRefresher;
 import io.raftoral.node.NodeAssembly;
 import io.raftoral.node.NodeIdentity;
+import io.raftoral.node.TransferMonitor;
 import io.raftoral.proto.Roster;
 import io.raftoral.raft.Status;
 import io.raftoral.raft.driver.DriverException;
@@ -23,6 +24,7 @@ import io.raftoral.transport.TransportException;
 import io.raftoral.transport.TransportLimits;
 import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.NodeListener;
+import io.raftoral.workflow.NodeProblem;
 import io.raftoral.workflow.NodeSettings;
 import io.raftoral.workflow.Owners;
 import io.raftoral.workflow.QueueDescription;
@@ -264,6 +266,11 @@ final class NodeComponents {
       new NodeReporter(members.self(), engine, server, requestThreads)
           .start(!settings.join().isEmpty());
       new RejoinLogger(members, group, requestThreads).scheduleCheck();
+      TransferMonitor transfers = new TransferMonitor(group, members, requestThreads::schedule);
+      engine
+          .healthChecks()
+          .register("snapshot-transfer", NodeProblem.Severity.DEGRADED, transfers::healthProblem);
+      transfers.start();
       refresher.start();
       replication.bootstrap().awaitIfAlone();
       complete = true;
@@ -283,6 +290,7 @@ final class NodeComponents {
         settings.name(),
         raft,
         driver.stats(),
+        group.transfers(),
         logStore.stats(),
         logStore.sizeBytes(),
         stateStore.sizeBytes(),
@@ -400,6 +408,7 @@ final class NodeComponents {
         TransportLimits.defaults().withMaxClients(settings.maxClients()),
         settings.electionTimeout(),
         settings.logBytes(),
+        settings.snapshotTransferBytesPerSecond(),
         bootstrap(settings));
   }
 

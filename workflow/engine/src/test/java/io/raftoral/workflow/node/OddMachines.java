@@ -61,6 +61,7 @@ final class OddMachines implements AutoCloseable {
                   100,
                   10,
                   64 << 20,
+                  64 << 20,
                   LogStoreType.SEGMENTS,
                   null,
                   List.of(),
