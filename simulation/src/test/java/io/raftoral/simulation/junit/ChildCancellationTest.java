@@ -314,4 +314,25 @@ class ChildCancellationTest {
         };
     assertThat(cluster.start(parent, "p", "").result()).isEqualTo("slow, reserved");
   }
+
+  @Test
+  void failedParentCancelsTheChildrenOfItsBranchesAndTerminatesItsOwn() {
+    parentCode =
+        (context, _) -> {
+          context.startChild(child, "own", "ignoring");
+          return context
+              .<String>all(
+                  List.of(
+                      () -> context.startChild(child, "pc", "saga").result(),
+                      () -> {
+                        context.sleep(MINUTE);
+                        throw new IllegalStateException("declined");
+                      }))
+              .toString();
+        };
+    var _ = cluster.start(parent, "p", "");
+    cluster.advance(MINUTE.multipliedBy(3));
+    assertThat(calls.values()).containsExactly("reserve pc", "release pc");
+    assertThat(status("own")).isEqualTo(RunStatus.TERMINATED);
+  }
 }

@@ -307,7 +307,7 @@ public interface WorkflowContext {
   /**
    * Starts a child workflow without waiting for it to finish. Cancelling this run also cancels the
    * child, which can then compensate; see {@link ChildWorkflow#result}. If this run ends first, a
-   * child that has not been cancelled is terminated.
+   * child that has not been cancelled is terminated, or cancelled if a parallel branch started it.
    *
    * @param type the child's type; if a member lacks this version, the newest version that all
    *     members have is used

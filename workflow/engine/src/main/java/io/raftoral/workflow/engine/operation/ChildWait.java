@@ -3,7 +3,6 @@ package io.raftoral.workflow.engine.operation;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.engine.replica.Branch;
 import io.raftoral.workflow.engine.replica.BranchScope;
-import io.raftoral.workflow.engine.state.model.ChildPolicy;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
@@ -125,7 +124,7 @@ final class ChildWait implements Branch.AwaitedEvent {
 
   private long cancelledWithParentMs(RunInfo child) {
     RunHead head =
-        child.origin().onParentClose() == ChildPolicy.CANCEL_WITH_PARENT
+        child.origin().onParentClose().isCancelledWithParent()
             ? reader.headOrNull(parent.slot(), parent.run())
             : null;
     return head == null ? NOT_CANCELLED : head.requests().childrenCancelledMs();

@@ -7,6 +7,7 @@ import io.raftoral.workflow.WorkflowFailedException;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.engine.cluster.ClusterCapabilities;
 import io.raftoral.workflow.engine.replica.Operation;
+import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.ChildPolicy;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.Outcome.ChildStart;
@@ -169,10 +170,15 @@ final class Children {
    * cancelled with its parent.
    */
   private ChildPolicy effectivePolicy(ChildPolicy requested) {
-    return requested == ChildPolicy.CANCEL_WITH_PARENT
-            && (context.info().format() < Format.FIFTH || context.branch().scope().isCleaningUp())
-        ? ChildPolicy.TERMINATE
-        : requested;
+    if (!requested.isCancelledWithParent()) {
+      return requested;
+    }
+    if (context.info().format() < Format.FIFTH || context.branch().scope().isCleaningUp()) {
+      return ChildPolicy.TERMINATE;
+    }
+    return context.branch().path().equals(BranchPath.MAIN)
+        ? ChildPolicy.CANCEL_WITH_PARENT
+        : ChildPolicy.CANCEL_WITH_PARENT_OR_AT_END;
   }
 
   /** Returns why a child cannot be added to the queue, or null if it can. */

@@ -9,7 +9,6 @@ import io.raftoral.workflow.engine.state.codec.RecordCodec;
 import io.raftoral.workflow.engine.state.codec.StepCodec;
 import io.raftoral.workflow.engine.state.model.Applied;
 import io.raftoral.workflow.engine.state.model.BranchPath;
-import io.raftoral.workflow.engine.state.model.ChildPolicy;
 import io.raftoral.workflow.engine.state.model.Command;
 import io.raftoral.workflow.engine.state.model.Epoch;
 import io.raftoral.workflow.engine.state.model.Outcome;
@@ -317,7 +316,7 @@ public final class Signals {
   /** Cancels a child with the default policy if its parent has been cancelled. */
   void passOnCancellation(OpenRun parent, OpenRun child) {
     String reason = parent.asks().cancelReason();
-    if (reason != null && child.info.origin().onParentClose() == ChildPolicy.CANCEL_WITH_PARENT) {
+    if (reason != null && child.info.origin().onParentClose().isCancelledWithParent()) {
       if (parent.asks().childrenCancelledMs() == 0) {
         parent.asks(parent.asks().withChildrenCancelled(writer.clockMs()));
       }
@@ -381,6 +380,13 @@ public final class Signals {
       case TERMINATE -> endAndCloseChildren(child, RunStatus.TERMINATED, reason);
       case REQUEST_CANCEL -> requestCancel(child, reason);
       case ABANDON -> {}
+      case CANCEL_WITH_PARENT_OR_AT_END -> {
+        if (parent.isTerminated()) {
+          endAndCloseChildren(child, RunStatus.TERMINATED, reason);
+        } else if (parent.asks().cancelReason() == null) {
+          requestCancel(child, reason);
+        }
+      }
       case CANCEL_WITH_PARENT -> {
         boolean mayBeCompensating =
             parent.asks().cancelReason() != null || child.asks().cancelReason() != null;

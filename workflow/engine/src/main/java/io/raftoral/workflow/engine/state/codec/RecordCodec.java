@@ -573,6 +573,8 @@ public final class RecordCodec {
       case REQUEST_CANCEL -> WorkflowProto.OnParentClose.ON_PARENT_CLOSE_REQUEST_CANCEL;
       case ABANDON -> WorkflowProto.OnParentClose.ON_PARENT_CLOSE_ABANDON;
       case CANCEL_WITH_PARENT -> WorkflowProto.OnParentClose.ON_PARENT_CLOSE_CANCEL_WITH_PARENT;
+      case CANCEL_WITH_PARENT_OR_AT_END ->
+          WorkflowProto.OnParentClose.ON_PARENT_CLOSE_CANCEL_WITH_PARENT_OR_AT_END;
     };
   }
 
@@ -582,6 +584,7 @@ public final class RecordCodec {
       case ON_PARENT_CLOSE_REQUEST_CANCEL -> ChildPolicy.REQUEST_CANCEL;
       case ON_PARENT_CLOSE_ABANDON -> ChildPolicy.ABANDON;
       case ON_PARENT_CLOSE_CANCEL_WITH_PARENT -> ChildPolicy.CANCEL_WITH_PARENT;
+      case ON_PARENT_CLOSE_CANCEL_WITH_PARENT_OR_AT_END -> ChildPolicy.CANCEL_WITH_PARENT_OR_AT_END;
       case UNRECOGNIZED -> throw new UnknownCommandException("what happens to a child");
     };
   }

@@ -13,7 +13,17 @@ public enum ChildPolicy {
    * The default since format 5. The child is cancelled together with its parent. The parent's end
    * terminates it, unless it has been cancelled and may be compensating.
    */
-  CANCEL_WITH_PARENT;
+  CANCEL_WITH_PARENT,
+  /**
+   * The default for a child that a forked branch starts. If it is open at the parent's end, its
+   * branch was usually cancelled, so it is cancelled too.
+   */
+  CANCEL_WITH_PARENT_OR_AT_END;
+
+  /** Whether the parent's cancellation reaches the child immediately. */
+  public boolean isCancelledWithParent() {
+    return this == CANCEL_WITH_PARENT || this == CANCEL_WITH_PARENT_OR_AT_END;
+  }
 
   /** Converts an explicit policy. */
   public static ChildPolicy of(ParentClosePolicy policy) {
