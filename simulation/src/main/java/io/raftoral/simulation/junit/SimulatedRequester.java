@@ -80,7 +80,8 @@ final class SimulatedRequester implements Requester {
           return task.execute();
         }
         if (session.nowMs() >= untilMs) {
-          return task.timeoutResponse();
+          task.close();
+return task.timeoutResponse();
         }
         session.runFor(QUERY_POLL, () -> false);
       } catch (RefusedException refused) {
@@ -91,7 +92,8 @@ final class SimulatedRequester implements Requester {
       }
       WorkflowEngine owner = readFrom(query.workflowId());
       if (owner != node) {
-        node = owner;
+        task.close();
+node = owner;
         task = node.views().beginQuery(query);
       }
     }

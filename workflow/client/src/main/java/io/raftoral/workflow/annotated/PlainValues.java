@@ -1,5 +1,8 @@
 package io.raftoral.workflow.annotated;
 
+import io.raftoral.workflow.lint.scan.Application;
+import io.raftoral.workflow.lint.scan.PlainCode;
+import io.raftoral.workflow.lint.scan.StateLint;
 import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.WorkflowQuery;
 import io.raftoral.workflow.WorkflowType;
@@ -72,7 +75,12 @@ final class PlainValues {
     }
     String workflow = "workflow type " + type.name() + " version " + type.version();
     say(workflow, lost, policy);
-    checkCode(workflow, findings(type), policy);
+    Class<?> codeClass = type.code().getClass();
+    if (model != null) {
+      StateLint state = StateLint.of(index, PlainCode.of(index, model, codeClass), type.scheduling(), Application.loadedWith(codeClass, ClassIndex.name(model)));
+      checkCode(workflow, state.withoutSafeSharing(findings(type)), policy);
+      RegistrationLint.report(workflow, state.advisories(), policy);
+    }
   }
 
   /** A lint that fails must not keep a service from starting. */

@@ -50,7 +50,7 @@ final class QueryView implements InvocationHandler {
             + query
             + " "
             + what
-            + ": a query may only read the workflow's replicated fields; use a"
+            + ": a query may only read the workflow's fields; use a"
             + " @Signal or an @Update to change state");
   }
 

@@ -1,5 +1,7 @@
 package io.raftoral.workflow.annotated;
 
+import io.raftoral.workflow.weave.ObjectQueries;
+import io.raftoral.workflow.weave.RunOfFormat;
 import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.Current;
 import io.raftoral.workflow.RunState;
@@ -67,7 +69,14 @@ public final class Registration {
   }
 
   /** What its runs do. */
-  final class Code implements WorkflowCode<Object, Object>, SignalTypes, CodePrint.Written {
+  final class Code implements WorkflowCode<Object, Object>, SignalTypes, CodePrint.Written, ObjectQueries {
+    @Override
+    public @Nullable Object query(Object object, String name, RunState run, @Nullable Object argument) {
+      TypedHandler handler = workflow.handlers().stream()
+          .filter(each -> each.kind() == HandlerMethod.Kind.QUERY && each.name().equals(name)).findFirst().orElseThrow();
+      return ScopedValue.where(Current.CONTEXT, QueryView.of(run, name)).call(() -> call(object, handler, handler.method(), argument));
+    }
+
     @Override
     public Class<?> type() {
       return workflow.type();
@@ -111,6 +120,7 @@ public final class Registration {
     Object object = objects.create();
     ((Woven) object).raftoral$run(new Run());
     objects.declare(context, object);
+ if (context instanceof RunOfFormat run) { run.setWorkflowObject(object); }
     workflow.handlers().forEach(each -> listen(context, object, each));
     return Invocation.call(() -> entry.invoke(object, arguments));
   }

@@ -1,5 +1,6 @@
 package io.raftoral.workflow.annotated;
 
+import io.raftoral.workflow.lint.scan.StateLint;
 import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.bytecode.ClassIndex;
@@ -70,7 +71,8 @@ final class RegistrationLint {
       return;
     }
     Scan.Result scanned = Scan.of(index, model, Application.loadedWith(type, name), shared.rules);
-    List<Finding> findings = scanned.findings();
+    StateLint state = StateLint.of(index, model, Application.loadedWith(type, name));
+ List<Finding> findings = state.withoutSafeSharing(scanned.findings());
     for (Finding finding : findings) {
       if (policy.atRegistration(finding.rule(), finding.isWarnOnly()) == Severity.WARNING) {
         LOG.warn("workflow class {}: {}", type.getName(), finding.message());
@@ -102,6 +104,26 @@ final class RegistrationLint {
                   .map(each -> "  - " + each.message())
                   .collect(Collectors.joining("\n"))
               + "\nTo allow intentional nondeterminism, add @AllowNondeterminism(reason = \"…\")");
+    }
+    report("workflow class " + type.getName(), state.advisories(), policy);
+  }
+
+  /**
+   * Logs findings about shared state.
+   *
+   * @throws ConfigurationException if the policy makes some of them errors
+   */
+  static void report(String workflow, List<StateLint.Advisory> advisories, LintPolicy policy) {
+    StringBuilder errors = new StringBuilder();
+    for (StateLint.Advisory each : advisories) {
+      switch (each.severity(policy)) {
+        case ERROR -> errors.append("\n  - ").append(each.message());
+        case WARNING -> LOG.warn("{}: {}", workflow, each.message());
+        case OFF -> {}
+      }
+    }
+    if (!errors.isEmpty()) {
+      throw new ConfigurationException(workflow + " uses its state unsafely:" + errors);
     }
   }
 

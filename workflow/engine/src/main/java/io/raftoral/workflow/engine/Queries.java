@@ -1,5 +1,9 @@
 package io.raftoral.workflow.engine;
 
+import io.raftoral.workflow.lint.scan.CodeAnalysis;
+import io.raftoral.workflow.weave.ObjectQueries;
+import io.raftoral.workflow.engine.replica.QueryReplica;
+import io.raftoral.workflow.engine.operation.Variable;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.RaftoralException;
 import io.raftoral.workflow.RefusedException;
@@ -60,11 +64,31 @@ final class Queries {
     RunInfo newest = reader.info(id);
     return newest == null
         ? null
-        : execute(new Request.Query(id, name, argumentJson), newest.run(), Long.MAX_VALUE);
+        : execute(new Request.Query(id, name, argumentJson), newest.run(), Long.MAX_VALUE, null);
   }
 
-  /** Executes a query on a run's state at an applied position, and returns its result as JSON. */
-  byte[] execute(Request.Query request, long run, long position) {
+  /** Whether a query reads state that only the run's objects have. */
+  boolean needsReplay(RunInfo info, String name) {
+    WorkflowType<?, ?> type = types.find(info.type(), info.version());
+    if (type == null) {
+      return false;
+    }
+    CodeAnalysis analysis = CodeAnalysis.of(type);
+    return type.queries().containsKey(name) ? analysis.queryNeedsReplay(name) : analysis.variableNeedsReplay(name);
+  }
+
+  /** Whether a query may change the objects that it reads. */
+  boolean mutates(RunInfo info, String name) {
+    WorkflowType<?, ?> type = types.find(info.type(), info.version());
+    return type != null && CodeAnalysis.of(type).queryMutates(name);
+  }
+
+  /**
+   * Executes a query on a run's state at an applied position, and returns its result as JSON.
+   *
+   * @param replica has replayed the run up to that position; null to read the stored variables
+   */
+  byte[] execute(Request.Query request, long run, long position, @Nullable QueryReplica replica) {
     String id = request.workflowId();
     String name = request.name();
     RunInfo newest = reader.info(id);
@@ -82,6 +106,14 @@ final class Queries {
       throw new RefusedException(
           RefusedException.Code.UNAVAILABLE,
           "the node is in safe mode and executes no queries; try another node");
+    }
+    if (replica != null) {
+      Object workflow = replica.workflowObject();
+      if (query != null && workflow != null && type != null && type.code() instanceof ObjectQueries code) {
+        query = onObject(query, code, workflow);
+      } else {
+        replica.variables().forEach(each -> variables.put(each.name(), ((Variable<?>) each).currentJson()));
+      }
     }
     if (query != null) {
       return execute(
@@ -122,6 +154,12 @@ final class Queries {
     long seen = newest.run() == run ? Math.max(0, position) : 0;
     boolean isFinal = seen >= reader.head(newest).main().next() - 2 && reader.isNewest(newest);
     return isFinal ? status : RunStatus.RUNNING;
+  }
+
+  @SuppressWarnings({"unchecked", "NullAway"}) // the method returns the query's result type
+  private static <A extends @Nullable Object, R extends @Nullable Object> WorkflowQuery<A, R> onObject(WorkflowQuery<A, R> query, ObjectQueries code, Object workflow) {
+    return new WorkflowQuery<>(query.name(), query.argumentClass(), query.resultClass(),
+        (run, argument) -> (R) code.query(workflow, query.name(), run, argument), query.argumentType(), query.resultType());
   }
 
   private byte[] seal(byte[] json) {

@@ -1,5 +1,8 @@
 package io.raftoral.workflow.engine;
 
+import java.util.concurrent.atomic.AtomicReference;
+import io.raftoral.workflow.engine.replica.QueryReplica;
+import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.engine.lifecycle.Runs;
 import io.raftoral.workflow.engine.replica.RunHost;
@@ -21,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * <p>The caller supplies threads, timers and the network: it calls {@link #advance} until the task
  * is ready, and then {@link #execute}. Both read the store. Calls must not overlap.
  */
-public final class QueryTask {
+public final class QueryTask implements AutoCloseable {
   /** What the caller has to do next. */
   public enum Step {
     /** Call {@link #advance} again shortly. */
@@ -49,6 +52,12 @@ public final class QueryTask {
   private @Nullable Settlement settlement;
   private @Nullable Point point;
   private boolean ownerIsOlderRelease;
+  private boolean replays;
+  private volatile boolean closed;
+
+  /** The thread that takes the replica out of this reference must release it. */
+  private final AtomicReference<@Nullable QueryReplica> replica = new AtomicReference<>();
+
   private volatile String waitsFor = "";
 
   /** A position in a run's main journal, or {@link Settlement#NOT_STARTED}. */
@@ -78,10 +87,36 @@ public final class QueryTask {
     RunHead head = reader.headOrNull(newest.slot(), settled.run);
     if (head == null && settled.run < newest.run()) {
       // The run was deleted in the meantime.
+ releaseReplica(false);
       point = null;
     }
     if (head == null || head.main().next() <= settled.position) {
       return waitFor(Step.WAIT, "this node has not applied the run's latest steps");
+    }
+    RunInfo info = settled.run == newest.run() ? newest : reader.info(newest.slot(), settled.run);
+    replays = info != null && !query.isSettle() && settled.position != Settlement.NOT_STARTED && queries.needsReplay(info, query.name());
+    return info != null && replays ? replay(info, settled.position) : Step.READY;
+  }
+
+  private Step replay(RunInfo info, long position) {
+    QueryReplica acquired = replica.get();
+    if (acquired == null) {
+      acquired = runs.queryReplicas().tryAcquire(info, position);
+      replica.set(acquired);
+      if (closed) {
+        releaseReplica(true);
+      }
+    }
+    if (acquired == null || acquired.isReplaying()) {
+      return waitFor(Step.WAIT, "the query reads fields that are not replicated, and the run is still being replayed");
+    }
+    String failure = acquired.failure();
+    if (failure != null) {
+      releaseReplica(false);
+      throw new RefusedException(
+          RefusedException.Code.UNAVAILABLE,
+          "query \"" + query.name() + "\" reads state that is not replicated, and this node cannot replay workflow \""
+              + query.workflowId() + "\" to compute it: " + failure);
     }
     return Step.READY;
   }
@@ -218,8 +253,37 @@ public final class QueryTask {
                 .putLong(settled.run)
                 .putLong(settled.position)
                 .array()
-            : queries.execute(query, settled.run, settled.position);
+            : evaluate(settled);
     return new Answer.Answered(result);
+  }
+
+  private byte[] evaluate(Point settled) {
+    if (!replays) {
+      return queries.execute(query, settled.run, settled.position, null);
+    }
+    QueryReplica acquired = replica.getAndSet(null);
+    if (acquired == null) {
+      throw new RefusedException(RefusedException.Code.UNAVAILABLE, "the query was cancelled");
+    }
+    try {
+      return queries.execute(query, settled.run, settled.position, acquired);
+    } finally {
+      runs.queryReplicas().release(acquired, !queries.mutates(acquired.info(), query.name()));
+    }
+  }
+
+  /** Releases what an unfinished task holds. Any thread, at any time. */
+  @Override
+  public void close() {
+    closed = true;
+    releaseReplica(true);
+  }
+
+  private void releaseReplica(boolean reusable) {
+    QueryReplica acquired = replica.getAndSet(null);
+    if (acquired != null) {
+      runs.queryReplicas().release(acquired, reusable);
+    }
   }
 
   /** Returns the response for a task that did not become ready in time. Any thread. */

@@ -1,5 +1,9 @@
 package io.raftoral.workflow.lint.javac;
 
+import java.lang.classfile.constantpool.PoolEntry;
+import java.util.function.Predicate;
+import io.raftoral.workflow.Scheduling;
+import io.raftoral.workflow.lint.scan.StateLint;
 import com.sun.source.util.TaskEvent;
 import com.sun.source.util.TaskListener;
 import io.raftoral.workflow.ConfigurationException;
@@ -17,6 +21,7 @@ import io.raftoral.workflow.lint.scan.Scan;
 import io.raftoral.workflow.weave.ShapeReader;
 import io.raftoral.workflow.weave.WorkflowShape;
 import java.lang.classfile.ClassModel;
+import java.lang.classfile.constantpool.FieldRefEntry;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
@@ -130,8 +135,10 @@ final class CompilationLint implements TaskListener {
       ClassIndex index, ClassModel model, KnownCalls rules, SourcePlaces places, Set<String> said) {
     boolean isRefused = false;
     for (PlainCode code : PlainCode.in(index, model)) {
-      for (Finding finding :
-          Scan.of(index, code, Application.of(ClassIndex.name(model), classes::isOwn), rules)) {
+      Predicate<String> application = Application.of(ClassIndex.name(model), classes::isOwn);
+      StateLint state = StateLint.of(index, List.of(code), declaredScheduling(model), application);
+      isRefused |= advise(state, places, said);
+      for (Finding finding : state.withoutSafeSharing(Scan.of(index, code, application, rules))) {
         isRefused |= say(finding, finding.plainMessage(), places, said);
       }
     }
@@ -200,9 +207,38 @@ final class CompilationLint implements TaskListener {
               + ": give one of them another name or version");
     }
     Scan.Result scanned = Scan.of(index, model, Application.of(name, classes::isOwn), rules);
-    for (Finding finding : scanned.findings()) {
+    StateLint state = StateLint.of(index, model, Application.of(name, classes::isOwn));
+    isRefused |= advise(state, places, said);
+    for (Finding finding : state.withoutSafeSharing(scanned.findings())) {
       isRefused |= say(finding, finding.message(), places, said);
     }
     return say(scanned.catches(), places, said) || isRefused;
+  }
+
+  /** Reports findings about shared state, and returns whether one is an error. */
+  private boolean advise(StateLint state, SourcePlaces places, Set<String> said) {
+    boolean hasError = false;
+    for (StateLint.Advisory each : state.advisories()) {
+      Severity severity = each.severity(policy);
+      if (severity != Severity.OFF && said.add(each.message())) {
+        places.say(severity, each.owner(), each.line(), "", each.message());
+      }
+      hasError |= severity == Severity.ERROR;
+    }
+    return hasError;
+  }
+
+  /**
+   * The plain API declares its scheduler at run time, so this goes by the constants that a class
+   * mentions, preferring the one with fewer findings. Registration checks the actual setting.
+   */
+  private static Scheduling declaredScheduling(ClassModel model) {
+    Scheduling declared = Scheduling.AUTOMATIC;
+    for (PoolEntry entry : model.constantPool()) {
+      if (entry instanceof FieldRefEntry field && field.owner().name().equalsString("io/raftoral/workflow/Scheduling") && declared != Scheduling.COOPERATIVE) {
+        declared = Scheduling.valueOf(field.name().stringValue());
+      }
+    }
+    return declared;
   }
 }

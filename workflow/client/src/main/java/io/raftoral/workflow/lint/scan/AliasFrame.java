@@ -51,7 +51,7 @@ final class AliasFrame {
 
   void push(TypeKind kind, Aliases value) {
     for (int i = 0; i < kind.slotSize(); i++) {
-      push(kind == TypeKind.REFERENCE ? value : Aliases.NONE);
+      push(kind == TypeKind.REFERENCE ? value : value.loads());
     }
   }
 

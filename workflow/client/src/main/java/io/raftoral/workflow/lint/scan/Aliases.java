@@ -24,7 +24,10 @@ record Aliases(Set<Alias> all) {
   /** A replicated variable, list or map, which records the changes that are made through it. */
   record Handle(Target target) implements Alias {}
 
-  /** A string constant. */
+  /** A value computed from the read of a target, which is the event with this index. */
+ record Loaded(Target target, int event) implements Alias {}
+
+/** A string constant. */
   record Literal(String text) implements Alias {}
 
   /** An object that the code has created. */
@@ -63,6 +66,11 @@ record Aliases(Set<Alias> all) {
     return map(alias -> alias instanceof Part ? alias : null);
   }
 
+  /** What remains known of a primitive or immutable value. */
+  Aliases loads() {
+    return map(alias -> alias instanceof Loaded ? alias : null);
+  }
+
   /** The elements of this collection, array or variable. */
   Aliases elements() {
     return retarget(Part::new);
@@ -86,7 +94,7 @@ record Aliases(Set<Alias> all) {
               case Copy copy -> kind.apply(copy.target);
               case Handle handle -> kind.apply(handle.target);
               case Closure _, Setting _ -> alias;
-              case Literal _, Instance _ -> null;
+              case Literal _, Instance _, Loaded _ -> null;
             });
   }
 

@@ -88,7 +88,7 @@ record CallTrace(
     for (Declared each : implementations(declared)) {
       results.add(trace.visit(each, operands, at.context(), at.frame()));
     }
-    Aliases result = results.isEmpty() ? callLibrary() : Aliases.union(results);
+    Aliases result = results.isEmpty() ? callLibrary().or(Aliases.union(operands).loads()) : Aliases.union(results);
     if (name.equals("<init>")) {
       trace.instantiated.add(owner);
       at.frame().addToSame(receiver(), Aliases.union(arguments()).copy());
@@ -147,8 +147,7 @@ record CallTrace(
         return Aliases.of(new Aliases.Handle(target));
       }
       case "ReplicatedVar.get" -> {
-        variables().forEach(each -> at.emit(Kind.READ, each, shown()));
-        return valueOfVariables();
+        return valueOfVariables().or(Aliases.union(variables().stream().map(at::read).toList()));
       }
       case "ReplicatedVar.set" -> variables().forEach(each -> at.assign(each, operands.getLast()));
       case "ReplicatedVar.update" -> {

@@ -47,6 +47,10 @@ public final class CodeAnalysis {
     threadsReason = rules.threadsReason();
     annotated = !trace.workflow.isEmpty();
     complete = trace.isComplete();
+    if (!complete) {
+      LOG.warn("the code of {} could not be analyzed completely; please report it. Its queries may replay the run,"
+          + " and it keeps the THREADS scheduler unless it declares one", trace.entryClasses, trace.failure);
+    }
     mutatedInPlace =
         rules.unrecordedMutations().stream().map(StateEvent::target).collect(Collectors.toSet());
     Set<Target> unrecorded = new HashSet<>(mutatedInPlace);
@@ -76,14 +80,12 @@ public final class CodeAnalysis {
   }
 
   /** Analyzes a workflow class from its class file. */
-  public static CodeAnalysis of(
-      ClassIndex index, ClassModel workflow, Predicate<String> isApplication) {
+  static CodeAnalysis of(ClassIndex index, ClassModel workflow, Predicate<String> isApplication) {
     return new CodeAnalysis(StateTrace.ofClass(index, workflow, isApplication));
   }
 
   /** Analyzes code of the plain API from its class file. */
-  public static CodeAnalysis of(
-      ClassIndex index, List<PlainCode> code, Predicate<String> isApplication) {
+  static CodeAnalysis of(ClassIndex index, List<PlainCode> code, Predicate<String> isApplication) {
     return new CodeAnalysis(StateTrace.ofPlain(index, code, isApplication));
   }
 
@@ -98,10 +100,10 @@ public final class CodeAnalysis {
             ? of(index, model, application)
             : of(index, PlainCode.of(index, model, code), application);
       }
-    } catch (RuntimeException | StackOverflowError failed) {
-      LOG.warn("the code of {} could not be analyzed; please report it", code.getName(), failed);
+    } catch (RuntimeException failed) {
+ return new CodeAnalysis(StateTrace.unknown(index, name, failed));
     }
-    return new CodeAnalysis(StateTrace.unknown(index));
+    return new CodeAnalysis(StateTrace.unknown(index, name, null));
   }
 
   /**
@@ -114,7 +116,7 @@ public final class CodeAnalysis {
 
   /** Whether a query handler may read state that the stored variables do not have. */
   public boolean queryNeedsReplay(String query) {
-    return !complete || (annotated ? replayedQueries.contains(query) : !mutatedInPlace.isEmpty());
+    return annotated ? !complete || replayedQueries.contains(query) : !mutatedInPlace.isEmpty();
   }
 
   /** Whether a variable may differ from its last assigned value. */

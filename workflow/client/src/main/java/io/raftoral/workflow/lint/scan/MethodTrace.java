@@ -187,11 +187,12 @@ final class MethodTrace {
 
   private void operate(OperatorInstruction operator) {
     String name = operator.opcode().name();
-    if (!name.endsWith("NEG") && operator.opcode() != Opcode.ARRAYLENGTH) {
-      frame.pop(name.contains("SH") ? TypeKind.INT : operator.typeKind());
+    Aliases right = Aliases.NONE;
+if (!name.endsWith("NEG") && operator.opcode() != Opcode.ARRAYLENGTH) {
+      right = frame.pop(name.contains("SH") ? TypeKind.INT : operator.typeKind());
     }
-    frame.pop(operator.typeKind());
-    frame.push(name.contains("CMP") ? TypeKind.INT : operator.typeKind(), Aliases.NONE);
+    Aliases left = frame.pop(operator.typeKind());
+    frame.push(name.contains("CMP") ? TypeKind.INT : operator.typeKind(), left.or(right));
   }
 
   private void newArray(int dimensions) {
@@ -236,12 +237,11 @@ final class MethodTrace {
         Aliases value = frame.pop().parts();
         Target target = trace.target(owner, name);
         if (target != null) {
-          emit(Kind.READ, target, "");
           value =
               Aliases.of(
                   target.storage() == Storage.COLLECTION
                       ? new Aliases.Handle(target)
-                      : new Aliases.Part(target));
+                      : new Aliases.Part(target)).or(read(target));
         }
         push(field.typeSymbol(), value.or(trace.fields.getOrDefault(key, Aliases.NONE)));
       }
@@ -270,7 +270,7 @@ final class MethodTrace {
       case Aliases.Part part -> part.target().storage() != Storage.LOCAL;
       case Aliases.Copy copy -> copy.target().storage() != Storage.LOCAL;
       case Aliases.Handle _, Aliases.Closure _ -> true;
-      case Aliases.Literal _, Aliases.Instance _, Aliases.Setting _ -> false;
+      case Aliases.Literal _, Aliases.Instance _, Aliases.Setting _, Aliases.Loaded _ -> false;
     };
   }
 
@@ -294,8 +294,7 @@ final class MethodTrace {
   private void link(InvokeDynamicInstruction dynamic) {
     List<Aliases> captured = frame.popArguments(dynamic.typeSymbol());
     ClassDesc type = dynamic.typeSymbol().returnType();
-    Aliases value = Aliases.NONE;
-    if (dynamic.bootstrapMethod().owner().displayName().equals("LambdaMetafactory")
+    Aliases value = Aliases.union(captured).loads(); if (dynamic.bootstrapMethod().owner().displayName().equals("LambdaMetafactory")
         && dynamic.bootstrapArgs().get(1) instanceof DirectMethodHandleDesc body) {
       value = Aliases.of(new Aliases.Closure(MethodScan.internal(type), body, captured));
     }
@@ -303,7 +302,7 @@ final class MethodTrace {
   }
 
   private void push(ClassDesc type, Aliases value) {
-    frame.push(TypeKind.from(type), isImmutable(type) ? Aliases.NONE : value);
+    frame.push(TypeKind.from(type), isImmutable(type) ? value.loads() : value);
   }
 
   private static boolean isImmutable(ClassDesc type) {
@@ -338,7 +337,23 @@ final class MethodTrace {
     return StateTrace.local(site());
   }
 
+  Aliases read(Target target) {
+    emit(Kind.READ, target, "");
+    return Aliases.of(new Aliases.Loaded(target, trace.events.size() - 1));
+  }
+
+  /** A handler is exclusive during its side effects. */
+  private boolean letsOthersRun(StateEvent event) {
+    return context.isHandler() ? event.kind() == Kind.WAIT : event.yields();
+  }
+
   void assign(Target target, Aliases value) {
+    for (Aliases.Loaded loaded : value.only(Aliases.Loaded.class)) {
+      if (loaded.target().equals(target) && loaded.event() < trace.events.size()) {
+        trace.events.subList(loaded.event(), trace.events.size()).stream().filter(this::letsOthersRun).findFirst()
+            .ifPresent(call -> emit(Kind.ASSIGN_STALE, target, call.what()));
+      }
+    }
     emit(value.derivesFrom(target) ? Kind.REASSIGN : Kind.ASSIGN, target, "");
     Aliases.Part stored = new Aliases.Part(target);
     if (!value.derivesFrom(target)) {

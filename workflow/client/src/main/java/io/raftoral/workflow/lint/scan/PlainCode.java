@@ -68,7 +68,7 @@ public record PlainCode(String workflow, Declared method, List<String> captured)
   /**
    * The code that objects of a loaded class may run. {@code host} is the class that contains it.
    */
-  static List<PlainCode> of(ClassIndex index, ClassModel host, Class<?> code) {
+  public static List<PlainCode> of(ClassIndex index, ClassModel host, Class<?> code) {
     return code.isHidden()
         ? MarkerScanner.lambdaCandidates(host, code).stream()
             .flatMap(each -> Stream.ofNullable(of(index, each, "")))

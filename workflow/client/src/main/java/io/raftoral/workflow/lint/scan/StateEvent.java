@@ -20,7 +20,9 @@ record StateEvent(Kind kind, Target target, Context context, Declared in, int li
     ASSIGN,
     /** Assigns a value that contains the previous one, and so records its mutations. */
     REASSIGN,
-    /** Changes an object in place. */
+    /** Assigns a value computed from one that was read before the code yielded. */
+ ASSIGN_STALE,
+/** Changes an object in place. */
     MUTATE,
     /** Calls a side effect. */
     EFFECT,

@@ -53,39 +53,39 @@ final class StateRules {
 
   /** See {@link CodeAnalysis#threadsReason}. */
   @Nullable String threadsReason() {
-    StateEvent event = threadDependence();
-    if (event == null) {
-      return trace.isComplete() ? null : "its code could not be analyzed completely";
-    }
-    String what =
-        switch (event.kind()) {
-          case READ ->
-              "a branch reads variable " + event.target().name() + ", which a handler assigns,";
-          case COMPUTE -> "a branch calls " + event.what();
-          case YIELD_WITH_LOCK -> "a lock is held during " + event.what();
-          default -> "the code calls " + event.what();
-        };
-    return what + " in " + event.where();
+    return threadDependences().map(each -> describeDependence(each) + " in " + each.where()).findFirst()
+        .orElse(trace.isComplete() ? null : "its code could not be analyzed completely");
   }
 
-  /** Returns the first event whose behavior cooperative scheduling would change, or null. */
-  private @Nullable StateEvent threadDependence() {
+  static String describeDependence(StateEvent event) {
+    return switch (event.kind()) {
+      case READ -> "a branch reads variable " + event.target().name() + ", which a handler assigns,";
+      case COMPUTE -> "a branch calls " + event.what();
+      case YIELD_WITH_LOCK -> "a lock is held during " + event.what();
+      default -> "the code calls " + event.what();
+    };
+  }
+
+  boolean isInBranch(StateEvent event) {
+    return forks && event.context().role() == Role.BRANCH;
+  }
+
+  /** Returns the events whose behavior cooperative scheduling would change. */
+ Stream<StateEvent> threadDependences() {
     Stream<StateEvent> others =
         select(
             each ->
                 forks && each.is(Kind.COMPUTE, Role.BRANCH)
                     || (forks || trace.hasHandlers)
                         && (each.kind() == Kind.YIELD_WITH_LOCK || each.kind() == Kind.THREAD));
-    return Stream.concat(snapshotReads().filter(each -> !each.context().inCondition()), others)
-        .findFirst()
-        .orElse(null);
+    return Stream.concat(snapshotReads().filter(each -> !each.context().inCondition()), others);
   }
 
   /**
    * Returns the reads for which a branch with its own thread sees a snapshot. A branch that also
    * assigns the variable cannot depend on that, because its assignment would throw.
    */
-  private Stream<StateEvent> snapshotReads() {
+  Stream<StateEvent> snapshotReads() {
     Set<Target> concurrent =
         targets(
             each -> each.assigns() && each.context().isHandler() && each.target().isReplicated());
@@ -105,15 +105,15 @@ final class StateRules {
                     || each.target().equals(Target.UNNAMED) && !concurrent.isEmpty()));
   }
 
-  private boolean any(Kind kind) {
+  boolean any(Kind kind) {
     return events.stream().anyMatch(each -> each.kind() == kind);
   }
 
-  private Stream<StateEvent> select(Predicate<StateEvent> test) {
+  Stream<StateEvent> select(Predicate<StateEvent> test) {
     return events.stream().filter(test);
   }
 
-  private Set<Target> targets(Predicate<StateEvent> test) {
+  Set<Target> targets(Predicate<StateEvent> test) {
     return trace.events.stream()
         .filter(test)
         .map(StateEvent::target)

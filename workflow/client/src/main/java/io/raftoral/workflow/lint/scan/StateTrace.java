@@ -51,11 +51,14 @@ final class StateTrace {
 
   boolean hasHandlers;
 
+ /** What ended the trace early, or null. */
+ @Nullable Throwable failure;
+
   private final Predicate<String> application;
   private final Map<String, Boolean> applicationClasses = new HashMap<>();
   private final Map<Call, Aliases> callsWithoutEvents = new HashMap<>();
   private final Set<Call> active = new HashSet<>();
-  private final Set<String> entryClasses = new HashSet<>();
+  final Set<String> entryClasses = new HashSet<>();
   private int visits;
   private boolean complete = true;
 
@@ -84,17 +87,23 @@ final class StateTrace {
   }
 
   /** Returns the trace of code that cannot be read. */
-  static StateTrace unknown(ClassIndex index) {
+  static StateTrace unknown(ClassIndex index, String type, @Nullable Throwable failure) {
     StateTrace trace = new StateTrace(index, "", _ -> false);
-    trace.complete = false;
+    trace.complete = false; trace.failure = failure; trace.entryClasses.add(type);
     return trace;
   }
 
   private void repeat(Runnable pass) {
-    for (int i = 0; i < PASSES; i++) {
-      events.clear();
-      callsWithoutEvents.clear();
-      pass.run();
+    try {
+      for (int i = 0; i < PASSES; i++) {
+        events.clear();
+        callsWithoutEvents.clear();
+        pass.run();
+      }
+    } catch (RuntimeException | StackOverflowError failed) {
+      // A failure of the analysis must not keep a service from starting.
+      complete = false;
+      failure = failed;
     }
   }
 

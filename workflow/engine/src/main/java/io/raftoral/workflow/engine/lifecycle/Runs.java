@@ -89,6 +89,7 @@ public final class Runs {
   private final SlotHandoff slotHandoff;
   private final VersionProbe versionProbe;
   private final JournalReplays replays;
+ private final QueryReplicas queryReplicas;
   private final VersionProbe.KnownChanges changes = new VersionProbe.KnownChanges();
 
   /** The node ID of the last known leader. */
@@ -148,6 +149,7 @@ public final class Runs {
     slotHandoff = new SlotHandoff(services, hosts.values());
     versionProbe = new VersionProbe(services, sleeping);
     replays = new JournalReplays(services, sleeping);
+ queryReplicas = new QueryReplicas(services, sleeping, memory);
   }
 
   // ------------------------------------------------------------------------------------- the apply
@@ -491,6 +493,7 @@ public final class Runs {
     memory.stop();
     versionProbe.stop(abandon);
     replays.stop(abandon);
+ queryReplicas.stop(abandon);
     services.permits().stop();
     services.tasks().stop();
     hosts.values().forEach(host -> host.stop(abandon));
@@ -777,6 +780,11 @@ public final class Runs {
   /** Returns how long the oldest side effect in flight has been running, or 0 if there is none. */
   public long oldestEffectMs() {
     return services.effectAdmission().oldestEffectAgeNanos() / NANOS_PER_MS;
+  }
+
+  /** The replicas on which queries read state that is not stored. */
+  public QueryReplicas queryReplicas() {
+    return queryReplicas;
   }
 
   /** The service that replays stored runs without side effects. */

@@ -43,6 +43,11 @@ public final class Variable<T extends @Nullable Object> implements ReplicatedVar
     return context.payloads().encode("variable " + name, encodingType(), initial);
   }
 
+  /** The current value as JSON. No other thread may be executing the workflow's code. */
+  public byte[] currentJson() {
+    return context.payloads().encodeStable("variable " + name, encodingType(), value);
+  }
+
   Type type() {
     return type;
   }

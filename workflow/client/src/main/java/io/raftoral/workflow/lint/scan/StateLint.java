@@ -1,0 +1,175 @@
+package io.raftoral.workflow.lint.scan;
+
+import io.raftoral.workflow.bytecode.Annotated;
+import io.raftoral.workflow.bytecode.ClassIndex;
+import java.lang.classfile.ClassModel;
+import java.util.stream.Collectors;
+import java.util.function.Function;
+import java.util.LinkedHashSet;
+import io.raftoral.workflow.lint.LintPolicy;
+import java.util.List;
+import java.util.function.Predicate;
+import io.raftoral.workflow.lint.Rule;
+import io.raftoral.workflow.Scheduling;
+import java.util.Set;
+import io.raftoral.workflow.lint.Severity;
+import java.util.stream.Stream;
+import io.raftoral.workflow.lint.scan.StateEvent.Kind;
+import io.raftoral.workflow.lint.scan.StateEvent.Role;
+import io.raftoral.workflow.lint.scan.StateEvent.Storage;
+import io.raftoral.workflow.lint.scan.StateEvent.Target;
+
+/** Reports mistakes in how branches, handlers and queries share a run's state. */
+public final class StateLint {
+  private final StateTrace trace;
+  private final StateRules rules;
+  private final Scheduling declared;
+  private final boolean cooperative;
+  private final Set<Advisory> found = new LinkedHashSet<>();
+
+  /** A finding in code that earlier releases accepted. {@code owner} is a class name with slashes. */
+  public record Advisory(Rule rule, String owner, int line, String message) {
+    /** It is an error only if its rule was set to that explicitly, in javac too. */
+    public Severity severity(LintPolicy policy) {
+      return policy.atRegistration(rule, true);
+    }
+  }
+
+  private StateLint(StateTrace trace, Scheduling declared) {
+    this.trace = trace;
+    this.declared = declared;
+    rules = new StateRules(trace);
+    cooperative = declared == Scheduling.COOPERATIVE || declared == Scheduling.AUTOMATIC && rules.threadsReason() == null;
+  }
+
+  /** Checks a workflow class. */
+  public static StateLint of(ClassIndex index, ClassModel workflow, Predicate<String> isApplication) {
+    var annotation = Annotated.find(workflow, "DistributedWorkflow");
+    String automatic = Scheduling.AUTOMATIC.name();
+    String declared = annotation == null ? automatic : Annotated.constant(annotation, "scheduling", automatic);
+    return new StateLint(StateTrace.ofClass(index, workflow, isApplication), Scheduling.valueOf(declared));
+  }
+
+  /** Checks code of the plain API. */
+  public static StateLint of(ClassIndex index, List<PlainCode> code, Scheduling declared, Predicate<String> isApplication) {
+    return new StateLint(StateTrace.ofPlain(index, code, isApplication), declared);
+  }
+
+  /**
+   * Removes the findings about state that branches share, if the branches take turns. The bodies of
+   * side effects still run in parallel, so findings about objects that they use remain.
+   */
+  public List<Finding> withoutSafeSharing(List<Finding> findings) {
+    if (!cooperative) {
+      return findings;
+    }
+    Set<Target> usedByBodies = rules.targets(each -> each.context().role() == Role.BODY);
+    Set<String> unsafe =
+        rules
+            .select(each -> each.changes() && usedByBodies.contains(each.target()))
+            .filter(each -> each.kind() == Kind.MUTATE || !each.target().isReplicated())
+            .map(each -> ClassIndex.name(each.in().owner()) + ":" + each.line())
+            .collect(Collectors.toSet());
+    return findings.stream()
+        .filter(each -> !each.what().endsWith("parallel branches share") || unsafe.contains(each.owner() + ":" + each.line()))
+        .toList();
+  }
+
+  /** Returns the findings that are not suppressed. */
+  public List<Advisory> advisories() {
+    checkState();
+    checkLostUpdates();
+    if (cooperative) {
+      checkContinueAsNew();
+    } else {
+      checkThreads();
+    }
+    return List.copyOf(found);
+  }
+
+  private void checkState() {
+    report(
+        Rule.REPLICATED,
+        rules.unrecordedMutations().stream(),
+        each -> each.what() + " changes replicated value " + each.target().name() + " in place",
+        "only assignments are recorded, so search and describe miss the change, and queries must replay the run;"
+            + " assign the changed value, or use ReplicatedList or ReplicatedMap");
+    report(
+        Rule.REPLICATED,
+        rules.select(each -> each.kind() == Kind.THROW_AFTER_ASSIGNMENT),
+        _ -> "an update throws after an assignment",
+        "the caller gets a failure, but the assignment remains; check before assigning, or in a validator");
+    Set<Target> changedByBodies =
+        rules.targets(each -> each.context().role() == Role.BODY && each.target().storage() == Storage.PLAIN_FIELD
+            && (each.assigns() || each.changes() && trace.mutableFields.contains(each.target())));
+    report(
+        Rule.REPLICATED,
+        trace.events.stream().filter(each -> each.is(Kind.READ, Role.QUERY) && changedByBodies.contains(each.target())),
+        each -> "a query reads field " + each.target().name() + ", which a side effect changes,",
+        "side effects are not replayed, so the query misses the change; return the value, and assign it in workflow code");
+  }
+
+  private void checkLostUpdates() {
+    Set<Target> concurrent = rules.targets(each -> each.assigns() && (each.context().isHandler() || cooperative && rules.isInBranch(each)));
+    concurrent.removeAll(rules.targets(each -> each.is(Kind.DECLARE, Role.BRANCH)));
+    concurrent.remove(Target.UNNAMED);
+    Set<Target> ofHandlers = rules.targets(each -> each.assigns() && each.context().isHandler());
+    report(
+        Rule.THREAD,
+        rules.select(each -> each.kind() == Kind.ASSIGN_STALE && concurrent.contains(each.target())
+            && (each.context().role() != Role.MAIN || ofHandlers.contains(each.target()))),
+        each -> each.target().name() + " is read before " + each.what() + " and assigned after it",
+        "other branches and handlers run during that call, and their assignments are overwritten;"
+            + " keep the call's result in a local variable, and read the value afterwards");
+  }
+
+  private void checkContinueAsNew() {
+    boolean handlersWait = rules.select(each -> each.context().isHandler()).anyMatch(each -> each.kind() == Kind.WAIT);
+    if (handlersWait && !rules.any(Kind.HANDLERS_FINISHED)) {
+      report(
+          Rule.WAIT,
+          rules.select(each -> each.kind() == Kind.CONTINUE_AS_NEW),
+          each -> each.what() + " while a handler may be waiting",
+          "the handler is cancelled; first call Workflow.await(() -> Workflow.handlersFinished())");
+    }
+  }
+
+  private void checkThreads() {
+    String declare = trace.workflow.isEmpty() ? "call withScheduling(Scheduling.COOPERATIVE)" : "declare @DistributedWorkflow(scheduling = Scheduling.COOPERATIVE)";
+    if (declared == Scheduling.AUTOMATIC) {
+      report(
+          Rule.THREAD,
+          rules.threadDependences().limit(1),
+          StateRules::describeDependence,
+          "the type therefore keeps the THREADS scheduler, under which branches run in parallel and see variables as they"
+              + " were at the fork, and handlers cannot wait or call side effects. Under COOPERATIVE, branches and handlers"
+              + " take turns and see current values, and must not block or hold a lock while they wait; "
+              + declare + ", or THREADS to keep the behavior");
+    }
+    report(
+        Rule.THREAD,
+        rules.snapshotReads().filter(each -> each.context().inCondition()),
+        each -> "a branch awaits a change of variable " + each.target().name(),
+        "under the THREADS scheduler it sees the value at the fork forever; " + declare);
+    report(
+        Rule.WAIT,
+        rules.select(each -> each.context().isHandler() && each.yields()),
+        each -> "a handler calls " + each.what(),
+        "that throws under the THREADS scheduler; " + declare);
+    Set<Target> ownedByBranches = rules.targets(each -> each.is(Kind.DECLARE, Role.BRANCH));
+    report(
+        Rule.THREAD,
+        rules.select(each -> rules.isInBranch(each) && each.assigns() && each.target().isReplicated() && !ownedByBranches.contains(each.target())),
+        each -> "a branch assigns variable " + each.target().name(),
+        "that throws under the THREADS scheduler; " + declare);
+  }
+
+  private void report(Rule rule, Stream<StateEvent> events, Function<StateEvent, String> what, String advice) {
+    for (StateEvent event : events.toList()) {
+      if (!Suppressions.allows(trace.index, event.in(), rule)) {
+        String message = "[" + rule.id() + "] " + what.apply(event) + " in " + event.where() + ": " + (trace.workflow.isEmpty() ? Advice.plain(advice) : advice);
+        found.add(new Advisory(rule, ClassIndex.name(event.in().owner()), event.line(), message));
+      }
+    }
+  }
+}

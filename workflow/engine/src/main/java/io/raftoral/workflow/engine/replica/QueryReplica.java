@@ -1,0 +1,104 @@
+package io.raftoral.workflow.engine.replica;
+
+import io.raftoral.workflow.engine.state.model.BranchPath;
+import io.raftoral.workflow.engine.state.model.Epoch;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import io.raftoral.workflow.ReplicatedVar;
+import io.raftoral.workflow.engine.state.model.RunHead;
+import io.raftoral.workflow.engine.state.model.RunInfo;
+import io.raftoral.workflow.weave.RunOfFormat;
+import io.raftoral.workflow.RunProblem;
+import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.engine.runtime.ShortLock;
+/**
+ * A private replica that replays a run up to a given position and parks there, so that a query can
+ * read its objects. It never becomes active. Thread-safe.
+ */
+public final class QueryReplica {
+  private final RunHost host;
+  private long position;
+
+  /** Starts replaying up to {@code position}, which must be applied. */
+  public QueryReplica(RunServices services, RunInfo info, RunProgram code, SleepScheduler sleeping, Watchdog watchdog, long position) {
+    this.position = position;
+    host = new RunHost(services, info, headAt(position), code, Epoch.NONE, sleeping, watchdog);
+    host.startProbe();
+  }
+
+  private static RunHead headAt(long position) {
+    RunHead.BranchHead main = new RunHead.BranchHead(position + 1, null, null, RunHead.BranchHead.NO_TIMER);
+    return new RunHead(RunStatus.RUNNING, 0, position, main, 0, RunHead.AWAKE, RunHead.Requests.NONE, List.of(), "", List.of());
+  }
+
+  public RunInfo info() {
+    return host.info();
+  }
+
+  /** Continues the replay. A replica that is further stays there, which is also a settled point. */
+  public void advanceTo(long settled) {
+    try (ShortLock _ = host.hold()) {
+      Incarnation current = host.incarnation();
+      // Forked branches may have their own journals, which advance independently.
+      if (settled > position || current != null && current.branches().size() > 1) {
+        position = Math.max(position, settled);
+        host.onSnapshotRestored(headAt(position));
+      }
+    }
+  }
+
+  /** Whether a thread is still executing workflow code. */
+  public boolean isReplaying() {
+    try (ShortLock _ = host.hold()) {
+      Incarnation current = host.incarnation();
+      return current != null && !current.isCaughtUp();
+    }
+  }
+
+  /** Returns why the replica has stopped short of its position, or null if it has reached it. */
+  public @Nullable String failure() {
+    try (ShortLock _ = host.hold()) {
+      Branch main = main();
+      RunProblem problem = host.blockage().problem();
+      if (main != null) {
+        return main.journal().hasReplayedAll() ? null : "the code waits before the end of the journal";
+      }
+      return problem == null ? "the node is in safe mode or suspects the run of crashing it, or the run was deleted" : problem.message();
+    }
+  }
+
+  /** The object of an annotated workflow; null for the plain API and before a delayed start. */
+  public @Nullable Object workflowObject() {
+    Incarnation current = host.incarnation();
+    return current != null && current.context() instanceof RunOfFormat run ? run.workflowObject() : null;
+  }
+
+  /** The variables that the main branch has declared. */
+  public List<ReplicatedVar<?>> variables() {
+    try (ShortLock _ = host.hold()) {
+      Branch main = main();
+      return main == null ? List.of() : List.copyOf(main.scope().declaredVariables());
+    }
+  }
+
+  private @Nullable Branch main() {
+    Incarnation current = host.incarnation();
+    return current == null ? null : current.branch(BranchPath.MAIN);
+  }
+
+  /** The estimated size of its threads and values. */
+  public long sizeBytes() {
+    try (ShortLock _ = host.hold()) {
+      return host.residency().probeBytes();
+    }
+  }
+
+  /** Ends the threads; see {@link RunHost#stop}. */
+  public void stop(boolean abandon) {
+    if (abandon) {
+      host.stop(true);
+    } else {
+      host.closeAndDiscard();
+    }
+  }
+}
