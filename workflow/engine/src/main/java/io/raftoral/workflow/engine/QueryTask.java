@@ -113,8 +113,9 @@ public final class QueryTask implements AutoCloseable {
     String failure = acquired.failure();
     if (failure != null) {
       releaseReplica(false);
-      throw new RefusedException(
-          RefusedException.Code.UNAVAILABLE,
+      // The owner can replay an open run, so a retry on another node may succeed.
+      boolean retryable = runs.isSafeMode() || reader.isOpen(info.workflowId(), info.run()) && !runs.owns(info);
+      throw new RefusedException(retryable ? RefusedException.Code.UNAVAILABLE : RefusedException.Code.BAD_REQUEST,
           "query \"" + query.name() + "\" reads state that is not replicated, and this node cannot replay workflow \""
               + query.workflowId() + "\" to compute it: " + failure);
     }
@@ -259,7 +260,7 @@ public final class QueryTask implements AutoCloseable {
 
   private byte[] evaluate(Point settled) {
     if (!replays) {
-      return queries.execute(query, settled.run, settled.position, null);
+      return queries.execute(query, settled.run(), settled.position(), null);
     }
     QueryReplica acquired = replica.getAndSet(null);
     if (acquired == null) {

@@ -27,6 +27,9 @@ record Aliases(Set<Alias> all) {
   /** A value computed from the read of a target, which is the event with this index. */
  record Loaded(Target target, int event) implements Alias {}
 
+/** An object whose constructor has stored the given one without copying it. */
+ record Wrapper(Part wrapped) implements Alias {}
+
 /** A string constant. */
   record Literal(String text) implements Alias {}
 
@@ -94,7 +97,7 @@ record Aliases(Set<Alias> all) {
               case Copy copy -> kind.apply(copy.target);
               case Handle handle -> kind.apply(handle.target);
               case Closure _, Setting _ -> alias;
-              case Literal _, Instance _, Loaded _ -> null;
+              case Literal _, Instance _, Loaded _, Wrapper _ -> null;
             });
   }
 

@@ -91,7 +91,9 @@ record CallTrace(
     Aliases result = results.isEmpty() ? callLibrary().or(Aliases.union(operands).loads()) : Aliases.union(results);
     if (name.equals("<init>")) {
       trace.instantiated.add(owner);
-      at.frame().addToSame(receiver(), Aliases.union(arguments()).copy());
+      Aliases given = Aliases.union(arguments());
+      Aliases wrapped = given.map(alias -> alias instanceof Aliases.Part part && trace.storedObjects.contains(part) ? new Aliases.Wrapper(part) : null);
+      at.frame().addToSame(receiver(), given.copy().or(results.isEmpty() ? Aliases.NONE : wrapped));
     }
     return result;
   }

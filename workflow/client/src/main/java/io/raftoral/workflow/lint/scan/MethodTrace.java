@@ -254,6 +254,7 @@ if (!name.endsWith("NEG") && operator.opcode() != Opcode.ARRAYLENGTH) {
     Aliases receiver = frame.pop();
     trace.fields.merge(key, value.map(alias -> outlivesMethod(alias) ? alias : null), Aliases::or);
     if (target == null) {
+ trace.storedObjects.addAll(value.parts().all());
       if (!method.method().methodName().equalsString("<init>")) {
         mutate(receiver, "assignment to field " + field.name().stringValue());
       }
@@ -270,7 +271,7 @@ if (!name.endsWith("NEG") && operator.opcode() != Opcode.ARRAYLENGTH) {
       case Aliases.Part part -> part.target().storage() != Storage.LOCAL;
       case Aliases.Copy copy -> copy.target().storage() != Storage.LOCAL;
       case Aliases.Handle _, Aliases.Closure _ -> true;
-      case Aliases.Literal _, Aliases.Instance _, Aliases.Setting _, Aliases.Loaded _ -> false;
+      case Aliases.Literal _, Aliases.Instance _, Aliases.Setting _, Aliases.Loaded _, Aliases.Wrapper _ -> false;
     };
   }
 
@@ -360,7 +361,7 @@ if (!name.endsWith("NEG") && operator.opcode() != Opcode.ARRAYLENGTH) {
       // Locals that hold the previous value no longer refer to the state.
       frame.locals.replaceAll((_, each) -> each.map(alias -> alias.equals(stored) ? null : alias));
     }
-    frame.addToSame(value, Aliases.of(stored));
+    frame.addToSame(value.map(alias -> alias instanceof Aliases.Wrapper each ? each.wrapped() : alias), Aliases.of(stored));
   }
 
   void mutate(Aliases object, String what) {

@@ -49,7 +49,10 @@ final class StateTrace {
   /** The plain fields in which the constructor stores a mutable object of the run's own. */
   final Set<Target> mutableFields = new HashSet<>();
 
-  boolean hasHandlers;
+  /** The objects that are stored in a field of another object. */
+ final Set<Aliases.Alias> storedObjects = new HashSet<>();
+
+boolean hasHandlers;
 
  /** What ended the trace early, or null. */
  @Nullable Throwable failure;

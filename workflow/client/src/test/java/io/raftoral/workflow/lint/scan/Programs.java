@@ -105,6 +105,12 @@ final class Programs {
         .findings();
   }
 
+  /** The state lint of a class that was compiled. */
+  static StateLint stateLint(Path directory, String name) {
+    ClassIndex index = new ClassIndex(ClassSource.of(directory).or(ClassSource.of(Programs.class.getClassLoader())));
+    return StateLint.of(index, Objects.requireNonNull(index.find(name)), each -> ClassSource.of(directory).bytes(each) != null);
+  }
+
   /** Scans the plain workflows of a class that was compiled, and of those that are written in it. */
   static List<Finding> scanPlain(Path directory, String name) throws IOException {
     ClassIndex index = new ClassIndex(ClassSource.of(directory).or(ClassSource.of(Programs.class.getClassLoader())));

@@ -318,17 +318,6 @@ public final class RunMemory {
   // ------------------------------------------------------------------------------------------- any
   // thread
 
-  /** Charges the growth, positive or negative, of the replicas that are cached for queries. */
-  public void chargeQueryReplicas(long growthBytes) {
-    try (ShortLock _ = lock.hold()) {
-      loadedBytes += growthBytes;
-      if (!isMemoryShort() && !mayReloadShadows()) {
-        return;
-      }
-    }
-    schedulePass();
-  }
-
   /** Returns why starts are rejected, or null if the budget allows them. */
   public @Nullable String startRejection() {
     return descriptorBytes < budgetBytes / 2

@@ -1,0 +1,68 @@
+package io.raftoral.workflow.lint.scan;
+
+import java.util.ArrayList;
+import io.raftoral.workflow.bytecode.ClassIndex;
+import java.lang.classfile.ClassModel;
+import io.raftoral.workflow.bytecode.ClassSource;
+import javax.tools.Diagnostic;
+import java.io.IOException;
+import javax.tools.JavaFileObject;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+import java.nio.file.Path;
+import java.util.function.Predicate;
+import io.raftoral.workflow.weave.ShapeReader;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.Test;
+import io.raftoral.workflow.lint.javac.WorkflowProcessor;
+import static org.assertj.core.api.Assertions.assertThat;
+import io.raftoral.workflow.lint.scan.Programs.Program;
+import org.assertj.core.api.SoftAssertions;
+
+/** The analysis of state that branches, handlers and queries share. */
+class StateLintTest {
+  @TempDir private Path directory;
+
+  @Test
+  void findsExactlyWhatEachProgramLists() throws IOException {
+    List<Program> programs = Programs.read("state.txt");
+    var diagnostics = compile(programs, "warning");
+    Programs.assertCompiles(diagnostics);
+    SoftAssertions softly = new SoftAssertions();
+    for (Program program : programs) {
+      List<String> found = new ArrayList<>(decisions(program.name()));
+      diagnostics.stream()
+          .map(each -> each.getMessage(Locale.ROOT))
+          .filter(each -> each.contains("(" + program.name() + ".java"))
+          .forEach(found::add);
+      String listed = program.body().lines().findFirst().orElseThrow().substring(2).strip();
+      List<String> expected = listed.isEmpty() ? List.of() : List.of(listed.split("; ", -1));
+      softly.assertThat(found).as(program.name()).hasSameSizeAs(expected);
+      expected.forEach(phrase -> softly.assertThat(found).as(program.name() + ": " + phrase).anyMatch(each -> each.contains(phrase)));
+    }
+    softly.assertAll();
+  }
+
+  @Test
+  void findingsAreErrorsOnlyOnRequest() throws IOException {
+    List<Program> mutation = Programs.read("state.txt").subList(0, 1);
+    assertThat(compile(mutation, "lock=error")).extracting(Diagnostic::getKind).containsExactly(Diagnostic.Kind.WARNING);
+    assertThat(compile(mutation, "replicated=error")).extracting(Diagnostic::getKind).containsExactly(Diagnostic.Kind.ERROR);
+    assertThat(compile(mutation, "replicated=off")).isEmpty();
+  }
+
+  private List<String> decisions(String name) {
+    ClassSource compiled = ClassSource.of(directory);
+    ClassIndex index = new ClassIndex(compiled.or(ClassSource.of(getClass().getClassLoader())));
+    ClassModel model = Objects.requireNonNull(index.find(name));
+    Predicate<String> application = each -> compiled.bytes(each) != null;
+    CodeAnalysis analysis = ShapeReader.isWorkflow(model) ? CodeAnalysis.of(index, model, application) : CodeAnalysis.of(index, PlainCode.in(index, model), application);
+    return Stream.of(analysis.threadsReason() == null ? "" : "threads", analysis.queryNeedsReplay("q") ? "replay" : "").filter(each -> !each.isEmpty()).toList();
+  }
+
+  private List<Diagnostic<? extends JavaFileObject>> compile(List<Program> programs, String policy) {
+    return Programs.compile(directory, programs, List.of("-processor", WorkflowProcessor.class.getName(), "-Araftoral.lint=" + policy));
+  }
+}
