@@ -211,7 +211,7 @@ public final class RandomWorkflows implements EngineSetup {
     if (count > 0 && !ofQueues && !chronicle.forgets() && world.random("has family").chance(0.3)) {
       family = new FamilyWorkload(scene, upgrade::version);
     }
-    if (count > 0 && !owned && !ofQueues && !chronicle.forgets() && world.random("has interaction").chance(1.0)) {
+    if (count > 0 && !owned && !ofQueues && !chronicle.forgets() && world.random("has interaction").chance(0.3)) {
       interaction = new InteractionWorkload(scene, upgrade::version, () -> lastRead);
     }
     if (count > 0 && !ofQueues && !chronicle.forgets() && world.random("has tasks").chance(0.4)) {

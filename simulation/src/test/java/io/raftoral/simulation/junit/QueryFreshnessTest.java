@@ -1,5 +1,8 @@
 package io.raftoral.simulation.junit;
 
+import io.raftoral.workflow.annotation.AllowNondeterminism;
+import java.util.concurrent.atomic.AtomicInteger;
+import io.raftoral.workflow.annotation.Retry;
 import java.util.ArrayList;
 import java.util.concurrent.Callable;
 import java.util.Collections;
@@ -44,6 +47,9 @@ record Cart(List<String> items) {}
     @Replicated private Cart cart = new Cart(new ArrayList<>());
     private @Nullable String label;
     private boolean closed;
+
+    @AllowNondeterminism(reason = "counts executions for the test")
+    Account(AtomicInteger executions) { executions.incrementAndGet(); }
 
     public int run(int balance) {
       debit = balance;
@@ -123,6 +129,26 @@ record Cart(List<String> items) {}
     @Query String notes() { return notes; }
   }
 
+  /** Its charge fails twice. */
+  @DistributedWorkflow(scheduling = Scheduling.COOPERATIVE)
+  static class Billing {
+    private int charges;
+
+    public void run() { Workflow.await(() -> false); }
+
+    @Signal void bill() {
+      charges++;
+      charge();
+    }
+
+    @SideEffect(retry = @Retry(attempts = 3))
+    void charge() {
+      if (Workflow.attempt() < 3) { throw new IllegalStateException("the bank is down"); }
+    }
+
+    @Query int charges() { return charges; }
+  }
+
   /** Is never idle. */
   @DistributedWorkflow
   static class Import {
@@ -144,8 +170,10 @@ record Cart(List<String> items) {}
     @Query int limit() { return limit; }
   }
 
-  private static final List<WorkflowType<?, ?>> TYPES =
-      List.of(WorkflowType.of(Account.class), WorkflowType.of(Review.class), WorkflowType.of(Import.class),
+  private static final AtomicInteger executions = new AtomicInteger();
+
+private static final List<WorkflowType<?, ?>> TYPES =
+      List.of(WorkflowType.of(Account.class, executions), WorkflowType.of(Review.class), WorkflowType.of(Import.class),
           WorkflowType.of("plain", 1, String.class, Integer.class, QueryFreshnessTest::collect)
               .withQuery("size", Integer.class, (run, _) -> run.variable("items", List.class, List.of()).size()));
 
@@ -284,13 +312,27 @@ record Cart(List<String> items) {}
   }
 
   @Test
-  void cachedReplicasAreChargedToTheMemoryBudgetUntilTheyExpire() {
-    var review = cluster.start(Review::run, "r");
-    review.result();
-    assertThat(review.query(Review::notes)).hasSize(2);
-    WorkflowEngine owner = cluster.engine(cluster.actsFor("r"));
-    assertThat(owner.status().memory().usedBytes()).isPositive();
+  void repeatedQueriesShareOneReplayUntilItExpires() {
+    var account = cluster.start(Account::run, "a", 0);
+    assertThat(account.query(Account::items)).isEmpty();
+    cluster.advance(Duration.ofMillis(100));
+    int before = executions.get();
+    account.signal(Account::add, "tea");
+    assertThat(account.query(Account::items)).containsExactly("tea");
+    assertThat(executions).hasValue(before);
+
     cluster.session().runFor(Duration.ofSeconds(21), () -> false);
-    assertThat(owner.status().memory().usedBytes()).isZero();
+    assertThat(account.query(Account::items)).containsExactly("tea");
+    assertThat(executions).hasValue(before + 1);
+  }
+
+  @Test
+  void aQueryWaitsForASignalBehindAnExclusiveHandler() {
+    cluster.deploy(Billing.class);
+    var billing = cluster.start(Billing::run, "b");
+    billing.signal(Billing::bill);
+    assertThat(billing.query(Billing::charges)).isEqualTo(1);
+    billing.signal(Billing::bill);
+    assertThat(billing.query(Billing::charges)).isEqualTo(2);
   }
 }

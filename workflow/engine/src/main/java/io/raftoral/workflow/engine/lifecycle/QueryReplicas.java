@@ -24,7 +24,7 @@ public final class QueryReplicas {
    */
   private static final int MAX_BUSY_PER_TYPE = 4;
 
-  /** Idle replicas may take this fraction of the memory budget. */
+  /** Idle replicas may take this fraction of the memory budget, in addition to it. */
   private static final int BUDGET_DIVISOR = 16;
 
   /** A replica is dropped after it was unused for a whole interval. */
@@ -32,7 +32,7 @@ public final class QueryReplicas {
 
   private final RunServices services;
   private final SleepingRuns sleeping;
-  private final RunMemory memory;
+  
   private final Watchdog watchdog;
 
   /** By run number, least recently used first. */
@@ -63,10 +63,10 @@ public final class QueryReplicas {
     }
   }
 
-  QueryReplicas(RunServices services, SleepingRuns sleeping, RunMemory memory) {
+  QueryReplicas(RunServices services, SleepingRuns sleeping) {
     this.services = services.withOnlyListener(services.changeListener());
     this.sleeping = sleeping;
-    this.memory = memory;
+    
     watchdog = Watchdog.silent(services);
   }
 
@@ -152,7 +152,7 @@ public final class QueryReplicas {
   @GuardedBy("this")
   private void charge(Cached cached, long bytes) {
     chargedBytes += bytes - cached.bytes;
-    memory.chargeQueryReplicas(bytes - cached.bytes);
+    
     cached.bytes = bytes;
   }
 

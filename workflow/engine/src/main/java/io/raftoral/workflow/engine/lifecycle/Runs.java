@@ -149,7 +149,7 @@ public final class Runs {
     slotHandoff = new SlotHandoff(services, hosts.values());
     versionProbe = new VersionProbe(services, sleeping);
     replays = new JournalReplays(services, sleeping);
- queryReplicas = new QueryReplicas(services, sleeping, memory);
+ queryReplicas = new QueryReplicas(services, sleeping);
   }
 
   // ------------------------------------------------------------------------------------- the apply

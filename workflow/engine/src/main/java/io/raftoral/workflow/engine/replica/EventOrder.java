@@ -1,5 +1,6 @@
 package io.raftoral.workflow.engine.replica;
 
+import java.util.Set;
 import io.raftoral.workflow.engine.runtime.ShortLock;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.Outcome.InboxEntry;
@@ -71,6 +72,11 @@ final class EventOrder {
       listeners.remove(waiter.turn);
       timers.remove(waiter);
     }
+  }
+
+  /** Adds the names of the messages that some branch accepts. Requires the lock. */
+  void addAcceptedMessages(Set<String> names) {
+    listeners.values().forEach(each -> names.addAll(each.operation.signals()));
   }
 
   /** Wakes the branches that accept messages. Requires the lock. */

@@ -40,7 +40,7 @@ public final class QueryReplica {
     try (ShortLock _ = host.hold()) {
       Incarnation current = host.incarnation();
       // Forked branches may have their own journals, which advance independently.
-      if (settled > position || current != null && current.branches().size() > 1) {
+      if (settled > position || !info().cooperative() && current != null && current.branches().size() > 1) {
         position = Math.max(position, settled);
         host.onSnapshotRestored(headAt(position));
       }
@@ -61,7 +61,7 @@ public final class QueryReplica {
       Branch main = main();
       RunProblem problem = host.blockage().problem();
       if (main != null) {
-        return main.journal().hasReplayedAll() ? null : "the code waits before the end of the journal";
+        return main.journal().reader().isAtEnd() ? null : "the code waits before the end of the journal";
       }
       return problem == null ? "the node is in safe mode or suspects the run of crashing it, or the run was deleted" : problem.message();
     }

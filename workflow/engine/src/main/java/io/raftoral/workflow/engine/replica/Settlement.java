@@ -1,5 +1,6 @@
 package io.raftoral.workflow.engine.replica;
 
+import java.util.Collections;
 import io.raftoral.workflow.engine.runtime.ShortLock;
 import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.RunHead;
@@ -52,6 +53,19 @@ public final class Settlement {
   private @Nullable Incarnation incarnation;
   private boolean needsRound = true;
   private int rounds;
+
+  /** Whether the branches took turns when the round started. */
+  private boolean takesTurns;
+
+  /** The cancellations that the current round awaits, if the branches take turns. */
+  private Set<Branch> cancelling = Set.of();
+
+  /**
+   * A point at which all branches of a cooperative run have yielded.
+   *
+   * @param cancelling the branches that are about to receive a cancellation
+   */
+  record Pause(YieldPoint point, Set<Branch> cancelling) {}
 
   /** A branch's last yield point and last applied position at the start of a round. */
   private record Baseline(@Nullable YieldPoint point, long applied) {}
@@ -125,16 +139,44 @@ public final class Settlement {
   }
 
   private boolean haveAllYielded(Incarnation current) {
-    if (current != incarnation) {
+    BranchTurn turn = main(current).turn();
+ if (current != incarnation || takesTurns != (turn != null)) {
+ takesTurns = turn != null;
       incarnation = current;
       rounds = 0;
       startRound(current);
     }
-    awaited.entrySet().removeIf(each -> hasYielded(each.getKey(), each.getValue()));
+    if (turn != null) { return hasPaused(current, turn.turns()); }
+awaited.entrySet().removeIf(each -> hasYielded(each.getKey(), each.getValue()));
     if (awaited.isEmpty() && needsRound) {
       startRound(current);
     }
     return awaited.isEmpty();
+  }
+
+  /** Branches that take turns yield together, so the main branch stands for all. */
+  private boolean hasPaused(Incarnation current, Turns turns) {
+    if (needsRound) {
+      startRound(current);
+    }
+    Baseline baseline = awaited.get(main(current));
+    if (baseline == null) {
+      return true;
+    }
+    Pause pause = turns.latestPause();
+    if (pause == null || !isAfter(pause.point, baseline)) {
+      return false;
+    }
+    if (includesForks() && !pause.cancelling.isEmpty() && rounds < MAX_ROUNDS) {
+      if (Collections.disjoint(cancelling, pause.cancelling)) {
+        cancelling = pause.cancelling;
+        rounds++;
+      }
+      return false;
+    }
+    awaited.clear();
+    reached.put(main(current), pause.point);
+    return true;
   }
 
   private void startRound(Incarnation current) {
@@ -142,6 +184,12 @@ public final class Settlement {
     rounds++;
     awaited.clear();
     reached.clear();
+    if (takesTurns) {
+      Branch main = main(current);
+      Pause before = main.requireTurn().turns().latestPause();
+      awaited.put(main, new Baseline(before == null ? null : before.point, applied(main)));
+      return;
+    }
     for (Branch branch : includesForks() ? current.branches() : List.of(main(current))) {
       YieldPoint resting = restingPoint(branch);
       if (resting == null) {

@@ -1,5 +1,7 @@
 package io.raftoral.workflow.engine.replica;
 
+import java.util.stream.Collectors;
+import java.util.HashSet;
 import io.raftoral.workflow.engine.runtime.ShortLock;
 import io.raftoral.workflow.engine.state.model.Outcome.JournalEntry;
 import java.util.LinkedHashSet;
@@ -68,6 +70,12 @@ final class Turns {
 
   /** Whether the replica is about to block, and only records the effects that are in flight. */
   private boolean halted;
+
+  /** Whether a query waits for the turn to become free. Guarded by the run's lock. */
+  private boolean pauseWanted;
+
+  /** The last pause that a query has asked for. Guarded by the run's lock. */
+  private Settlement.@Nullable Pause lastPause;
 
   Turns(Branch main) {
     this.main = main;
@@ -146,6 +154,9 @@ final class Turns {
   void release() {
     try (ShortLock _ = host.hold()) {
       JournalEntry next = reader.peek();
+      if (pauseWanted && next == null) {
+        capturePause(Set.of());
+      }
       if (next != null) {
         BranchTurn target = waitingBranch(next);
         grant(
@@ -266,5 +277,38 @@ final class Turns {
     } else {
       contenders.add(turn);
     }
+  }
+
+  /**
+   * Returns the latest known point at which no branch could run, or the holder has called {@code
+   * commit()}. If that is not now, the next such point is kept for a later call.
+   */
+  Settlement.@Nullable Pause latestPause() {
+    YieldPoint own = holder == null ? null : holder.branch().lastYield();
+    if (holder == null) {
+      capturePause(Set.of());
+    } else if (own != null && own.kind() == YieldPoint.Kind.COMMIT && own.position() == reader.position()) {
+      capturePause(own.messages());
+    } else {
+      pauseWanted = true;
+    }
+    return lastPause;
+  }
+
+  private void capturePause(Set<String> acceptedByHolder) {
+    pauseWanted = false;
+    Set<String> messages = new HashSet<>(acceptedByHolder);
+    if (exclusive != null) {
+      messages.addAll(main.scope().handledNames());
+    }
+    // Otherwise every branch has already looked at the inbox.
+    if (exclusive != null || !main.incarnation().isIdle()) {
+      eventOrder.addAcceptedMessages(messages);
+    }
+    Set<Branch> cancelling =
+        main.incarnation().branches().stream()
+            .filter(each -> each.isBeingCancelled() && each.idleUntilMs() == Branch.NOT_IDLE)
+            .collect(Collectors.toSet());
+    lastPause = halted ? null : new Settlement.Pause(new YieldPoint(YieldPoint.Kind.WAIT, reader.position(), messages), cancelling);
   }
 }
