@@ -81,7 +81,7 @@ final class SimulatedRequester implements Requester {
         }
         if (session.nowMs() >= untilMs) {
           task.close();
-return task.timeoutResponse();
+          return task.timeoutResponse();
         }
         session.runFor(QUERY_POLL, () -> false);
       } catch (RefusedException refused) {
@@ -93,7 +93,7 @@ return task.timeoutResponse();
       WorkflowEngine owner = readFrom(query.workflowId());
       if (owner != node) {
         task.close();
-node = owner;
+        node = owner;
         task = node.views().beginQuery(query);
       }
     }

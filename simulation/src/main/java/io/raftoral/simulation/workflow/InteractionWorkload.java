@@ -1,36 +1,36 @@
 package io.raftoral.simulation.workflow;
 
-import io.raftoral.workflow.wire.Answer;
-import java.util.ArrayList;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
-import java.time.Duration;
-import java.util.function.Function;
-import java.util.stream.IntStream;
-import java.util.function.IntSupplier;
 import io.raftoral.simulation.check.Invariant;
-import io.raftoral.simulation.linearizability.LinearizabilityChecker;
-import java.util.List;
-import java.util.function.LongSupplier;
-import java.util.Map;
 import io.raftoral.simulation.check.Marks;
+import io.raftoral.simulation.linearizability.LinearizabilityChecker;
+import io.raftoral.simulation.linearizability.LinearizabilityChecker.CheckResult;
 import io.raftoral.simulation.linearizability.Model;
-import org.jspecify.annotations.Nullable;
-import java.util.Objects;
-import java.util.Optional;
-import io.raftoral.workflow.engine.QueryTask;
+import io.raftoral.simulation.workflow.RandomWorkflows.Scene;
+import io.raftoral.simulation.world.SimRandom;
+import io.raftoral.simulation.world.World;
+import io.raftoral.simulation.world.World.EventKind;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.ReplicatedVar;
+import io.raftoral.workflow.WorkflowContext;
+import io.raftoral.workflow.engine.QueryTask;
+import io.raftoral.workflow.engine.WorkflowEngine;
+import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.Result;
-import io.raftoral.simulation.world.SimRandom;
 import java.nio.charset.StandardCharsets;
-import io.raftoral.workflow.WorkflowContext;
-import io.raftoral.workflow.engine.WorkflowEngine;
-import io.raftoral.simulation.world.World;
-import io.raftoral.simulation.linearizability.LinearizabilityChecker.CheckResult;
-import io.raftoral.simulation.workflow.RandomWorkflows.Scene;
-import io.raftoral.simulation.world.World.EventKind;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.IntSupplier;
+import java.util.function.LongSupplier;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A workflow that implements a register and keeps continuing as new, and clients whose history must
@@ -65,7 +65,12 @@ final class InteractionWorkload {
   private boolean healed;
   private boolean finished;
 
-  private enum Kind { WRITE, SWAP, READ_STORED, READ_REPLAYED }
+  private enum Kind {
+    WRITE,
+    SWAP,
+    READ_STORED,
+    READ_REPLAYED
+  }
 
   private record Call(Kind kind, long value) {}
 
@@ -77,7 +82,9 @@ final class InteractionWorkload {
 
     @Override
     public Optional<Long> step(Long state, Call call, Long output) {
-      return call.kind == Kind.WRITE || output.equals(state) ? Optional.of(stepUnknown(state, call)) : Optional.empty();
+      return call.kind == Kind.WRITE || output.equals(state)
+          ? Optional.of(stepUnknown(state, call))
+          : Optional.empty();
     }
 
     @Override
@@ -89,8 +96,8 @@ final class InteractionWorkload {
   /**
    * Starts the workflow and then its clients.
    *
-   * @param readIndex the highest index that any node has applied. It stands in for the read barrier,
-   *     which the register profiles check, and lets deposed owners answer too
+   * @param readIndex the highest index that any node has applied. It stands in for the read
+   *     barrier, which the register profiles check, and lets deposed owners answer too
    */
   InteractionWorkload(Scene scene, IntSupplier version, LongSupplier readIndex) {
     world = scene.world();
@@ -100,7 +107,16 @@ final class InteractionWorkload {
     this.readIndex = readIndex;
     byte[] input = bytes("\"" + PROGRAM + "0\"");
     retry(
-        done -> send(new Request.Start(Program.TYPE, version.getAsInt(), ID, input, Request.Start.NO_TIMEOUT, Map.of()), _ -> done.complete(0L)),
+        done ->
+            send(
+                new Request.Start(
+                    Program.TYPE,
+                    version.getAsInt(),
+                    ID,
+                    input,
+                    Request.Start.NO_TIMEOUT,
+                    Map.of()),
+                _ -> done.complete(0L)),
         _ -> IntStream.range(0, CLIENTS).forEach(client -> call(client, CALLS_PER_CLIENT)));
   }
 
@@ -122,11 +138,22 @@ final class InteractionWorkload {
           return before;
         };
     var _ = swap.apply(initial);
-    context.onSignal(Kind.WRITE.name(), Long.class, (Long value) -> { var _ = swap.apply(value); });
+    context.onSignal(
+        Kind.WRITE.name(),
+        Long.class,
+        (Long value) -> {
+          var _ = swap.apply(value);
+        });
     context.onUpdate(Kind.SWAP.name(), Long.class, Long.class, (Long _) -> {}, swap);
     context.onSignal("end", Long.class, (Long _) -> ended[0] = true);
     if (initial % 4 == 1) {
-      var _ = context.all(List.of(30, 200), ms -> { context.sleep(Duration.ofMillis(ms)); return ms; });
+      var _ =
+          context.all(
+              List.of(30, 200),
+              ms -> {
+                context.sleep(Duration.ofMillis(ms));
+                return ms;
+              });
     }
     context.await(() -> ended[0] || writes[0] > 1 + initial % 3);
     return ended[0] ? Long.valueOf(0) : context.<Long>continueAsNew(PROGRAM + replayed.get()[0]);
@@ -139,7 +166,13 @@ final class InteractionWorkload {
 
   /** Returns what is still open, or null. */
   @Nullable String waitsFor() {
-    return finished ? null : "workflow " + ID + " has not finished, and " + activeClients + " of its clients await a response";
+    return finished
+        ? null
+        : "workflow "
+            + ID
+            + " has not finished, and "
+            + activeClients
+            + " of its clients await a response";
   }
 
   private void call(int client, int left) {
@@ -161,19 +194,39 @@ final class InteractionWorkload {
 
   private void attempt(Call call, CompletableFuture<Long> done) {
     String requestId = "r" + call.value;
-    Request.Signal message = new Request.Signal(ID, requestId, call.kind.name(), bytes("" + call.value), call.kind == Kind.SWAP);
+    Request.Signal message =
+        new Request.Signal(
+            ID, requestId, call.kind.name(), bytes("" + call.value), call.kind == Kind.SWAP);
     switch (call.kind) {
       case WRITE -> send(message, _ -> done.complete(call.value));
-      case SWAP -> send(message, engine -> {
-        var _ = engine.waits().awaitUpdate(ID, requestId)
-            .thenAccept(result -> done.complete(result instanceof Result.Value value ? parse(value.json()) : TORN));
-      });
+      case SWAP ->
+          send(
+              message,
+              engine -> {
+                var _ =
+                    engine
+                        .waits()
+                        .awaitUpdate(ID, requestId)
+                        .thenAccept(
+                            result ->
+                                done.complete(
+                                    result instanceof Result.Value value
+                                        ? parse(value.json())
+                                        : TORN));
+              });
       case READ_STORED, READ_REPLAYED -> {
-        Request.Query query = new Request.Query(ID, call.kind == Kind.READ_STORED ? STORED : REPLAYED, bytes("null"));
-        new QueryAttempt(query, 1 + random.nextInt(cluster.nodes()), done, answer -> {
-          marks.hit(Marks.Mark.QUERY_ANSWERED);
-          done.complete(answer instanceof Answer.Answered answered ? parse(answered.json()) : TORN);
-        }).poll();
+        Request.Query query =
+            new Request.Query(ID, call.kind == Kind.READ_STORED ? STORED : REPLAYED, bytes("null"));
+        new QueryAttempt(
+                query,
+                1 + random.nextInt(cluster.nodes()),
+                done,
+                answer -> {
+                  marks.hit(Marks.Mark.QUERY_ANSWERED);
+                  done.complete(
+                      answer instanceof Answer.Answered answered ? parse(answered.json()) : TORN);
+                })
+            .poll();
       }
     }
   }
@@ -182,9 +235,15 @@ final class InteractionWorkload {
   private void send(Request.Command command, Consumer<WorkflowEngine> accepted) {
     for (int each = 1; each <= cluster.nodes(); each++) {
       int node = each;
-      cluster.onNode(node, engine -> {
-        var _ = engine.requests().execute(command).thenRun(() -> after(1, () -> cluster.onNode(node, accepted)));
-      });
+      cluster.onNode(
+          node,
+          engine -> {
+            var _ =
+                engine
+                    .requests()
+                    .execute(command)
+                    .thenRun(() -> after(1, () -> cluster.onNode(node, accepted)));
+          });
     }
   }
 
@@ -193,11 +252,15 @@ final class InteractionWorkload {
     CompletableFuture<Long> done = new CompletableFuture<>();
     var _ = done.thenAccept(output -> after(1, () -> then.accept(output)));
     after(1, () -> attempt.accept(done));
-    world.after(ATTEMPT_NANOS, World.NOBODY, EventKind.CLIENT, () -> {
-      if (done.cancel(false)) {
-        retry(attempt, then);
-      }
-    });
+    world.after(
+        ATTEMPT_NANOS,
+        World.NOBODY,
+        EventKind.CLIENT,
+        () -> {
+          if (done.cancel(false)) {
+            retry(attempt, then);
+          }
+        });
   }
 
   /** Drives a {@link QueryTask} on one node, as its request threads would. */
@@ -212,7 +275,8 @@ final class InteractionWorkload {
     private boolean askedOwner;
     private int polls;
 
-    QueryAttempt(Request.Query query, int node, CompletableFuture<?> call, Consumer<Answer> respond) {
+    QueryAttempt(
+        Request.Query query, int node, CompletableFuture<?> call, Consumer<Answer> respond) {
       this.query = query;
       this.node = node;
       this.call = call;
@@ -248,13 +312,18 @@ final class InteractionWorkload {
         } else if (step == QueryTask.Step.ASK_OWNER && !askedOwner) {
           askedOwner = true;
           for (int other = 1; other <= cluster.nodes(); other++) {
-            new QueryAttempt(Request.Query.settle(ID), other, call, current::onOwnerResponse).poll();
+            new QueryAttempt(Request.Query.settle(ID), other, call, current::onOwnerResponse)
+                .poll();
           }
         }
         return step == QueryTask.Step.READY;
       } catch (RefusedException refused) {
         if (refused.code() != RefusedException.Code.UNAVAILABLE) {
-          cluster.violated(Invariant.I8_LINEARIZABLE, node, "a result of query " + query.name(), "" + refused.getMessage());
+          cluster.violated(
+              Invariant.I8_LINEARIZABLE,
+              node,
+              "a result of query " + query.name(),
+              "" + refused.getMessage());
         }
         return true;
       }
@@ -264,12 +333,23 @@ final class InteractionWorkload {
   private void finish() {
     CheckResult result = new LinearizabilityChecker().check(new Specification(), history);
     if (result.verdict() != CheckResult.Verdict.LINEARIZABLE) {
-      cluster.violated(Invariant.I8_LINEARIZABLE, 0, "the signals, updates and queries of workflow " + ID + " to be linearizable", result.verdict() + ": " + result.explained());
+      cluster.violated(
+          Invariant.I8_LINEARIZABLE,
+          0,
+          "the signals, updates and queries of workflow " + ID + " to be linearizable",
+          result.verdict() + ": " + result.explained());
     }
     retry(
-        done -> send(new Request.Signal(ID, "end", "end", bytes("0"), false), engine -> {
-          var _ = engine.waits().awaitEnd(ID, Request.AwaitEnd.ANY).thenRun(() -> done.complete(0L));
-        }),
+        done ->
+            send(
+                new Request.Signal(ID, "end", "end", bytes("0"), false),
+                engine -> {
+                  var _ =
+                      engine
+                          .waits()
+                          .awaitEnd(ID, Request.AwaitEnd.ANY)
+                          .thenRun(() -> done.complete(0L));
+                }),
         _ -> finished = true);
   }
 

@@ -67,7 +67,9 @@ final class ProgramRun {
     if (program.startsWith(CompletionWorkload.PROGRAM)) {
       return CompletionWorkload.run(context, program);
     }
- if (program.startsWith(InteractionWorkload.PROGRAM)) { return InteractionWorkload.run(context, program); }
+    if (program.startsWith(InteractionWorkload.PROGRAM)) {
+      return InteractionWorkload.run(context, program);
+    }
     ReplicatedVar<Long> updated = context.replicated("updated", Long.class, 0L);
     context.onSignal(
         Program.NOTE,

@@ -96,7 +96,7 @@ public final class RandomWorkflows implements EngineSetup {
   private @Nullable QueueWatch queueWatch;
   private @Nullable CompletionWorkload completions;
   private @Nullable FamilyWorkload family;
- private @Nullable InteractionWorkload interaction;
+  private @Nullable InteractionWorkload interaction;
   private @Nullable TaskWorkload tasks;
   private final SimRandom random;
   private final RollingUpgrade upgrade;
@@ -211,7 +211,11 @@ public final class RandomWorkflows implements EngineSetup {
     if (count > 0 && !ofQueues && !chronicle.forgets() && world.random("has family").chance(0.3)) {
       family = new FamilyWorkload(scene, upgrade::version);
     }
-    if (count > 0 && !owned && !ofQueues && !chronicle.forgets() && world.random("has interaction").chance(0.3)) {
+    if (count > 0
+        && !owned
+        && !ofQueues
+        && !chronicle.forgets()
+        && world.random("has interaction").chance(0.3)) {
       interaction = new InteractionWorkload(scene, upgrade::version, () -> lastRead);
     }
     if (count > 0 && !ofQueues && !chronicle.forgets() && world.random("has tasks").chance(0.4)) {
@@ -298,7 +302,9 @@ public final class RandomWorkflows implements EngineSetup {
           () -> cluster.restartNode(node, 1));
     }
     schedules.forEach(ScheduleClient::heal);
- if (interaction != null) { interaction.heal(); }
+    if (interaction != null) {
+      interaction.heal();
+    }
     if (queue != null) {
       queue.heal();
     }
@@ -335,7 +341,9 @@ public final class RandomWorkflows implements EngineSetup {
     if (waiting == null && completions != null) {
       waiting = completions.waitsFor();
     }
- if (waiting == null && interaction != null) { waiting = interaction.waitsFor(); }
+    if (waiting == null && interaction != null) {
+      waiting = interaction.waitsFor();
+    }
     if (waiting != null) {
       return waiting;
     }

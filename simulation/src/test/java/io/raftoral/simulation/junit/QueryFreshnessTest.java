@@ -1,42 +1,44 @@
 package io.raftoral.simulation.junit;
 
-import io.raftoral.workflow.annotation.AllowNondeterminism;
-import java.util.concurrent.atomic.AtomicInteger;
-import io.raftoral.workflow.annotation.Retry;
-import java.util.ArrayList;
-import java.util.concurrent.Callable;
-import java.util.Collections;
-import io.raftoral.workflow.annotation.DistributedWorkflow;
-import java.time.Duration;
-import org.junit.jupiter.params.provider.EnumSource;
-import java.util.List;
-import org.jspecify.annotations.Nullable;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import io.raftoral.workflow.RefusedException;
-import org.junit.jupiter.api.extension.RegisterExtension;
-import io.raftoral.workflow.annotation.Replicated;
 import io.raftoral.workflow.ReplicatedVar;
 import io.raftoral.workflow.Scheduling;
-import org.junit.jupiter.api.Test;
 import io.raftoral.workflow.TypeRef;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.WorkflowCancelledException;
 import io.raftoral.workflow.WorkflowContext;
-import io.raftoral.workflow.engine.WorkflowEngine;
 import io.raftoral.workflow.WorkflowHandle;
 import io.raftoral.workflow.WorkflowType;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import io.raftoral.workflow.annotation.AllowNondeterminism;
+import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.Query;
-import org.junit.jupiter.params.ParameterizedClass;
+import io.raftoral.workflow.annotation.Replicated;
+import io.raftoral.workflow.annotation.Retry;
+import io.raftoral.workflow.annotation.SideEffect;
 import io.raftoral.workflow.annotation.Signal;
 import io.raftoral.workflow.annotation.Update;
-import io.raftoral.workflow.annotation.SideEffect;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Queries return the state that follows all earlier requests, under both schedulers. */
 @ParameterizedClass
-@EnumSource(value = Scheduling.class, names = {"COOPERATIVE", "THREADS"})
+@EnumSource(
+    value = Scheduling.class,
+    names = {"COOPERATIVE", "THREADS"})
 class QueryFreshnessTest {
-record Cart(List<String> items) {}
+  record Cart(List<String> items) {}
 
   /** Continues as new after every second payment. */
   @DistributedWorkflow
@@ -49,7 +51,9 @@ record Cart(List<String> items) {}
     private boolean closed;
 
     @AllowNondeterminism(reason = "counts executions for the test")
-    Account(AtomicInteger executions) { executions.incrementAndGet(); }
+    Account(AtomicInteger executions) {
+      executions.incrementAndGet();
+    }
 
     public int run(int balance) {
       debit = balance;
@@ -60,9 +64,15 @@ record Cart(List<String> items) {}
       return closed ? credit : Workflow.<Integer>continueAsNew(credit);
     }
 
-    @Signal void deposit() { pay(); }
+    @Signal
+    void deposit() {
+      pay();
+    }
 
-    @Update int payNow() { return pay(); }
+    @Update
+    int payNow() {
+      return pay();
+    }
 
     private int pay() {
       debit++;
@@ -70,17 +80,35 @@ record Cart(List<String> items) {}
       return ++credit;
     }
 
-    @Signal void add(String item) { cart.items().add(item); }
+    @Signal
+    void add(String item) {
+      cart.items().add(item);
+    }
 
-    @Signal void close() { closed = true; }
+    @Signal
+    void close() {
+      closed = true;
+    }
 
-    @Query String status() { return status; }
+    @Query
+    String status() {
+      return status;
+    }
 
-    @Query int balance() { return debit == credit ? credit : -1; }
+    @Query
+    int balance() {
+      return debit == credit ? credit : -1;
+    }
 
-    @Query String label() { return String.valueOf(label); }
+    @Query
+    String label() {
+      return String.valueOf(label);
+    }
 
-    @Query List<String> items() { return cart.items(); }
+    @Query
+    List<String> items() {
+      return cart.items();
+    }
   }
 
   @DistributedWorkflow
@@ -90,7 +118,10 @@ record Cart(List<String> items) {}
 
     public void run() {
       try {
-        status = Workflow.race(List.<Callable<String>>of(() -> Workflow.receive("verdict", String.class), this::expire));
+        status =
+            Workflow.race(
+                List.<Callable<String>>of(
+                    () -> Workflow.receive("verdict", String.class), this::expire));
         notes.add(status);
         Workflow.sleep(Duration.ofDays(100));
       } catch (WorkflowCancelledException _) {
@@ -105,11 +136,18 @@ record Cart(List<String> items) {}
       return "EXPIRED";
     }
 
-    @Query String status() { return status; }
+    @Query
+    String status() {
+      return status;
+    }
 
-    @Query List<String> notes() { return notes; }
+    @Query
+    List<String> notes() {
+      return notes;
+    }
 
-    @Query int scribble() {
+    @Query
+    int scribble() {
       notes.add("scribble");
       return notes.size();
     }
@@ -124,9 +162,15 @@ record Cart(List<String> items) {}
       notes = Workflow.randomUuid().toString();
     }
 
-    @Query String status() { return status; }
+    @Query
+    String status() {
+      return status;
+    }
 
-    @Query String notes() { return notes; }
+    @Query
+    String notes() {
+      return notes;
+    }
   }
 
   /** Its charge fails twice. */
@@ -134,19 +178,27 @@ record Cart(List<String> items) {}
   static class Billing {
     private int charges;
 
-    public void run() { Workflow.await(() -> false); }
+    public void run() {
+      Workflow.await(() -> false);
+    }
 
-    @Signal void bill() {
+    @Signal
+    void bill() {
       charges++;
       charge();
     }
 
     @SideEffect(retry = @Retry(attempts = 3))
     void charge() {
-      if (Workflow.attempt() < 3) { throw new IllegalStateException("the bank is down"); }
+      if (Workflow.attempt() < 3) {
+        throw new IllegalStateException("the bank is down");
+      }
     }
 
-    @Query int charges() { return charges; }
+    @Query
+    int charges() {
+      return charges;
+    }
   }
 
   /** Is never idle. */
@@ -157,28 +209,47 @@ record Cart(List<String> items) {}
 
     public int run(int branches) {
       while (rows < limit) {
-        int loaded = branches == 0 ? load() : Workflow.all(Collections.nCopies(branches, 0), 5, _ -> load()).size();
+        int loaded =
+            branches == 0
+                ? load()
+                : Workflow.all(Collections.nCopies(branches, 0), 5, _ -> load()).size();
         rows += loaded;
       }
       return rows;
     }
 
-    @SideEffect int load() { return 1; }
+    @SideEffect
+    int load() {
+      return 1;
+    }
 
-    @Signal void limitTo(int changed) { limit = changed; }
+    @Signal
+    void limitTo(int changed) {
+      limit = changed;
+    }
 
-    @Query int limit() { return limit; }
+    @Query
+    int limit() {
+      return limit;
+    }
   }
 
   private static final AtomicInteger executions = new AtomicInteger();
 
-private static final List<WorkflowType<?, ?>> TYPES =
-      List.of(WorkflowType.of(Account.class, executions), WorkflowType.of(Review.class), WorkflowType.of(Import.class),
+  private static final List<WorkflowType<?, ?>> TYPES =
+      List.of(
+          WorkflowType.of(Account.class, executions),
+          WorkflowType.of(Review.class),
+          WorkflowType.of(Import.class),
           WorkflowType.of("plain", 1, String.class, Integer.class, QueryFreshnessTest::collect)
-              .withQuery("size", Integer.class, (run, _) -> run.variable("items", List.class, List.of()).size()));
+              .withQuery(
+                  "size",
+                  Integer.class,
+                  (run, _) -> run.variable("items", List.class, List.of()).size()));
 
   private static Integer collect(WorkflowContext context, String first) {
-    ReplicatedVar<List<String>> items = context.replicated("items", new TypeRef<List<String>>() {}, new ArrayList<>());
+    ReplicatedVar<List<String>> items =
+        context.replicated("items", new TypeRef<List<String>>() {}, new ArrayList<>());
     items.get().add(first);
     items.get().add(context.receive("a", String.class));
     items.get().add(context.receive("b", String.class));
@@ -196,7 +267,8 @@ private static final List<WorkflowType<?, ?>> TYPES =
   /** Each request is followed by a query. The fault is injected between the two. */
   @Test
   void queriesAreCurrentAfterACrashAtEveryStep() {
-    for (Runnable crash : List.<Runnable>of(() -> cluster.restart(cluster.killLeader()), cluster::restartAll)) {
+    for (Runnable crash :
+        List.<Runnable>of(() -> cluster.restart(cluster.killLeader()), cluster::restartAll)) {
       int steps = runScenario(() -> {}, Integer.MAX_VALUE);
       assertThat(steps).isGreaterThan(15);
       for (int step = 1; step <= steps; step++) {
@@ -212,7 +284,9 @@ private static final List<WorkflowType<?, ?>> TYPES =
     boolean[] crashed = {false};
     Runnable crashIfDue =
         () -> {
-          if (!crashed[0] && step < Integer.MAX_VALUE && cluster.session().runFor(Duration.ofMillis(100), () -> recordedSteps() >= step)) {
+          if (!crashed[0]
+              && step < Integer.MAX_VALUE
+              && cluster.session().runFor(Duration.ofMillis(100), () -> recordedSteps() >= step)) {
             crashed[0] = true;
             crash.run();
           }
@@ -287,7 +361,9 @@ private static final List<WorkflowType<?, ?>> TYPES =
     review.result();
     cluster.deploy(IncompatibleReview.class);
     assertThat(review.query("status", String.class)).isEqualTo("EXPIRED");
-    assertThatThrownBy(() -> review.query("notes", String.class)).isInstanceOf(RefusedException.class).hasMessageContaining("cannot replay");
+    assertThatThrownBy(() -> review.query("notes", String.class))
+        .isInstanceOf(RefusedException.class)
+        .hasMessageContaining("cannot replay");
   }
 
   @Test
@@ -303,7 +379,10 @@ private static final List<WorkflowType<?, ?>> TYPES =
 
   @Test
   void aSignalThatIsNotAwaitedYetDoesNotDelayQueries() {
-    cluster.start(WorkflowType.of("plain", 1, String.class, Integer.class, QueryFreshnessTest::collect), "p", "first");
+    cluster.start(
+        WorkflowType.of("plain", 1, String.class, Integer.class, QueryFreshnessTest::collect),
+        "p",
+        "first");
     WorkflowHandle<?> run = cluster.client().handle("p");
     run.signal("b", "third");
     assertThat(run.query("size", Integer.class)).isEqualTo(1);

@@ -38,9 +38,12 @@ public enum PlantedBug {
       new CallAnswers(Names.REPLICA + "BranchEffects", "tryResolveRight", "hasIntent", 0)),
   QUERY_INSIDE_HANDLER(
       "a query answers between the receipt of a message and its handler's assignments",
- new CallAnswers(Names.ENGINE + "QueryTask", "evaluate", "position", Integer.MAX_VALUE)),
- QUERY_OF_UNSETTLED_RUN("a query sees whatever the owner has applied",
-      new CallAnswers(Names.REPLICA + "Settlement", "poll", "isReportedAsBlocked", 1), new CallAnswers(Names.REPLICA + "Settlement", "positionWithoutProgress", "isReportedAsBlocked", 1)),
+      new CallAnswers(Names.ENGINE + "QueryTask", "evaluate", "position", Integer.MAX_VALUE)),
+  QUERY_OF_UNSETTLED_RUN(
+      "a query sees whatever the owner has applied",
+      new CallAnswers(Names.REPLICA + "Settlement", "poll", "isReportedAsBlocked", 1),
+      new CallAnswers(
+          Names.REPLICA + "Settlement", "positionWithoutProgress", "isReportedAsBlocked", 1)),
   QUERY_BEFORE_SIGNAL(
       "a query does not wait for earlier signals that are still in the inbox",
       new Returns(Names.REPLICA + "Settlement", "hasEarlierMessage", 0)),

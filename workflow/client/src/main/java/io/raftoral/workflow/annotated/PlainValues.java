@@ -1,8 +1,5 @@
 package io.raftoral.workflow.annotated;
 
-import io.raftoral.workflow.lint.scan.Application;
-import io.raftoral.workflow.lint.scan.PlainCode;
-import io.raftoral.workflow.lint.scan.StateLint;
 import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.WorkflowQuery;
 import io.raftoral.workflow.WorkflowType;
@@ -10,8 +7,11 @@ import io.raftoral.workflow.bytecode.ClassIndex;
 import io.raftoral.workflow.bytecode.ClassSource;
 import io.raftoral.workflow.lint.LintPolicy;
 import io.raftoral.workflow.lint.Severity;
+import io.raftoral.workflow.lint.scan.Application;
 import io.raftoral.workflow.lint.scan.Finding;
 import io.raftoral.workflow.lint.scan.LostValues;
+import io.raftoral.workflow.lint.scan.PlainCode;
+import io.raftoral.workflow.lint.scan.StateLint;
 import io.raftoral.workflow.payload.Payloads;
 import java.lang.classfile.ClassModel;
 import java.lang.reflect.GenericArrayType;
@@ -77,7 +77,12 @@ final class PlainValues {
     say(workflow, lost, policy);
     Class<?> codeClass = type.code().getClass();
     if (model != null) {
-      StateLint state = StateLint.of(index, PlainCode.of(index, model, codeClass), type.scheduling(), Application.loadedWith(codeClass, ClassIndex.name(model)));
+      StateLint state =
+          StateLint.of(
+              index,
+              PlainCode.of(index, model, codeClass),
+              type.scheduling(),
+              Application.loadedWith(codeClass, ClassIndex.name(model)));
       checkCode(workflow, state.withoutSafeSharing(findings(type)), policy);
       RegistrationLint.report(workflow, state.advisories(), policy);
     }

@@ -1,7 +1,5 @@
 package io.raftoral.workflow.annotated;
 
-import io.raftoral.workflow.weave.ObjectQueries;
-import io.raftoral.workflow.weave.RunOfFormat;
 import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.Current;
 import io.raftoral.workflow.RunState;
@@ -15,6 +13,8 @@ import io.raftoral.workflow.lint.LintPolicy;
 import io.raftoral.workflow.weave.Effects;
 import io.raftoral.workflow.weave.HandlerMethod;
 import io.raftoral.workflow.weave.Journaled;
+import io.raftoral.workflow.weave.ObjectQueries;
+import io.raftoral.workflow.weave.RunOfFormat;
 import io.raftoral.workflow.weave.Twin;
 import io.raftoral.workflow.weave.Woven;
 import io.raftoral.workflow.weave.WovenClass;
@@ -69,12 +69,18 @@ public final class Registration {
   }
 
   /** What its runs do. */
-  final class Code implements WorkflowCode<Object, Object>, SignalTypes, CodePrint.Written, ObjectQueries {
+  final class Code
+      implements WorkflowCode<Object, Object>, SignalTypes, CodePrint.Written, ObjectQueries {
     @Override
-    public @Nullable Object query(Object object, String name, RunState run, @Nullable Object argument) {
-      TypedHandler handler = workflow.handlers().stream()
-          .filter(each -> each.kind() == HandlerMethod.Kind.QUERY && each.name().equals(name)).findFirst().orElseThrow();
-      return ScopedValue.where(Current.CONTEXT, QueryView.of(run, name)).call(() -> call(object, handler, handler.method(), argument));
+    public @Nullable Object query(
+        Object object, String name, RunState run, @Nullable Object argument) {
+      TypedHandler handler =
+          workflow.handlers().stream()
+              .filter(each -> each.kind() == HandlerMethod.Kind.QUERY && each.name().equals(name))
+              .findFirst()
+              .orElseThrow();
+      return ScopedValue.where(Current.CONTEXT, QueryView.of(run, name))
+          .call(() -> call(object, handler, handler.method(), argument));
     }
 
     @Override
@@ -120,7 +126,9 @@ public final class Registration {
     Object object = objects.create();
     ((Woven) object).raftoral$run(new Run());
     objects.declare(context, object);
- if (context instanceof RunOfFormat run) { run.setWorkflowObject(object); }
+    if (context instanceof RunOfFormat run) {
+      run.setWorkflowObject(object);
+    }
     workflow.handlers().forEach(each -> listen(context, object, each));
     return Invocation.call(() -> entry.invoke(object, arguments));
   }

@@ -1,6 +1,5 @@
 package io.raftoral.workflow.annotated;
 
-import io.raftoral.workflow.lint.scan.StateLint;
 import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.bytecode.ClassIndex;
@@ -14,6 +13,7 @@ import io.raftoral.workflow.lint.scan.LostValues;
 import io.raftoral.workflow.lint.scan.PayloadTypes;
 import io.raftoral.workflow.lint.scan.PlainCode;
 import io.raftoral.workflow.lint.scan.Scan;
+import io.raftoral.workflow.lint.scan.StateLint;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -72,7 +72,7 @@ final class RegistrationLint {
     }
     Scan.Result scanned = Scan.of(index, model, Application.loadedWith(type, name), shared.rules);
     StateLint state = StateLint.of(index, model, Application.loadedWith(type, name));
- List<Finding> findings = state.withoutSafeSharing(scanned.findings());
+    List<Finding> findings = state.withoutSafeSharing(scanned.findings());
     for (Finding finding : findings) {
       if (policy.atRegistration(finding.rule(), finding.isWarnOnly()) == Severity.WARNING) {
         LOG.warn("workflow class {}: {}", type.getName(), finding.message());

@@ -1,9 +1,5 @@
 package io.raftoral.workflow.engine;
 
-import io.raftoral.workflow.lint.scan.CodeAnalysis;
-import io.raftoral.workflow.weave.ObjectQueries;
-import io.raftoral.workflow.engine.replica.QueryReplica;
-import io.raftoral.workflow.engine.operation.Variable;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.RaftoralException;
 import io.raftoral.workflow.RefusedException;
@@ -14,11 +10,15 @@ import io.raftoral.workflow.WorkflowQuery;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.engine.cluster.WorkflowTypes;
 import io.raftoral.workflow.engine.lifecycle.Runs;
+import io.raftoral.workflow.engine.operation.Variable;
+import io.raftoral.workflow.engine.replica.QueryReplica;
 import io.raftoral.workflow.engine.replica.WorkflowLog;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.StateReader;
+import io.raftoral.workflow.lint.scan.CodeAnalysis;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.payload.Payloads;
+import io.raftoral.workflow.weave.ObjectQueries;
 import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.Result;
 import io.raftoral.workflow.wire.SealedResults;
@@ -74,7 +74,9 @@ final class Queries {
       return false;
     }
     CodeAnalysis analysis = CodeAnalysis.of(type);
-    return type.queries().containsKey(name) ? analysis.queryNeedsReplay(name) : analysis.variableNeedsReplay(name);
+    return type.queries().containsKey(name)
+        ? analysis.queryNeedsReplay(name)
+        : analysis.variableNeedsReplay(name);
   }
 
   /** Whether a query may change the objects that it reads. */
@@ -109,10 +111,15 @@ final class Queries {
     }
     if (replica != null) {
       Object workflow = replica.workflowObject();
-      if (query != null && workflow != null && type != null && type.code() instanceof ObjectQueries code) {
+      if (query != null
+          && workflow != null
+          && type != null
+          && type.code() instanceof ObjectQueries code) {
         query = onObject(query, code, workflow);
       } else {
-        replica.variables().forEach(each -> variables.put(each.name(), ((Variable<?>) each).currentJson()));
+        replica
+            .variables()
+            .forEach(each -> variables.put(each.name(), ((Variable<?>) each).currentJson()));
       }
     }
     if (query != null) {
@@ -157,9 +164,15 @@ final class Queries {
   }
 
   @SuppressWarnings({"unchecked", "NullAway"}) // the method returns the query's result type
-  private static <A extends @Nullable Object, R extends @Nullable Object> WorkflowQuery<A, R> onObject(WorkflowQuery<A, R> query, ObjectQueries code, Object workflow) {
-    return new WorkflowQuery<>(query.name(), query.argumentClass(), query.resultClass(),
-        (run, argument) -> (R) code.query(workflow, query.name(), run, argument), query.argumentType(), query.resultType());
+  private static <A extends @Nullable Object, R extends @Nullable Object>
+      WorkflowQuery<A, R> onObject(WorkflowQuery<A, R> query, ObjectQueries code, Object workflow) {
+    return new WorkflowQuery<>(
+        query.name(),
+        query.argumentClass(),
+        query.resultClass(),
+        (run, argument) -> (R) code.query(workflow, query.name(), run, argument),
+        query.argumentType(),
+        query.resultType());
   }
 
   private byte[] seal(byte[] json) {

@@ -1,10 +1,9 @@
 package io.raftoral.workflow.engine;
 
-import java.util.concurrent.atomic.AtomicReference;
-import io.raftoral.workflow.engine.replica.QueryReplica;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.engine.lifecycle.Runs;
+import io.raftoral.workflow.engine.replica.QueryReplica;
 import io.raftoral.workflow.engine.replica.RunHost;
 import io.raftoral.workflow.engine.replica.Settlement;
 import io.raftoral.workflow.engine.state.model.RunHead;
@@ -14,6 +13,7 @@ import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Request;
 import java.nio.ByteBuffer;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -87,14 +87,18 @@ public final class QueryTask implements AutoCloseable {
     RunHead head = reader.headOrNull(newest.slot(), settled.run);
     if (head == null && settled.run < newest.run()) {
       // The run was deleted in the meantime.
- releaseReplica(false);
+      releaseReplica(false);
       point = null;
     }
     if (head == null || head.main().next() <= settled.position) {
       return waitFor(Step.WAIT, "this node has not applied the run's latest steps");
     }
     RunInfo info = settled.run == newest.run() ? newest : reader.info(newest.slot(), settled.run);
-    replays = info != null && !query.isSettle() && settled.position != Settlement.NOT_STARTED && queries.needsReplay(info, query.name());
+    replays =
+        info != null
+            && !query.isSettle()
+            && settled.position != Settlement.NOT_STARTED
+            && queries.needsReplay(info, query.name());
     return info != null && replays ? replay(info, settled.position) : Step.READY;
   }
 
@@ -108,16 +112,24 @@ public final class QueryTask implements AutoCloseable {
       }
     }
     if (acquired == null || acquired.isReplaying()) {
-      return waitFor(Step.WAIT, "the query reads fields that are not replicated, and the run is still being replayed");
+      return waitFor(
+          Step.WAIT,
+          "the query reads fields that are not replicated, and the run is still being replayed");
     }
     String failure = acquired.failure();
     if (failure != null) {
       releaseReplica(false);
       // The owner can replay an open run, so a retry on another node may succeed.
-      boolean retryable = runs.isSafeMode() || reader.isOpen(info.workflowId(), info.run()) && !runs.owns(info);
-      throw new RefusedException(retryable ? RefusedException.Code.UNAVAILABLE : RefusedException.Code.BAD_REQUEST,
-          "query \"" + query.name() + "\" reads state that is not replicated, and this node cannot replay workflow \""
-              + query.workflowId() + "\" to compute it: " + failure);
+      boolean retryable =
+          runs.isSafeMode() || reader.isOpen(info.workflowId(), info.run()) && !runs.owns(info);
+      throw new RefusedException(
+          retryable ? RefusedException.Code.UNAVAILABLE : RefusedException.Code.BAD_REQUEST,
+          "query \""
+              + query.name()
+              + "\" reads state that is not replicated, and this node cannot replay workflow \""
+              + query.workflowId()
+              + "\" to compute it: "
+              + failure);
     }
     return Step.READY;
   }

@@ -52,7 +52,7 @@ final class PendingQuery {
   void start() {
     QueryTask task = replica.beginQuery(query);
     started = task;
- Futures.whenEnded(pending.answer(), task::close);
+    Futures.whenEnded(pending.answer(), task::close);
     step(task);
   }
 

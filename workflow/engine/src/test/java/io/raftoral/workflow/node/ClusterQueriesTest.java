@@ -1,36 +1,35 @@
 package io.raftoral.workflow.node;
 
-import java.util.ArrayList;
-import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.params.provider.CsvSource;
-import io.raftoral.workflow.annotation.DistributedWorkflow;
-import java.time.Duration;
-import java.util.List;
-import org.jspecify.annotations.Nullable;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.raftoral.workflow.Owners;
-import org.junit.jupiter.params.ParameterizedTest;
-import java.nio.file.Path;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RaftoralNode;
-import io.raftoral.workflow.annotation.Replicated;
 import io.raftoral.workflow.Scheduling;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.Timeout;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.WorkflowType;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.Query;
+import io.raftoral.workflow.annotation.Replicated;
 import io.raftoral.workflow.annotation.Signal;
 import io.raftoral.workflow.annotation.Update;
-import io.raftoral.workflow.annotation.SideEffect;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Queries through each of three real nodes return current state. */
 @Timeout(300)
 class ClusterQueriesTest {
   @TempDir private Path directory;
 
-record Cart(List<String> items) {}
+  record Cart(List<String> items) {}
 
   /** Continues as new after every second payment. */
   @DistributedWorkflow
@@ -51,9 +50,15 @@ record Cart(List<String> items) {}
       return closed ? credit : Workflow.<Integer>continueAsNew(credit);
     }
 
-    @Signal void deposit() { pay(); }
+    @Signal
+    void deposit() {
+      pay();
+    }
 
-    @Update int payNow() { return pay(); }
+    @Update
+    int payNow() {
+      return pay();
+    }
 
     private int pay() {
       debit++;
@@ -61,35 +66,56 @@ record Cart(List<String> items) {}
       return ++credit;
     }
 
-    @Signal void add(String item) { cart.items().add(item); }
+    @Signal
+    void add(String item) {
+      cart.items().add(item);
+    }
 
-    @Signal void close() { closed = true; }
+    @Signal
+    void close() {
+      closed = true;
+    }
 
-    @Query String status() { return status; }
+    @Query
+    String status() {
+      return status;
+    }
 
-    @Query int balance() { return debit == credit ? credit : -1; }
+    @Query
+    int balance() {
+      return debit == credit ? credit : -1;
+    }
 
-    @Query String label() { return String.valueOf(label); }
+    @Query
+    String label() {
+      return String.valueOf(label);
+    }
 
-    @Query List<String> items() { return cart.items(); }
+    @Query
+    List<String> items() {
+      return cart.items();
+    }
   }
 
   @ParameterizedTest
   @CsvSource({"LEADER, THREADS", "EVERY_NODE, COOPERATIVE"})
   void queriesSeeAllEarlierRequests(Owners owners, Scheduling scheduling) {
-    try (TestCluster cluster = new TestCluster(directory, 3, WorkflowType.of(Account.class).withScheduling(scheduling))) {
+    try (TestCluster cluster =
+        new TestCluster(directory, 3, WorkflowType.of(Account.class).withScheduling(scheduling))) {
       cluster.owners = owners;
       cluster.others = (_, builder) -> builder.clientTimeout(Duration.ofSeconds(60));
       cluster.startAll();
       for (int i = 0; i < 18; i++) {
-        checkOneAccount("a" + i, cluster.nodes().get(i % 3).client(), cluster.nodes().get(i / 3 % 3).client());
+        checkOneAccount(
+            "a" + i, cluster.nodes().get(i % 3).client(), cluster.nodes().get(i / 3 % 3).client());
       }
       checkUnderLoad(cluster);
 
       cluster.follower().client().find(Account.class, "a0").signal(Account::add, "milk");
       cluster.kill(cluster.leader());
       for (RaftoralNode node : cluster.nodes()) {
-        assertThat(node.client().find(Account.class, "a0").query(Account::items)).containsExactly("tea", "milk");
+        assertThat(node.client().find(Account.class, "a0").query(Account::items))
+            .containsExactly("tea", "milk");
       }
     }
   }
@@ -120,7 +146,8 @@ record Cart(List<String> items) {}
       }
       sent.get(sent.size() - 5).join();
       int acknowledged = (int) sent.stream().filter(CompletableFuture::isDone).count();
-      int balance = cluster.nodes().get(i % 3).client().find(Account.class, "busy").query(Account::balance);
+      int balance =
+          cluster.nodes().get(i % 3).client().find(Account.class, "busy").query(Account::balance);
       assertThat(balance).isBetween(Math.max(last, acknowledged), sent.size());
       last = balance;
     }

@@ -1,12 +1,9 @@
 package io.raftoral.workflow.lint.javac;
 
-import java.lang.classfile.constantpool.PoolEntry;
-import java.util.function.Predicate;
-import io.raftoral.workflow.Scheduling;
-import io.raftoral.workflow.lint.scan.StateLint;
 import com.sun.source.util.TaskEvent;
 import com.sun.source.util.TaskListener;
 import io.raftoral.workflow.ConfigurationException;
+import io.raftoral.workflow.Scheduling;
 import io.raftoral.workflow.bytecode.ClassIndex;
 import io.raftoral.workflow.lint.LintPolicy;
 import io.raftoral.workflow.lint.Severity;
@@ -18,10 +15,12 @@ import io.raftoral.workflow.lint.scan.Misuse;
 import io.raftoral.workflow.lint.scan.PayloadTypes;
 import io.raftoral.workflow.lint.scan.PlainCode;
 import io.raftoral.workflow.lint.scan.Scan;
+import io.raftoral.workflow.lint.scan.StateLint;
 import io.raftoral.workflow.weave.ShapeReader;
 import io.raftoral.workflow.weave.WorkflowShape;
 import java.lang.classfile.ClassModel;
 import java.lang.classfile.constantpool.FieldRefEntry;
+import java.lang.classfile.constantpool.PoolEntry;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
@@ -29,6 +28,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import javax.annotation.processing.ProcessingEnvironment;
 import javax.lang.model.element.TypeElement;
 import javax.tools.Diagnostic;
@@ -235,7 +235,9 @@ final class CompilationLint implements TaskListener {
   private static Scheduling declaredScheduling(ClassModel model) {
     Scheduling declared = Scheduling.AUTOMATIC;
     for (PoolEntry entry : model.constantPool()) {
-      if (entry instanceof FieldRefEntry field && field.owner().name().equalsString("io/raftoral/workflow/Scheduling") && declared != Scheduling.COOPERATIVE) {
+      if (entry instanceof FieldRefEntry field
+          && field.owner().name().equalsString("io/raftoral/workflow/Scheduling")
+          && declared != Scheduling.COOPERATIVE) {
         declared = Scheduling.valueOf(field.name().stringValue());
       }
     }

@@ -25,12 +25,12 @@ record Aliases(Set<Alias> all) {
   record Handle(Target target) implements Alias {}
 
   /** A value computed from the read of a target, which is the event with this index. */
- record Loaded(Target target, int event) implements Alias {}
+  record Loaded(Target target, int event) implements Alias {}
 
-/** An object whose constructor has stored the given one without copying it. */
- record Wrapper(Part wrapped) implements Alias {}
+  /** An object whose constructor has stored the given one without copying it. */
+  record Wrapper(Part wrapped) implements Alias {}
 
-/** A string constant. */
+  /** A string constant. */
   record Literal(String text) implements Alias {}
 
   /** An object that the code has created. */

@@ -88,11 +88,19 @@ record CallTrace(
     for (Declared each : implementations(declared)) {
       results.add(trace.visit(each, operands, at.context(), at.frame()));
     }
-    Aliases result = results.isEmpty() ? callLibrary().or(Aliases.union(operands).loads()) : Aliases.union(results);
+    Aliases result =
+        results.isEmpty()
+            ? callLibrary().or(Aliases.union(operands).loads())
+            : Aliases.union(results);
     if (name.equals("<init>")) {
       trace.instantiated.add(owner);
       Aliases given = Aliases.union(arguments());
-      Aliases wrapped = given.map(alias -> alias instanceof Aliases.Part part && trace.storedObjects.contains(part) ? new Aliases.Wrapper(part) : null);
+      Aliases wrapped =
+          given.map(
+              alias ->
+                  alias instanceof Aliases.Part part && trace.storedObjects.contains(part)
+                      ? new Aliases.Wrapper(part)
+                      : null);
       at.frame().addToSame(receiver(), given.copy().or(results.isEmpty() ? Aliases.NONE : wrapped));
     }
     return result;

@@ -48,8 +48,11 @@ public final class CodeAnalysis {
     annotated = !trace.workflow.isEmpty();
     complete = trace.isComplete();
     if (!complete) {
-      LOG.warn("the code of {} could not be analyzed completely; please report it. Its queries may replay the run,"
-          + " and it keeps the THREADS scheduler unless it declares one", trace.entryClasses, trace.failure);
+      LOG.warn(
+          "the code of {} could not be analyzed completely; please report it. Its queries may replay the run,"
+              + " and it keeps the THREADS scheduler unless it declares one",
+          trace.entryClasses,
+          trace.failure);
     }
     mutatedInPlace =
         rules.unrecordedMutations().stream().map(StateEvent::target).collect(Collectors.toSet());
@@ -101,7 +104,7 @@ public final class CodeAnalysis {
             : of(index, PlainCode.of(index, model, code), application);
       }
     } catch (RuntimeException failed) {
- return new CodeAnalysis(StateTrace.unknown(index, name, failed));
+      return new CodeAnalysis(StateTrace.unknown(index, name, failed));
     }
     return new CodeAnalysis(StateTrace.unknown(index, name, null));
   }

@@ -188,7 +188,7 @@ final class MethodTrace {
   private void operate(OperatorInstruction operator) {
     String name = operator.opcode().name();
     Aliases right = Aliases.NONE;
-if (!name.endsWith("NEG") && operator.opcode() != Opcode.ARRAYLENGTH) {
+    if (!name.endsWith("NEG") && operator.opcode() != Opcode.ARRAYLENGTH) {
       right = frame.pop(name.contains("SH") ? TypeKind.INT : operator.typeKind());
     }
     Aliases left = frame.pop(operator.typeKind());
@@ -239,9 +239,10 @@ if (!name.endsWith("NEG") && operator.opcode() != Opcode.ARRAYLENGTH) {
         if (target != null) {
           value =
               Aliases.of(
-                  target.storage() == Storage.COLLECTION
-                      ? new Aliases.Handle(target)
-                      : new Aliases.Part(target)).or(read(target));
+                      target.storage() == Storage.COLLECTION
+                          ? new Aliases.Handle(target)
+                          : new Aliases.Part(target))
+                  .or(read(target));
         }
         push(field.typeSymbol(), value.or(trace.fields.getOrDefault(key, Aliases.NONE)));
       }
@@ -254,7 +255,7 @@ if (!name.endsWith("NEG") && operator.opcode() != Opcode.ARRAYLENGTH) {
     Aliases receiver = frame.pop();
     trace.fields.merge(key, value.map(alias -> outlivesMethod(alias) ? alias : null), Aliases::or);
     if (target == null) {
- trace.storedObjects.addAll(value.parts().all());
+      trace.storedObjects.addAll(value.parts().all());
       if (!method.method().methodName().equalsString("<init>")) {
         mutate(receiver, "assignment to field " + field.name().stringValue());
       }
@@ -271,7 +272,12 @@ if (!name.endsWith("NEG") && operator.opcode() != Opcode.ARRAYLENGTH) {
       case Aliases.Part part -> part.target().storage() != Storage.LOCAL;
       case Aliases.Copy copy -> copy.target().storage() != Storage.LOCAL;
       case Aliases.Handle _, Aliases.Closure _ -> true;
-      case Aliases.Literal _, Aliases.Instance _, Aliases.Setting _, Aliases.Loaded _, Aliases.Wrapper _ -> false;
+      case Aliases.Literal _,
+          Aliases.Instance _,
+          Aliases.Setting _,
+          Aliases.Loaded _,
+          Aliases.Wrapper _ ->
+          false;
     };
   }
 
@@ -295,7 +301,8 @@ if (!name.endsWith("NEG") && operator.opcode() != Opcode.ARRAYLENGTH) {
   private void link(InvokeDynamicInstruction dynamic) {
     List<Aliases> captured = frame.popArguments(dynamic.typeSymbol());
     ClassDesc type = dynamic.typeSymbol().returnType();
-    Aliases value = Aliases.union(captured).loads(); if (dynamic.bootstrapMethod().owner().displayName().equals("LambdaMetafactory")
+    Aliases value = Aliases.union(captured).loads();
+    if (dynamic.bootstrapMethod().owner().displayName().equals("LambdaMetafactory")
         && dynamic.bootstrapArgs().get(1) instanceof DirectMethodHandleDesc body) {
       value = Aliases.of(new Aliases.Closure(MethodScan.internal(type), body, captured));
     }
@@ -351,7 +358,9 @@ if (!name.endsWith("NEG") && operator.opcode() != Opcode.ARRAYLENGTH) {
   void assign(Target target, Aliases value) {
     for (Aliases.Loaded loaded : value.only(Aliases.Loaded.class)) {
       if (loaded.target().equals(target) && loaded.event() < trace.events.size()) {
-        trace.events.subList(loaded.event(), trace.events.size()).stream().filter(this::letsOthersRun).findFirst()
+        trace.events.subList(loaded.event(), trace.events.size()).stream()
+            .filter(this::letsOthersRun)
+            .findFirst()
             .ifPresent(call -> emit(Kind.ASSIGN_STALE, target, call.what()));
       }
     }
@@ -361,7 +370,9 @@ if (!name.endsWith("NEG") && operator.opcode() != Opcode.ARRAYLENGTH) {
       // Locals that hold the previous value no longer refer to the state.
       frame.locals.replaceAll((_, each) -> each.map(alias -> alias.equals(stored) ? null : alias));
     }
-    frame.addToSame(value.map(alias -> alias instanceof Aliases.Wrapper each ? each.wrapped() : alias), Aliases.of(stored));
+    frame.addToSame(
+        value.map(alias -> alias instanceof Aliases.Wrapper each ? each.wrapped() : alias),
+        Aliases.of(stored));
   }
 
   void mutate(Aliases object, String what) {

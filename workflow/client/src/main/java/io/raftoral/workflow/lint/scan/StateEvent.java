@@ -21,8 +21,8 @@ record StateEvent(Kind kind, Target target, Context context, Declared in, int li
     /** Assigns a value that contains the previous one, and so records its mutations. */
     REASSIGN,
     /** Assigns a value computed from one that was read before the code yielded. */
- ASSIGN_STALE,
-/** Changes an object in place. */
+    ASSIGN_STALE,
+    /** Changes an object in place. */
     MUTATE,
     /** Calls a side effect. */
     EFFECT,

@@ -1,23 +1,23 @@
 package io.raftoral.workflow.lint.scan;
 
+import io.raftoral.workflow.Scheduling;
 import io.raftoral.workflow.bytecode.Annotated;
 import io.raftoral.workflow.bytecode.ClassIndex;
-import java.lang.classfile.ClassModel;
-import java.util.stream.Collectors;
-import java.util.function.Function;
-import java.util.LinkedHashSet;
 import io.raftoral.workflow.lint.LintPolicy;
-import java.util.List;
-import java.util.function.Predicate;
 import io.raftoral.workflow.lint.Rule;
-import io.raftoral.workflow.Scheduling;
-import java.util.Set;
 import io.raftoral.workflow.lint.Severity;
-import java.util.stream.Stream;
 import io.raftoral.workflow.lint.scan.StateEvent.Kind;
 import io.raftoral.workflow.lint.scan.StateEvent.Role;
 import io.raftoral.workflow.lint.scan.StateEvent.Storage;
 import io.raftoral.workflow.lint.scan.StateEvent.Target;
+import java.lang.classfile.ClassModel;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Reports mistakes in how branches, handlers and queries share a run's state. */
 public final class StateLint {
@@ -27,7 +27,9 @@ public final class StateLint {
   private final boolean cooperative;
   private final Set<Advisory> found = new LinkedHashSet<>();
 
-  /** A finding in code that earlier releases accepted. {@code owner} is a class name with slashes. */
+  /**
+   * A finding in code that earlier releases accepted. {@code owner} is a class name with slashes.
+   */
   public record Advisory(Rule rule, String owner, int line, String message) {
     /** It is an error only if its rule was set to that explicitly, in javac too. */
     public Severity severity(LintPolicy policy) {
@@ -39,19 +41,28 @@ public final class StateLint {
     this.trace = trace;
     this.declared = declared;
     rules = new StateRules(trace);
-    cooperative = declared == Scheduling.COOPERATIVE || declared == Scheduling.AUTOMATIC && rules.threadsReason() == null;
+    cooperative =
+        declared == Scheduling.COOPERATIVE
+            || declared == Scheduling.AUTOMATIC && rules.threadsReason() == null;
   }
 
   /** Checks a workflow class. */
-  public static StateLint of(ClassIndex index, ClassModel workflow, Predicate<String> isApplication) {
+  public static StateLint of(
+      ClassIndex index, ClassModel workflow, Predicate<String> isApplication) {
     var annotation = Annotated.find(workflow, "DistributedWorkflow");
     String automatic = Scheduling.AUTOMATIC.name();
-    String declared = annotation == null ? automatic : Annotated.constant(annotation, "scheduling", automatic);
-    return new StateLint(StateTrace.ofClass(index, workflow, isApplication), Scheduling.valueOf(declared));
+    String declared =
+        annotation == null ? automatic : Annotated.constant(annotation, "scheduling", automatic);
+    return new StateLint(
+        StateTrace.ofClass(index, workflow, isApplication), Scheduling.valueOf(declared));
   }
 
   /** Checks code of the plain API. */
-  public static StateLint of(ClassIndex index, List<PlainCode> code, Scheduling declared, Predicate<String> isApplication) {
+  public static StateLint of(
+      ClassIndex index,
+      List<PlainCode> code,
+      Scheduling declared,
+      Predicate<String> isApplication) {
     return new StateLint(StateTrace.ofPlain(index, code, isApplication), declared);
   }
 
@@ -71,7 +82,10 @@ public final class StateLint {
             .map(each -> ClassIndex.name(each.in().owner()) + ":" + each.line())
             .collect(Collectors.toSet());
     return findings.stream()
-        .filter(each -> !each.what().endsWith("parallel branches share") || unsafe.contains(each.owner() + ":" + each.line()))
+        .filter(
+            each ->
+                !each.what().endsWith("parallel branches share")
+                    || unsafe.contains(each.owner() + ":" + each.line()))
         .toList();
   }
 
@@ -100,31 +114,45 @@ public final class StateLint {
         _ -> "an update throws after an assignment",
         "the caller gets a failure, but the assignment remains; check before assigning, or in a validator");
     Set<Target> changedByBodies =
-        rules.targets(each -> each.context().role() == Role.BODY && each.target().storage() == Storage.PLAIN_FIELD
-            && (each.assigns() || each.changes() && trace.mutableFields.contains(each.target())));
+        rules.targets(
+            each ->
+                each.context().role() == Role.BODY
+                    && each.target().storage() == Storage.PLAIN_FIELD
+                    && (each.assigns()
+                        || each.changes() && trace.mutableFields.contains(each.target())));
     report(
         Rule.REPLICATED,
-        trace.events.stream().filter(each -> each.is(Kind.READ, Role.QUERY) && changedByBodies.contains(each.target())),
+        trace.events.stream()
+            .filter(
+                each -> each.is(Kind.READ, Role.QUERY) && changedByBodies.contains(each.target())),
         each -> "a query reads field " + each.target().name() + ", which a side effect changes,",
         "side effects are not replayed, so the query misses the change; return the value, and assign it in workflow code");
   }
 
   private void checkLostUpdates() {
-    Set<Target> concurrent = rules.targets(each -> each.assigns() && (each.context().isHandler() || cooperative && rules.isInBranch(each)));
+    Set<Target> concurrent =
+        rules.targets(
+            each ->
+                each.assigns()
+                    && (each.context().isHandler() || cooperative && rules.isInBranch(each)));
     concurrent.removeAll(rules.targets(each -> each.is(Kind.DECLARE, Role.BRANCH)));
     concurrent.remove(Target.UNNAMED);
     Set<Target> ofHandlers = rules.targets(each -> each.assigns() && each.context().isHandler());
     report(
         Rule.THREAD,
-        rules.select(each -> each.kind() == Kind.ASSIGN_STALE && concurrent.contains(each.target())
-            && (each.context().role() != Role.MAIN || ofHandlers.contains(each.target()))),
+        rules.select(
+            each ->
+                each.kind() == Kind.ASSIGN_STALE
+                    && concurrent.contains(each.target())
+                    && (each.context().role() != Role.MAIN || ofHandlers.contains(each.target()))),
         each -> each.target().name() + " is read before " + each.what() + " and assigned after it",
         "other branches and handlers run during that call, and their assignments are overwritten;"
             + " keep the call's result in a local variable, and read the value afterwards");
   }
 
   private void checkContinueAsNew() {
-    boolean handlersWait = rules.select(each -> each.context().isHandler()).anyMatch(each -> each.kind() == Kind.WAIT);
+    boolean handlersWait =
+        rules.select(each -> each.context().isHandler()).anyMatch(each -> each.kind() == Kind.WAIT);
     if (handlersWait && !rules.any(Kind.HANDLERS_FINISHED)) {
       report(
           Rule.WAIT,
@@ -135,7 +163,10 @@ public final class StateLint {
   }
 
   private void checkThreads() {
-    String declare = trace.workflow.isEmpty() ? "call withScheduling(Scheduling.COOPERATIVE)" : "declare @DistributedWorkflow(scheduling = Scheduling.COOPERATIVE)";
+    String declare =
+        trace.workflow.isEmpty()
+            ? "call withScheduling(Scheduling.COOPERATIVE)"
+            : "declare @DistributedWorkflow(scheduling = Scheduling.COOPERATIVE)";
     if (declared == Scheduling.AUTOMATIC) {
       report(
           Rule.THREAD,
@@ -144,7 +175,8 @@ public final class StateLint {
           "the type therefore keeps the THREADS scheduler, under which branches run in parallel and see variables as they"
               + " were at the fork, and handlers cannot wait or call side effects. Under COOPERATIVE, branches and handlers"
               + " take turns and see current values, and must not block or hold a lock while they wait; "
-              + declare + ", or THREADS to keep the behavior");
+              + declare
+              + ", or THREADS to keep the behavior");
     }
     report(
         Rule.THREAD,
@@ -159,15 +191,29 @@ public final class StateLint {
     Set<Target> ownedByBranches = rules.targets(each -> each.is(Kind.DECLARE, Role.BRANCH));
     report(
         Rule.THREAD,
-        rules.select(each -> rules.isInBranch(each) && each.assigns() && each.target().isReplicated() && !ownedByBranches.contains(each.target())),
+        rules.select(
+            each ->
+                rules.isInBranch(each)
+                    && each.assigns()
+                    && each.target().isReplicated()
+                    && !ownedByBranches.contains(each.target())),
         each -> "a branch assigns variable " + each.target().name(),
         "that throws under the THREADS scheduler; " + declare);
   }
 
-  private void report(Rule rule, Stream<StateEvent> events, Function<StateEvent, String> what, String advice) {
+  private void report(
+      Rule rule, Stream<StateEvent> events, Function<StateEvent, String> what, String advice) {
     for (StateEvent event : events.toList()) {
       if (!Suppressions.allows(trace.index, event.in(), rule)) {
-        String message = "[" + rule.id() + "] " + what.apply(event) + " in " + event.where() + ": " + (trace.workflow.isEmpty() ? Advice.plain(advice) : advice);
+        String message =
+            "["
+                + rule.id()
+                + "] "
+                + what.apply(event)
+                + " in "
+                + event.where()
+                + ": "
+                + (trace.workflow.isEmpty() ? Advice.plain(advice) : advice);
         found.add(new Advisory(rule, ClassIndex.name(event.in().owner()), event.line(), message));
       }
     }

@@ -53,13 +53,16 @@ final class StateRules {
 
   /** See {@link CodeAnalysis#threadsReason}. */
   @Nullable String threadsReason() {
-    return threadDependences().map(each -> describeDependence(each) + " in " + each.where()).findFirst()
+    return threadDependences()
+        .map(each -> describeDependence(each) + " in " + each.where())
+        .findFirst()
         .orElse(trace.isComplete() ? null : "its code could not be analyzed completely");
   }
 
   static String describeDependence(StateEvent event) {
     return switch (event.kind()) {
-      case READ -> "a branch reads variable " + event.target().name() + ", which a handler assigns,";
+      case READ ->
+          "a branch reads variable " + event.target().name() + ", which a handler assigns,";
       case COMPUTE -> "a branch calls " + event.what();
       case YIELD_WITH_LOCK -> "a lock is held during " + event.what();
       default -> "the code calls " + event.what();
@@ -71,7 +74,7 @@ final class StateRules {
   }
 
   /** Returns the events whose behavior cooperative scheduling would change. */
- Stream<StateEvent> threadDependences() {
+  Stream<StateEvent> threadDependences() {
     Stream<StateEvent> others =
         select(
             each ->

@@ -50,12 +50,12 @@ final class StateTrace {
   final Set<Target> mutableFields = new HashSet<>();
 
   /** The objects that are stored in a field of another object. */
- final Set<Aliases.Alias> storedObjects = new HashSet<>();
+  final Set<Aliases.Alias> storedObjects = new HashSet<>();
 
-boolean hasHandlers;
+  boolean hasHandlers;
 
- /** What ended the trace early, or null. */
- @Nullable Throwable failure;
+  /** What ended the trace early, or null. */
+  @Nullable Throwable failure;
 
   private final Predicate<String> application;
   private final Map<String, Boolean> applicationClasses = new HashMap<>();
@@ -92,7 +92,9 @@ boolean hasHandlers;
   /** Returns the trace of code that cannot be read. */
   static StateTrace unknown(ClassIndex index, String type, @Nullable Throwable failure) {
     StateTrace trace = new StateTrace(index, "", _ -> false);
-    trace.complete = false; trace.failure = failure; trace.entryClasses.add(type);
+    trace.complete = false;
+    trace.failure = failure;
+    trace.entryClasses.add(type);
     return trace;
   }
 

@@ -43,8 +43,8 @@ class CompilationLintTest {
     Set<String> registered = new TreeSet<>();
     for (Program program : programs) {
       StateLint state = Programs.stateLint(directory, program.name());
- state.advisories().forEach(each -> registered.add(each.line() + " " + each.message()));
- for (Finding finding : state.withoutSafeSharing(Programs.scan(directory, program.name()))) {
+      state.advisories().forEach(each -> registered.add(each.line() + " " + each.message()));
+      for (Finding finding : state.withoutSafeSharing(Programs.scan(directory, program.name()))) {
         long line = finding.line() > 0 ? finding.line() : Diagnostic.NOPOS;
         registered.add(line + " " + finding.message());
       }

@@ -44,13 +44,15 @@ final class Programs {
   record Program(String name, String rules, String body) {
     String source() {
       // What makes types itself is no workflow class.
-      String head = body.contains("WorkflowType.of(") ? HEAD.replace("@DistributedWorkflow ", "") : HEAD;
+      String head =
+          body.contains("WorkflowType.of(") ? HEAD.replace("@DistributedWorkflow ", "") : HEAD;
       return head.replace("NAME", name) + body.replaceAll("\\bW\\(", name + "(") + "\n}\n";
     }
   }
 
   static String text(String file) throws IOException {
-    try (InputStream in = Objects.requireNonNull(Programs.class.getResourceAsStream("/lint/" + file))) {
+    try (InputStream in =
+        Objects.requireNonNull(Programs.class.getResourceAsStream("/lint/" + file))) {
       return new String(in.readAllBytes(), StandardCharsets.UTF_8);
     }
   }
@@ -64,22 +66,27 @@ final class Programs {
       // A rule, a name, or both.
       String name = head.replaceAll("^[a-z-]+ ?", "");
       String rule = head.substring(0, head.length() - name.length()).strip();
-      programs.add(new Program(name.isEmpty() ? "P" + i : name, rule, parts[i].substring(end + 1).strip()));
+      programs.add(
+          new Program(name.isEmpty() ? "P" + i : name, rule, parts[i].substring(end + 1).strip()));
     }
     return programs;
   }
 
-  /** Compiles sources, named by their public classes; returns what javac and its processors said. */
+  /**
+   * Compiles sources, named by their public classes; returns what javac and its processors said.
+   */
   static List<Diagnostic<? extends JavaFileObject>> compile(
       Path directory, List<Program> programs, List<String> options) {
     JavaCompiler javac = ToolProvider.getSystemJavaCompiler();
     DiagnosticCollector<JavaFileObject> said = new DiagnosticCollector<>();
-    List<String> all = new ArrayList<>(List.of("-d", directory.toString(), "-g", "-cp", classPath()));
+    List<String> all =
+        new ArrayList<>(List.of("-d", directory.toString(), "-g", "-cp", classPath()));
     all.addAll(options);
     List<JavaFileObject> sources = new ArrayList<>();
     for (Program program : programs) {
       sources.add(
-          new SimpleJavaFileObject(URI.create("string:///" + program.name() + ".java"), JavaFileObject.Kind.SOURCE) {
+          new SimpleJavaFileObject(
+              URI.create("string:///" + program.name() + ".java"), JavaFileObject.Kind.SOURCE) {
             @Override
             public CharSequence getCharContent(boolean ignoreEncodingErrors) {
               return program.source();
@@ -96,7 +103,9 @@ final class Programs {
 
   /** Scans a class that was compiled. */
   static List<Finding> scan(Path directory, String name) {
-    ClassIndex index = new ClassIndex(ClassSource.of(directory).or(ClassSource.of(Programs.class.getClassLoader())));
+    ClassIndex index =
+        new ClassIndex(
+            ClassSource.of(directory).or(ClassSource.of(Programs.class.getClassLoader())));
     return Scan.of(
             index,
             Objects.requireNonNull(index.find(name)),
@@ -107,20 +116,37 @@ final class Programs {
 
   /** The state lint of a class that was compiled. */
   static StateLint stateLint(Path directory, String name) {
-    ClassIndex index = new ClassIndex(ClassSource.of(directory).or(ClassSource.of(Programs.class.getClassLoader())));
-    return StateLint.of(index, Objects.requireNonNull(index.find(name)), each -> ClassSource.of(directory).bytes(each) != null);
+    ClassIndex index =
+        new ClassIndex(
+            ClassSource.of(directory).or(ClassSource.of(Programs.class.getClassLoader())));
+    return StateLint.of(
+        index,
+        Objects.requireNonNull(index.find(name)),
+        each -> ClassSource.of(directory).bytes(each) != null);
   }
 
-  /** Scans the plain workflows of a class that was compiled, and of those that are written in it. */
+  /**
+   * Scans the plain workflows of a class that was compiled, and of those that are written in it.
+   */
   static List<Finding> scanPlain(Path directory, String name) throws IOException {
-    ClassIndex index = new ClassIndex(ClassSource.of(directory).or(ClassSource.of(Programs.class.getClassLoader())));
+    ClassIndex index =
+        new ClassIndex(
+            ClassSource.of(directory).or(ClassSource.of(Programs.class.getClassLoader())));
     List<Finding> findings = new ArrayList<>();
     try (Stream<Path> files = Files.list(directory)) {
-      for (String each : files.map(file -> file.getFileName().toString().replace(".class", "")).sorted().toList()) {
+      for (String each :
+          files
+              .map(file -> file.getFileName().toString().replace(".class", ""))
+              .sorted()
+              .toList()) {
         if (each.equals(name) || each.startsWith(name + "$")) {
           for (PlainCode code : PlainCode.in(index, Objects.requireNonNull(index.find(each)))) {
             findings.addAll(
-                Scan.of(index, code, other -> ClassSource.of(directory).bytes(other) != null, KnownCalls.SHIPPED));
+                Scan.of(
+                    index,
+                    code,
+                    other -> ClassSource.of(directory).bytes(other) != null,
+                    KnownCalls.SHIPPED));
           }
         }
       }

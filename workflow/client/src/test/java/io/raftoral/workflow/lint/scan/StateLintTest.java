@@ -1,25 +1,26 @@
 package io.raftoral.workflow.lint.scan;
 
-import java.util.ArrayList;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.raftoral.workflow.bytecode.ClassIndex;
-import java.lang.classfile.ClassModel;
 import io.raftoral.workflow.bytecode.ClassSource;
-import javax.tools.Diagnostic;
+import io.raftoral.workflow.lint.javac.WorkflowProcessor;
+import io.raftoral.workflow.lint.scan.Programs.Program;
+import io.raftoral.workflow.weave.ShapeReader;
 import java.io.IOException;
-import javax.tools.JavaFileObject;
+import java.lang.classfile.ClassModel;
+import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
-import java.nio.file.Path;
 import java.util.function.Predicate;
-import io.raftoral.workflow.weave.ShapeReader;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.Test;
-import io.raftoral.workflow.lint.javac.WorkflowProcessor;
-import static org.assertj.core.api.Assertions.assertThat;
-import io.raftoral.workflow.lint.scan.Programs.Program;
+import javax.tools.Diagnostic;
+import javax.tools.JavaFileObject;
 import org.assertj.core.api.SoftAssertions;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** The analysis of state that branches, handlers and queries share. */
 class StateLintTest {
@@ -40,7 +41,12 @@ class StateLintTest {
       String listed = program.body().lines().findFirst().orElseThrow().substring(2).strip();
       List<String> expected = listed.isEmpty() ? List.of() : List.of(listed.split("; ", -1));
       softly.assertThat(found).as(program.name()).hasSameSizeAs(expected);
-      expected.forEach(phrase -> softly.assertThat(found).as(program.name() + ": " + phrase).anyMatch(each -> each.contains(phrase)));
+      expected.forEach(
+          phrase ->
+              softly
+                  .assertThat(found)
+                  .as(program.name() + ": " + phrase)
+                  .anyMatch(each -> each.contains(phrase)));
     }
     softly.assertAll();
   }
@@ -48,8 +54,12 @@ class StateLintTest {
   @Test
   void findingsAreErrorsOnlyOnRequest() throws IOException {
     List<Program> mutation = Programs.read("state.txt").subList(0, 1);
-    assertThat(compile(mutation, "lock=error")).extracting(Diagnostic::getKind).containsExactly(Diagnostic.Kind.WARNING);
-    assertThat(compile(mutation, "replicated=error")).extracting(Diagnostic::getKind).containsExactly(Diagnostic.Kind.ERROR);
+    assertThat(compile(mutation, "lock=error"))
+        .extracting(Diagnostic::getKind)
+        .containsExactly(Diagnostic.Kind.WARNING);
+    assertThat(compile(mutation, "replicated=error"))
+        .extracting(Diagnostic::getKind)
+        .containsExactly(Diagnostic.Kind.ERROR);
     assertThat(compile(mutation, "replicated=off")).isEmpty();
   }
 
@@ -58,11 +68,22 @@ class StateLintTest {
     ClassIndex index = new ClassIndex(compiled.or(ClassSource.of(getClass().getClassLoader())));
     ClassModel model = Objects.requireNonNull(index.find(name));
     Predicate<String> application = each -> compiled.bytes(each) != null;
-    CodeAnalysis analysis = ShapeReader.isWorkflow(model) ? CodeAnalysis.of(index, model, application) : CodeAnalysis.of(index, PlainCode.in(index, model), application);
-    return Stream.of(analysis.threadsReason() == null ? "" : "threads", analysis.queryNeedsReplay("q") ? "replay" : "").filter(each -> !each.isEmpty()).toList();
+    CodeAnalysis analysis =
+        ShapeReader.isWorkflow(model)
+            ? CodeAnalysis.of(index, model, application)
+            : CodeAnalysis.of(index, PlainCode.in(index, model), application);
+    return Stream.of(
+            analysis.threadsReason() == null ? "" : "threads",
+            analysis.queryNeedsReplay("q") ? "replay" : "")
+        .filter(each -> !each.isEmpty())
+        .toList();
   }
 
-  private List<Diagnostic<? extends JavaFileObject>> compile(List<Program> programs, String policy) {
-    return Programs.compile(directory, programs, List.of("-processor", WorkflowProcessor.class.getName(), "-Araftoral.lint=" + policy));
+  private List<Diagnostic<? extends JavaFileObject>> compile(
+      List<Program> programs, String policy) {
+    return Programs.compile(
+        directory,
+        programs,
+        List.of("-processor", WorkflowProcessor.class.getName(), "-Araftoral.lint=" + policy));
   }
 }

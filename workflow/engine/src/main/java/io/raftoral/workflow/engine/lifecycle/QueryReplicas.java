@@ -1,16 +1,16 @@
 package io.raftoral.workflow.engine.lifecycle;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import java.util.LinkedHashMap;
-import java.util.List;
-import org.jspecify.annotations.Nullable;
-import java.util.Objects;
-import io.raftoral.workflow.engine.replica.QueryReplica;
 import io.raftoral.workflow.engine.operation.RunCode;
-import io.raftoral.workflow.engine.state.model.RunInfo;
-import io.raftoral.workflow.engine.replica.RunMemory;
+import io.raftoral.workflow.engine.replica.QueryReplica;
 import io.raftoral.workflow.engine.replica.RunServices;
 import io.raftoral.workflow.engine.replica.Watchdog;
+import io.raftoral.workflow.engine.state.model.RunInfo;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
 /**
  * Caches the {@link QueryReplica}s of recently queried runs, so that a repeated query replays only
  * the new entries. One query at a time uses a replica. Thread-safe; called on platform threads.
@@ -32,7 +32,7 @@ public final class QueryReplicas {
 
   private final RunServices services;
   private final SleepingRuns sleeping;
-  
+
   private final Watchdog watchdog;
 
   /** By run number, least recently used first. */
@@ -66,7 +66,7 @@ public final class QueryReplicas {
   QueryReplicas(RunServices services, SleepingRuns sleeping) {
     this.services = services.withOnlyListener(services.changeListener());
     this.sleeping = sleeping;
-    
+
     watchdog = Watchdog.silent(services);
   }
 
@@ -84,11 +84,15 @@ public final class QueryReplicas {
 
   private synchronized @Nullable QueryReplica reserve(RunInfo info, long position) {
     Cached cached = cache.get(info.run());
-    if (stopped || (cached == null ? busyCount(info.type()) >= MAX_BUSY_PER_TYPE : cached.acquired)) {
+    if (stopped
+        || (cached == null ? busyCount(info.type()) >= MAX_BUSY_PER_TYPE : cached.acquired)) {
       return null;
     }
     if (cached == null) {
-      cached = new Cached(new QueryReplica(services, info, new RunCode(services, info), sleeping, watchdog, position));
+      cached =
+          new Cached(
+              new QueryReplica(
+                  services, info, new RunCode(services, info), sleeping, watchdog, position));
     }
     cached.acquired = true;
     cached.usedSinceSweep = true;
@@ -99,7 +103,9 @@ public final class QueryReplicas {
 
   @GuardedBy("this")
   private long busyCount(String type) {
-    return cache.values().stream().filter(each -> each.replica.info().type().equals(type) && each.isBusy()).count();
+    return cache.values().stream()
+        .filter(each -> each.replica.info().type().equals(type) && each.isBusy())
+        .count();
   }
 
   /**
@@ -152,7 +158,7 @@ public final class QueryReplicas {
   @GuardedBy("this")
   private void charge(Cached cached, long bytes) {
     chargedBytes += bytes - cached.bytes;
-    
+
     cached.bytes = bytes;
   }
 

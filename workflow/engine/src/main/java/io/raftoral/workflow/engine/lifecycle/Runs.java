@@ -89,7 +89,7 @@ public final class Runs {
   private final SlotHandoff slotHandoff;
   private final VersionProbe versionProbe;
   private final JournalReplays replays;
- private final QueryReplicas queryReplicas;
+  private final QueryReplicas queryReplicas;
   private final VersionProbe.KnownChanges changes = new VersionProbe.KnownChanges();
 
   /** The node ID of the last known leader. */
@@ -149,7 +149,7 @@ public final class Runs {
     slotHandoff = new SlotHandoff(services, hosts.values());
     versionProbe = new VersionProbe(services, sleeping);
     replays = new JournalReplays(services, sleeping);
- queryReplicas = new QueryReplicas(services, sleeping);
+    queryReplicas = new QueryReplicas(services, sleeping);
   }
 
   // ------------------------------------------------------------------------------------- the apply
@@ -493,7 +493,7 @@ public final class Runs {
     memory.stop();
     versionProbe.stop(abandon);
     replays.stop(abandon);
- queryReplicas.stop(abandon);
+    queryReplicas.stop(abandon);
     services.permits().stop();
     services.tasks().stop();
     hosts.values().forEach(host -> host.stop(abandon));

@@ -527,7 +527,13 @@ public final class Incarnation {
 
   /** Reloads the branch heads after the state was replaced by a snapshot. */
   void onSnapshotRestored() {
-    branches().forEach(branch -> branch.journal().reader().resetHead(host.head(branch.path())));
+    for (Branch branch : branches()) {
+      // Branches that take turns share the main journal.
+      branch
+          .journal()
+          .reader()
+          .resetHead(host.head(branch.turn() == null ? branch.path() : BranchPath.MAIN));
+    }
     for (BranchPath path : List.copyOf(pendingForks.keySet())) {
       BranchHead head = host.head(path);
       pendingForks.put(path, _ -> head);

@@ -1,16 +1,17 @@
 package io.raftoral.workflow.engine.replica;
 
-import io.raftoral.workflow.engine.state.model.BranchPath;
-import io.raftoral.workflow.engine.state.model.Epoch;
-import java.util.List;
-import org.jspecify.annotations.Nullable;
 import io.raftoral.workflow.ReplicatedVar;
-import io.raftoral.workflow.engine.state.model.RunHead;
-import io.raftoral.workflow.engine.state.model.RunInfo;
-import io.raftoral.workflow.weave.RunOfFormat;
 import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.engine.runtime.ShortLock;
+import io.raftoral.workflow.engine.state.model.BranchPath;
+import io.raftoral.workflow.engine.state.model.Epoch;
+import io.raftoral.workflow.engine.state.model.RunHead;
+import io.raftoral.workflow.engine.state.model.RunInfo;
+import io.raftoral.workflow.weave.RunOfFormat;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
 /**
  * A private replica that replays a run up to a given position and parks there, so that a query can
  * read its objects. It never becomes active. Thread-safe.
@@ -20,15 +21,32 @@ public final class QueryReplica {
   private long position;
 
   /** Starts replaying up to {@code position}, which must be applied. */
-  public QueryReplica(RunServices services, RunInfo info, RunProgram code, SleepScheduler sleeping, Watchdog watchdog, long position) {
+  public QueryReplica(
+      RunServices services,
+      RunInfo info,
+      RunProgram code,
+      SleepScheduler sleeping,
+      Watchdog watchdog,
+      long position) {
     this.position = position;
     host = new RunHost(services, info, headAt(position), code, Epoch.NONE, sleeping, watchdog);
     host.startProbe();
   }
 
   private static RunHead headAt(long position) {
-    RunHead.BranchHead main = new RunHead.BranchHead(position + 1, null, null, RunHead.BranchHead.NO_TIMER);
-    return new RunHead(RunStatus.RUNNING, 0, position, main, 0, RunHead.AWAKE, RunHead.Requests.NONE, List.of(), "", List.of());
+    RunHead.BranchHead main =
+        new RunHead.BranchHead(position + 1, null, null, RunHead.BranchHead.NO_TIMER);
+    return new RunHead(
+        RunStatus.RUNNING,
+        0,
+        position,
+        main,
+        0,
+        RunHead.AWAKE,
+        RunHead.Requests.NONE,
+        List.of(),
+        "",
+        List.of());
   }
 
   public RunInfo info() {
@@ -40,7 +58,8 @@ public final class QueryReplica {
     try (ShortLock _ = host.hold()) {
       Incarnation current = host.incarnation();
       // Forked branches may have their own journals, which advance independently.
-      if (settled > position || !info().cooperative() && current != null && current.branches().size() > 1) {
+      if (settled > position
+          || !info().cooperative() && current != null && current.branches().size() > 1) {
         position = Math.max(position, settled);
         host.onSnapshotRestored(headAt(position));
       }
@@ -61,16 +80,22 @@ public final class QueryReplica {
       Branch main = main();
       RunProblem problem = host.blockage().problem();
       if (main != null) {
-        return main.journal().reader().isAtEnd() ? null : "the code waits before the end of the journal";
+        return main.journal().reader().isAtEnd()
+            ? null
+            : "the code waits before the end of the journal";
       }
-      return problem == null ? "the node is in safe mode or suspects the run of crashing it, or the run was deleted" : problem.message();
+      return problem == null
+          ? "the node is in safe mode or suspects the run of crashing it, or the run was deleted"
+          : problem.message();
     }
   }
 
   /** The object of an annotated workflow; null for the plain API and before a delayed start. */
   public @Nullable Object workflowObject() {
     Incarnation current = host.incarnation();
-    return current != null && current.context() instanceof RunOfFormat run ? run.workflowObject() : null;
+    return current != null && current.context() instanceof RunOfFormat run
+        ? run.workflowObject()
+        : null;
   }
 
   /** The variables that the main branch has declared. */

@@ -1,10 +1,10 @@
 package io.raftoral.workflow.engine.replica;
 
-import java.util.Collections;
 import io.raftoral.workflow.engine.runtime.ShortLock;
 import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.store.StateReader;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -140,14 +140,16 @@ public final class Settlement {
 
   private boolean haveAllYielded(Incarnation current) {
     BranchTurn turn = main(current).turn();
- if (current != incarnation || takesTurns != (turn != null)) {
- takesTurns = turn != null;
+    if (current != incarnation || takesTurns != (turn != null)) {
+      takesTurns = turn != null;
       incarnation = current;
       rounds = 0;
       startRound(current);
     }
-    if (turn != null) { return hasPaused(current, turn.turns()); }
-awaited.entrySet().removeIf(each -> hasYielded(each.getKey(), each.getValue()));
+    if (turn != null) {
+      return hasPaused(current, turn.turns());
+    }
+    awaited.entrySet().removeIf(each -> hasYielded(each.getKey(), each.getValue()));
     if (awaited.isEmpty() && needsRound) {
       startRound(current);
     }

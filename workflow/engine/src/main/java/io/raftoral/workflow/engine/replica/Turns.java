@@ -1,12 +1,12 @@
 package io.raftoral.workflow.engine.replica;
 
-import java.util.stream.Collectors;
-import java.util.HashSet;
 import io.raftoral.workflow.engine.runtime.ShortLock;
 import io.raftoral.workflow.engine.state.model.Outcome.JournalEntry;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.SequencedSet;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -287,7 +287,9 @@ final class Turns {
     YieldPoint own = holder == null ? null : holder.branch().lastYield();
     if (holder == null) {
       capturePause(Set.of());
-    } else if (own != null && own.kind() == YieldPoint.Kind.COMMIT && own.position() == reader.position()) {
+    } else if (own != null
+        && own.kind() == YieldPoint.Kind.COMMIT
+        && own.position() == reader.position()) {
       capturePause(own.messages());
     } else {
       pauseWanted = true;
@@ -309,6 +311,10 @@ final class Turns {
         main.incarnation().branches().stream()
             .filter(each -> each.isBeingCancelled() && each.idleUntilMs() == Branch.NOT_IDLE)
             .collect(Collectors.toSet());
-    lastPause = halted ? null : new Settlement.Pause(new YieldPoint(YieldPoint.Kind.WAIT, reader.position(), messages), cancelling);
+    lastPause =
+        halted
+            ? null
+            : new Settlement.Pause(
+                new YieldPoint(YieldPoint.Kind.WAIT, reader.position(), messages), cancelling);
   }
 }
