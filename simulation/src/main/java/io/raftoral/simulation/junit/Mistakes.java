@@ -162,6 +162,9 @@ final class Mistakes {
     if (run == null) {
       return "";
     }
+    if (run.problem() != null) {
+      return ": it is blocked: " + run.problem();
+    }
     String sent =
         run.signals().isEmpty()
             ? ""

@@ -25,6 +25,7 @@ import io.raftoral.workflow.WorkflowInterceptor;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.engine.WorkflowEngine;
 import io.raftoral.workflow.engine.cluster.EngineConfig;
+import io.raftoral.workflow.engine.replica.Suspension;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import io.raftoral.workflow.engine.runtime.EngineRuntime.EffectRun;
 import io.raftoral.workflow.payload.Envelopes;
@@ -661,8 +662,9 @@ final class Session {
   private void blocked(int node, String workflowId, RunProblem problem) {
     if (problem.kind() == RunProblem.Kind.DIVERGED) {
       mistakes.diverged(node, workflowId, problem);
-    } else if (!Envelopes.reportsCodecFailure(problem.message())) {
-      // A replica that waits for the test's codec is no violation: it resumes by itself.
+    } else if (!Envelopes.reportsCodecFailure(problem.message())
+        && !Suspension.isCauseOf(problem)) {
+      // A replica that waits for the test's codec or for fixed code is no violation.
       cluster.violated(
           Invariant.I9_JOURNAL, node, "an unblocked replica of " + workflowId, problem.message());
     }

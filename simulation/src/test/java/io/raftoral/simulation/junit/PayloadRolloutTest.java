@@ -11,6 +11,7 @@ import io.raftoral.workflow.TypeRef;
 import io.raftoral.workflow.WorkflowFailedException;
 import io.raftoral.workflow.WorkflowType;
 import java.time.Duration;
+import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -141,9 +142,9 @@ class PayloadRolloutTest {
   }
 
   @Test
-  void aRenamedPropertyOfAnInputOrASignalIsMissingUnlessItHasAnAlias() {
-    assertThat(afterRenaming(RenamedParcel.class))
-        .isEqualTo(new RenamedParcel(null) + " " + new RenamedParcel(null));
+  void aRenamedPropertyOfAnInputOrASignalBlocksUnlessItHasAnAlias() {
+    assertThatThrownBy(() -> afterRenaming(RenamedParcel.class))
+        .hasMessageContaining("@JsonAlias(\"id\")");
     assertThat(afterRenaming(AliasedParcel.class))
         .isEqualTo(new AliasedParcel("1") + " " + new AliasedParcel("2"));
   }
@@ -151,5 +152,35 @@ class PayloadRolloutTest {
   private static String finish(SimulatedRun<String> run) {
     run.signal("go", "");
     return run.result();
+  }
+
+  private static WorkflowType<String, String> suspending(boolean broken) {
+    return WorkflowType.of(
+            "order",
+            1,
+            String.class,
+            String.class,
+            (context, input) -> {
+              if (broken) {
+                throw new NullPointerException("no coupon");
+              }
+              return "shipped";
+            })
+        .withSuspendOn(List.of(NullPointerException.class));
+  }
+
+  @Test
+  void aSuspendedRunReportsItsExceptionAndContinuesWithTheFix() {
+    WorkflowType<String, String> broken = suspending(true);
+    try (SimulatedCluster cluster = SimulatedCluster.of(3).register(broken).build().open()) {
+      SimulatedRun<String> run = cluster.start(broken, "a", "");
+      assertThatThrownBy(run::result)
+          .hasMessageContainingAll("no coupon", "suspendOn")
+          .hasMessageNotContaining("Raftoral itself");
+
+      cluster.deploy(suspending(false));
+
+      assertThat(run.result()).isEqualTo("shipped");
+    }
   }
 }

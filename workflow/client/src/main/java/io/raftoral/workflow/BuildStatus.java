@@ -10,9 +10,9 @@ import java.util.List;
  * @param gated whether the check currently keeps work away from the node
  * @param checkedRuns how many of the runs that were open at startup have been checked so far
  * @param totalRuns how many runs the check covers when it is complete
- * @param inconclusiveRuns how many of the checked runs timed out or could not be replayed safely
+ * @param inconclusiveRuns how many of the checked runs could not be replayed safely
  * @param blockedRuns how many runs the build cannot replay, including the regressions
- * @param regressions how many of those a reachable node with another build can replay
+ * @param regressions how many of those another reachable node can replay
  * @param pendingMarkers the version markers that are inactive because some members lack them, as
  *     this node knows
  */
@@ -26,7 +26,7 @@ public record BuildStatus(
     long blockedRuns,
     long regressions,
     List<PendingMarker> pendingMarkers) {
-  /** The check is off, or the node restarted with the build that all members have. */
+  /** The check is off, or the node is in safe mode. */
   public static final String SKIPPED = "skipped";
 
   /** The node is catching up or checking its sample. */

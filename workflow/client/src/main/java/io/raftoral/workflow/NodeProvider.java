@@ -3,6 +3,7 @@ package io.raftoral.workflow;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
@@ -53,5 +54,16 @@ public interface NodeProvider {
   /** Replays the runs in a file; see {@link Replayer#replay()}. */
   default ReplayReport replay(Replay replay) {
     throw new UnsupportedOperationException("this provider cannot replay " + replay.file());
+  }
+
+  /**
+   * Replays the runs in a file, except those with these workflow or schedule IDs; see {@link
+   * Replayer#exclude}.
+   */
+  default ReplayReport replay(Replay replay, Set<String> excluded) {
+    if (!excluded.isEmpty()) {
+      throw new UnsupportedOperationException("this provider cannot exclude runs");
+    }
+    return replay(replay);
   }
 }

@@ -3,7 +3,9 @@ package io.raftoral.workflow;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,6 +25,7 @@ public final class Replayer {
   private final boolean export;
   private final List<WorkflowType<?, ?>> types = new ArrayList<>();
   private final List<WorkflowInterceptor> interceptors = new ArrayList<>();
+  private final Set<String> excluded = new HashSet<>();
   private @Nullable ValueCodec valueCodec;
   private RunLimits limits = RunLimits.DEFAULT;
   private @Nullable String workflowId;
@@ -96,8 +99,17 @@ public final class Replayer {
   }
 
   /**
-   * Sets the time limit for each run. Default: 30 s, or none if the JVM was started with a
-   * debugger.
+   * Leaves out the runs and schedules with these IDs, such as those that are already broken in
+   * production.
+   */
+  public Replayer exclude(String... ids) {
+    excluded.addAll(List.of(ids));
+    return this;
+  }
+
+  /**
+   * Sets how long the code may take between two journal entries. Default: 30 s, or none if the JVM
+   * was started with a debugger.
    */
   public Replayer timeout(Duration timeout) {
     if (!timeout.isPositive()) {
@@ -123,18 +135,25 @@ public final class Replayer {
                 valueCodec,
                 limits,
                 workflowId,
-                timeout));
+                timeout),
+            Set.copyOf(excluded));
   }
 
   /**
    * Like {@link #replay()}, but fails unless every run can be replayed.
    *
-   * @throws AssertionError with the first failures, each with its position and source line
+   * @throws AssertionError with the first failures, each with its position and source line; or if
+   *     there was no run to replay
    */
   public void assertCompatible() {
     ReplayReport report = replay();
     if (report.failedRuns() > 0) {
       throw new AssertionError(file + ": " + report);
+    }
+    if (report.replayedRuns() == 0) {
+      throw new AssertionError(
+          file
+              + ": no run was replayed, so nothing was checked. Use a backup with open runs, or call replay() to accept that");
     }
   }
 }

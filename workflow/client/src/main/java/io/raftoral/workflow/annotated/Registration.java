@@ -9,6 +9,7 @@ import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.bytecode.CodePrint;
+import io.raftoral.workflow.bytecode.DeclaredNames;
 import io.raftoral.workflow.lint.LintPolicy;
 import io.raftoral.workflow.weave.Effects;
 import io.raftoral.workflow.weave.HandlerMethod;
@@ -21,6 +22,7 @@ import io.raftoral.workflow.weave.WovenClass;
 import java.lang.reflect.Method;
 import java.lang.reflect.Type;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -70,7 +72,11 @@ public final class Registration {
 
   /** What its runs do. */
   final class Code
-      implements WorkflowCode<Object, Object>, SignalTypes, CodePrint.Written, ObjectQueries {
+      implements WorkflowCode<Object, Object>,
+          SignalTypes,
+          CodePrint.Written,
+          ObjectQueries,
+          DeclaredNames {
     @Override
     public @Nullable Object query(
         Object object, String name, RunState run, @Nullable Object argument) {
@@ -110,6 +116,20 @@ public final class Registration {
     @Override
     public Map<String, Type> updates() {
       return handled(HandlerMethod.Kind.UPDATE);
+    }
+
+    @Override
+    public Map<String, Method> methods() {
+      Map<String, Method> methods = new TreeMap<>(Map.of(ENTRY, workflow.entry()));
+      workflow.handlers().stream()
+          .filter(each -> each.kind() != HandlerMethod.Kind.QUERY)
+          .forEach(each -> methods.put(each.name(), each.method()));
+      return methods;
+    }
+
+    @Override
+    public Map<String, Type> variables() {
+      return objects.variableTypes();
     }
 
     private Map<String, Type> handled(HandlerMethod.Kind kind) {

@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -77,6 +78,17 @@ final class WorkflowObject {
       throw new ConfigurationException(
           type.getName() + " was changed after weaving: it lacks " + field.getName(), e);
     }
+  }
+
+  /**
+   * The types of the replicated fields. A collection is listed under its field's name, which is
+   * usually its variable's.
+   */
+  Map<String, Type> variableTypes() {
+    Map<String, Type> types = new TreeMap<>();
+    collections.forEach(field -> types.put(field.getName(), type(field)));
+    variables.forEach(variable -> types.put(variable.name, variable.type));
+    return types;
   }
 
   /** A new object. */

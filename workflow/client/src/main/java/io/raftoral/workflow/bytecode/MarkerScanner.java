@@ -27,6 +27,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -51,14 +52,14 @@ public final class MarkerScanner {
   private static final String WORKFLOW_CODE = "Lio/raftoral/workflow/WorkflowCode;";
   private static final String WORKFLOW_ANNOTATION =
       "Lio/raftoral/workflow/annotation/DistributedWorkflow;";
-  private static final Set<String> MARKER_OWNERS =
+  static final Set<String> MARKER_OWNERS =
       Set.of("io/raftoral/workflow/Workflow", "io/raftoral/workflow/WorkflowContext");
 
   private static final ClassValue<SortedMap<String, Integer>> KNOWN =
       new ClassValue<>() {
         @Override
         protected SortedMap<String, Integer> computeValue(Class<?> type) {
-          return new MarkerScanner(type).scan(type);
+          return new MarkerScanner(type).scan(type, method -> {});
         }
       };
 
@@ -84,13 +85,19 @@ public final class MarkerScanner {
     return KNOWN.get(code instanceof CodePrint.Written written ? written.type() : code.getClass());
   }
 
-  private SortedMap<String, Integer> scan(Class<?> type) {
+  /** Visits the instructions of each method that a workflow's code reaches. */
+  static void visitCode(Class<?> type, Consumer<List<Instruction>> visitor) {
+    new MarkerScanner(type).scan(type, method -> visitor.accept(instructions(method)));
+  }
+
+  private SortedMap<String, Integer> scan(Class<?> type, Consumer<MethodModel> visitor) {
     if (type.isHidden()) {
       load(root).ifPresent(host -> lambdaCandidates(host, type).forEach(this::visitHandles));
     } else {
       visitClass(root);
     }
     while (!pending.isEmpty()) {
+      visitor.accept(pending.element());
       scanMethod(pending.remove());
     }
     return Collections.unmodifiableSortedMap(markers);

@@ -55,7 +55,10 @@ final class BuildCodec {
         ClientProto.ReplayRuns.newBuilder().setHolder(request.holder().encode());
     for (Request.ReplayRuns.Run run : request.runs()) {
       out.addRuns(
-          ClientProto.ReplayRuns.Run.newBuilder().setSlot(run.slot()).setNumber(run.number()));
+          ClientProto.ReplayRuns.Run.newBuilder()
+              .setSlot(run.slot())
+              .setNumber(run.number())
+              .setSubject(run.subject()));
     }
     return out.build();
   }
@@ -64,7 +67,8 @@ final class BuildCodec {
     return new Request.ReplayRuns(
         Holder.decode(in.getHolder()),
         in.getRunsList().stream()
-            .map(run -> new Request.ReplayRuns.Run(run.getSlot(), run.getNumber()))
+            .map(
+                run -> new Request.ReplayRuns.Run(run.getSlot(), run.getNumber(), run.getSubject()))
             .toList());
   }
 
@@ -74,11 +78,30 @@ final class BuildCodec {
         .setAccepted(response.accepted())
         .addAllReplayed(response.replayed())
         .addAllFailed(response.failed())
+        .addAllFrontiers(
+            response.frontiers().stream()
+                .map(
+                    each ->
+                        ClientProto.Replayed.Frontier.newBuilder()
+                            .setRun(each.run())
+                            .setPositions(each.positions())
+                            .setRank(each.rank())
+                            .build())
+                .toList())
         .build();
   }
 
   static Answer.Replayed decode(ClientProto.Replayed in) {
     return new Answer.Replayed(
-        in.getGated(), in.getAccepted(), in.getReplayedList(), in.getFailedList());
+        in.getGated(),
+        in.getAccepted(),
+        in.getReplayedList(),
+        in.getFailedList(),
+        in.getFrontiersList().stream()
+            .map(
+                each ->
+                    new Answer.Replayed.Frontier(
+                        each.getRun(), each.getPositions(), each.getRank()))
+            .toList());
   }
 }

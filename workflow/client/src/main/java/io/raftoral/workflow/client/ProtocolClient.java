@@ -37,8 +37,10 @@ import io.raftoral.workflow.WorkflowFailedException;
 import io.raftoral.workflow.WorkflowHandle;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.base.Discreet;
+import io.raftoral.workflow.payload.DecodingLoss;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.payload.Payloads;
+import io.raftoral.workflow.payload.TypedValue;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.CompletionResponse;
 import io.raftoral.workflow.wire.CompletionToken;
@@ -762,7 +764,21 @@ public final class ProtocolClient implements RaftoralClient {
     MissingText.check(request);
     String id = request.workflowId();
     return switch (requester.ask(request, Deadline.after(wait))) {
-      case Answer.Completed completed -> decoder.apply(completed.resultJson());
+      case Answer.Completed completed -> {
+        O value = decoder.apply(completed.resultJson());
+        String loss =
+            completed.rejectsRenames()
+                ? DecodingLoss.find(
+                    new TypedValue(PAYLOADS, Object.class, value),
+                    completed.resultJson(),
+                    DecodingLoss.ALL_DECLARED)
+                : null;
+        if (loss != null) {
+          throw new PayloadException(
+              "the result of workflow \"" + id + "\" cannot be read: " + loss);
+        }
+        yield value;
+      }
       case Answer.Failed failed ->
           throw failed.explain(
               new WorkflowFailedException(

@@ -103,7 +103,8 @@ public record SealingRequester(Requester next, Envelopes envelopes) implements R
   private Answer opened(Answer answer) {
     return switch (answer) {
       case Answer.Completed completed when opens(completed.resultJson()) ->
-          new Answer.Completed(envelopes.open("the result", completed.resultJson()));
+          new Answer.Completed(
+              envelopes.open("the result", completed.resultJson()), completed.rejectsRenames());
       case Answer.Answered answered when opens(answered.json()) ->
           new Answer.Answered(envelopes.open("the answer", answered.json()));
       case Answer.Failed failed -> {

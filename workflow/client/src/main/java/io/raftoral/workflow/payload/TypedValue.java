@@ -1,5 +1,6 @@
 package io.raftoral.workflow.payload;
 
+import io.raftoral.workflow.PayloadException;
 import java.io.OutputStream;
 import java.lang.reflect.Type;
 import java.util.Arrays;
@@ -29,22 +30,48 @@ public record TypedValue(Payloads payloads, Type type, @Nullable Object value) {
    */
   public boolean differsOnlyInProperties(byte[] json, byte[] recorded) {
     try {
-      Map<JsonPointer, Class<?>> beans = new HashMap<>();
-      findBeans(JsonPointer.empty(), type, value, beans);
       return isCompatible(
-          JsonPointer.empty(), JsonTrees.parse(json), JsonTrees.parse(recorded), beans);
+          JsonPointer.empty(),
+          JsonTrees.parse(json),
+          JsonTrees.parse(recorded),
+          respell(recorded),
+          beans());
     } catch (JacksonException unreadable) {
       return false;
     }
   }
 
+  /**
+   * Returns the recorded value as this build spells it, which resolves the aliases of enum
+   * constants; null if it is unreadable.
+   */
+  private @Nullable Object respell(byte[] recorded) {
+    try {
+      return JsonTrees.parse(payloads.reencode(type, recorded));
+    } catch (PayloadException unreadable) {
+      return null;
+    }
+  }
+
+  /** Returns the class of each JSON object that is a record or bean. */
+  Map<JsonPointer, Class<?>> beans() {
+    Map<JsonPointer, Class<?>> beans = new HashMap<>();
+    findBeans(JsonPointer.empty(), type, value, beans);
+    return beans;
+  }
+
   private static boolean isCompatible(
-      JsonPointer at, Object own, Object recorded, Map<JsonPointer, Class<?>> beans) {
+      JsonPointer at,
+      Object own,
+      Object recorded,
+      @Nullable Object respelled,
+      Map<JsonPointer, Class<?>> beans) {
     if (own instanceof List<?> elements
         && recorded instanceof List<?> others
         && elements.size() == others.size()) {
       for (int i = 0; i < elements.size(); i++) {
-        if (!isCompatible(at.appendIndex(i), elements.get(i), others.get(i), beans)) {
+        Object element = respelled instanceof List<?> list && i < list.size() ? list.get(i) : null;
+        if (!isCompatible(at.appendIndex(i), elements.get(i), others.get(i), element, beans)) {
           return false;
         }
       }
@@ -53,17 +80,23 @@ public record TypedValue(Payloads payloads, Type type, @Nullable Object value) {
     Map<String, Object> properties = JsonTrees.properties(own);
     Map<String, Object> others = JsonTrees.properties(recorded);
     if (properties == null || others == null) {
-      return own.equals(recorded);
+      return own.equals(recorded)
+          || own instanceof String && recorded instanceof String && own.equals(respelled);
+    }
+    Class<?> bean = beans.get(at);
+    if (bean != null && !properties.keySet().equals(others.keySet())) {
+      others = BeanProperties.of(bean).resolve(others);
     }
     if (!properties.keySet().equals(others.keySet())
-        && !isEvolved(beans.get(at), properties.keySet(), others.keySet())) {
+        && !isEvolved(bean, properties.keySet(), others.keySet())) {
       return false;
     }
     for (Map.Entry<String, Object> property : properties.entrySet()) {
       Object other = others.get(property.getKey());
+      Object part = respelled instanceof Map<?, ?> map ? map.get(property.getKey()) : null;
       if (other != null
           && !isCompatible(
-              at.appendProperty(property.getKey()), property.getValue(), other, beans)) {
+              at.appendProperty(property.getKey()), property.getValue(), other, part, beans)) {
         return false;
       }
     }

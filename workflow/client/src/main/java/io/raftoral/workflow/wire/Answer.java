@@ -155,7 +155,12 @@ public sealed interface Answer {
    *
    * @param resultJson not to be changed
    */
-  record Completed(byte[] resultJson) implements Answer {}
+  record Completed(byte[] resultJson, boolean rejectsRenames) implements Answer {
+    /** The result of a run from before format 5, in which a renamed property reads as absent. */
+    public Completed(byte[] resultJson) {
+      this(resultJson, false);
+    }
+  }
 
   /**
    * The run has ended in another way; or, without a status, an update has.
@@ -324,8 +329,19 @@ public sealed interface Answer {
    * @param gated whether the responding node takes no work; it then replays nothing
    * @param accepted whether an operator has accepted its build
    */
-  record Replayed(boolean gated, boolean accepted, List<Long> replayed, List<Long> failed)
-      implements Answer {}
+  record Replayed(
+      boolean gated,
+      boolean accepted,
+      List<Long> replayed,
+      List<Long> failed,
+      List<Frontier> frontiers)
+      implements Answer {
+    /**
+     * What the code does after replaying {@code positions} entries of a run. A higher rank has more
+     * consequences.
+     */
+    public record Frontier(long run, long positions, int rank) {}
+  }
 
   /** Answers {@link Request.AskNode}. */
   record Node(NodeStatus status) implements Answer {}

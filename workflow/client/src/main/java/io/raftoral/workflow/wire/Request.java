@@ -292,8 +292,10 @@ public sealed interface Request {
    * any member.
    */
   record ReplayRuns(Holder holder, List<Run> runs) implements OfOwner {
-    /** The location of a run in the state. */
-    public record Run(int slot, long number) {}
+    /**
+     * The location of a run in the state or, if {@code subject} is not empty, a schedule or a type.
+     */
+    public record Run(int slot, long number, String subject) {}
   }
 
   /** Overrides the replay check of the named node. Any node forwards it there. */

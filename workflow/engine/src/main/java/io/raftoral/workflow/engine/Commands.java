@@ -15,6 +15,8 @@ import io.raftoral.workflow.base.Texts;
 import io.raftoral.workflow.engine.cluster.ClusterCapabilities;
 import io.raftoral.workflow.engine.cluster.EngineConfig;
 import io.raftoral.workflow.engine.cluster.GroupClock;
+import io.raftoral.workflow.engine.cluster.SchemaChanges;
+import io.raftoral.workflow.engine.cluster.SchemaRegistry;
 import io.raftoral.workflow.engine.cluster.WorkflowTypes;
 import io.raftoral.workflow.engine.lifecycle.Runs;
 import io.raftoral.workflow.engine.schedule.Timings;
@@ -184,15 +186,19 @@ final class Commands {
     byte[] json = decrypt("the value of signal " + signal.name(), signal.json());
     checkSize(signal.name(), json);
     checkRunTargetSupported(signal, signal.run());
+    RunInfo target = reader.info(id);
+    if (target != null) {
+      checkMessageSchema(target.type(), target.version(), signal.name(), json);
+    }
     boolean validated = false;
     if (signal.update()) {
       checkUpdateDeclared(id, signal.name());
     } else {
       checkSignalDecodable(runs, id, signal.name(), json);
-      RunInfo run = reader.info(id);
       validated =
-          run != null
-              && canDecodeSignal(run.type(), run.version(), signal.name(), json, signal.strict());
+          target != null
+              && canDecodeSignal(
+                  target.type(), target.version(), signal.name(), json, signal.strict());
     }
     return new Command.Signal(
         clock.nowMs(),
@@ -413,6 +419,7 @@ final class Commands {
           Format.FIFTH, "starting \"" + again.workflowId() + "\" with an update");
       checkUpdateDeclared(again.workflowId(), types.find(start.type(), version), again.signal());
     }
+    checkMessageSchema(start.type(), version, again.signal(), json);
     return new Command.StartWithOptions(
         start,
         again.requestId(),
@@ -582,7 +589,35 @@ final class Commands {
               + max
               + " bytes");
     }
-    return UnknownProperties.of(inputJson, canonical).isEmpty() ? canonical : inputJson;
+    if (UnknownProperties.of(inputJson, canonical).isEmpty()) {
+      return canonical;
+    }
+    String rename =
+        capabilities
+            .deployments()
+            .schemas()
+            .changes(type.name(), type.version())
+            .checkJson(type.inputType(), inputJson);
+    if (rename != null) {
+      throw RequestErrors.badRequest(
+          "the input for workflow type "
+              + type.name()
+              + " was written for another build: "
+              + rename);
+    }
+    return inputJson;
+  }
+
+  /** Rejects a signal or update whose name or properties belong to another build. */
+  private void checkMessageSchema(String workflowType, int version, String name, byte[] json) {
+    WorkflowType<?, ?> workflow = types.find(workflowType, version);
+    Type type = workflow == null ? null : SchemaRegistry.messageType(workflow, name);
+    SchemaChanges changes = capabilities.deployments().schemas().changes(workflowType, version);
+    String problem = type == null ? changes.checkMessageName(name) : changes.checkJson(type, json);
+    if (problem != null) {
+      throw RequestErrors.badRequest(
+          "\"" + name + "\" was not sent to workflow type " + workflowType + ": " + problem);
+    }
   }
 
   private byte[] reencodeInput(WorkflowType<?, ?> type, byte[] json) {

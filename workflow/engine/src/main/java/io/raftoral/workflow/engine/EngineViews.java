@@ -102,7 +102,8 @@ public final class EngineViews {
     this.index = index;
     this.clock = clock;
     this.runs = runs;
-    queries = new Queries(reader, types, runs, config.envelopes());
+    queries =
+        new Queries(reader, types, runs, config.envelopes(), capabilities.deployments().schemas());
     strictJson = new StrictJson(reader, types, runs, config.envelopes());
   }
 
@@ -455,7 +456,11 @@ public final class EngineViews {
     byte[] readable =
         Payloads.forClients(what, type.resultType(), envelopes.open(what, value.json()));
     return new RunEnd(
-        end.workflowId(), end.run(), end.status(), new Result.Value(envelopes.seal(readable)));
+        end.workflowId(),
+        end.run(),
+        end.status(),
+        new Result.Value(envelopes.seal(readable)),
+        end.format());
   }
 
   /** Returns the state of this node's replica of a run, including the reason if it is blocked. */
@@ -538,6 +543,7 @@ public final class EngineViews {
     }
     if (config.format() >= Format.FIFTH) {
       own = Stream.concat(own, types.cooperative().stream().map(CooperativeTypes::announcement));
+      own = Stream.concat(own, deployments().schemas().announcement().stream());
     }
     return Stream.concat(config.format() < Format.THIRD ? own.limit(1) : own, types.all().stream())
         .toList();

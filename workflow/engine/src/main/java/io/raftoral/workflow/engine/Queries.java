@@ -8,6 +8,7 @@ import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.TypeRef;
 import io.raftoral.workflow.WorkflowQuery;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.engine.cluster.SchemaRegistry;
 import io.raftoral.workflow.engine.cluster.WorkflowTypes;
 import io.raftoral.workflow.engine.lifecycle.Runs;
 import io.raftoral.workflow.engine.operation.Variable;
@@ -18,6 +19,7 @@ import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.lint.scan.CodeAnalysis;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.payload.Payloads;
+import io.raftoral.workflow.payload.TypedValue;
 import io.raftoral.workflow.weave.ObjectQueries;
 import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.Result;
@@ -40,9 +42,15 @@ final class Queries {
   private final WorkflowTypes types;
   private final Supplier<@Nullable Runs> runs;
   private final Envelopes envelopes;
+  private final SchemaRegistry schemas;
 
   Queries(
-      StateReader reader, WorkflowTypes types, Supplier<@Nullable Runs> runs, Envelopes envelopes) {
+      StateReader reader,
+      WorkflowTypes types,
+      Supplier<@Nullable Runs> runs,
+      Envelopes envelopes,
+      SchemaRegistry schemas) {
+    this.schemas = schemas;
     this.reader = reader;
     this.envelopes = envelopes;
     this.types = types;
@@ -267,13 +275,34 @@ final class Queries {
     }
 
     private @Nullable Object decode(String what, Type type, byte[] json) {
-      return Payloads.of(info.format()).decode(what, type, open(what, json));
+      Payloads payloads = Payloads.of(info.format());
+      byte[] plain = open(what, json);
+      Object value = payloads.decode(what, type, plain);
+      refuseIfPresent(
+          what, schemas.changes(info).checkValue(new TypedValue(payloads, type, value), plain));
+      return value;
+    }
+
+    private byte @Nullable [] stored(String name) {
+      byte[] json = variables.get(name);
+      if (json == null) {
+        refuseIfPresent(
+            "variable " + name + " of " + info.workflowId(),
+            schemas.changes(info).checkUnassigned(name, variables.keySet()));
+      }
+      return json;
+    }
+
+    private static void refuseIfPresent(String what, @Nullable String problem) {
+      if (problem != null) {
+        throw RequestErrors.badRequest(what + " was written by another build: " + problem);
+      }
     }
 
     @Override
     @SuppressWarnings({"unchecked", "NullAway"}) // as for input(Class)
     public <T extends @Nullable Object> T variable(String name, Class<? super T> type, T initial) {
-      byte[] json = variables.get(name);
+      byte[] json = stored(name);
       return json == null
           ? initial
           : (T) decode("variable " + name + " of " + info.workflowId(), type, json);
@@ -282,7 +311,7 @@ final class Queries {
     @Override
     @SuppressWarnings({"unchecked", "NullAway"}) // as for input(Class)
     public <T extends @Nullable Object> T variable(String name, TypeRef<T> type, T initial) {
-      byte[] json = variables.get(name);
+      byte[] json = stored(name);
       return json == null
           ? initial
           : (T) decode("variable " + name + " of " + info.workflowId(), type.type(), json);

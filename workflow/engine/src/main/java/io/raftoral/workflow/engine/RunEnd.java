@@ -3,11 +3,12 @@ package io.raftoral.workflow.engine;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.payload.Payloads;
 import io.raftoral.workflow.wire.Answer;
+import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Result;
 import org.jspecify.annotations.Nullable;
 
 /** The final status and result of a run. */
-public record RunEnd(String workflowId, long run, RunStatus status, Result outcome) {
+public record RunEnd(String workflowId, long run, RunStatus status, Result outcome, int format) {
   /** Returns the result as JSON; null unless the run completed. */
   public @Nullable String result() {
     return outcome instanceof Result.Value value ? Payloads.text(value.json()) : null;
@@ -26,7 +27,7 @@ public record RunEnd(String workflowId, long run, RunStatus status, Result outco
   /** Returns the response for clients that await the run's result. */
   public Answer answer() {
     return switch (outcome) {
-      case Result.Value value -> new Answer.Completed(value.json());
+      case Result.Value value -> new Answer.Completed(value.json(), format >= Format.FIFTH);
       case Result.Failure failure -> Answer.Failed.of(status, failure);
       case Result.Unknown _ ->
           throw new IllegalStateException(

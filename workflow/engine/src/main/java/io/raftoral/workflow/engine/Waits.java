@@ -139,7 +139,9 @@ public final class Waits {
     RunInfo info = reader.info(id);
     RunStatus status = info == null ? RunStatus.RUNNING : reader.status(info);
     if (info != null && status.ended() && status != RunStatus.CONTINUED_AS_NEW) {
-      onRunEnded(new RunEnd(id, info.run(), status, reader.result(info, reader.head(info))));
+      onRunEnded(
+          new RunEnd(
+              id, info.run(), status, reader.result(info, reader.head(info)), info.format()));
     }
   }
 
@@ -174,7 +176,11 @@ public final class Waits {
       failPendingUpdates(ended.info().workflowId());
       onRunEnded(
           new RunEnd(
-              ended.info().workflowId(), ended.info().run(), ended.status(), ended.result()));
+              ended.info().workflowId(),
+              ended.info().run(),
+              ended.status(),
+              ended.result(),
+              ended.info().format()));
     }
   }
 

@@ -567,6 +567,7 @@ public final class WorkflowEngine implements StateMachine {
     @Override
     public void setGated(boolean gated) {
       ownership().setGated(gated);
+      capabilities.setGated(gated);
       if (!gated && components().proposer.isLeader()) {
         // Only the apply thread may change ownership, so give it an entry to apply. Waking no run
         // has no effect.
@@ -577,9 +578,11 @@ public final class WorkflowEngine implements StateMachine {
     }
 
     @Override
-    public void handOverIfSoleOwner(long successor) {
+    public void handOver(long successor, boolean onlyIfSoleOwner) {
       long term = components().proposer.leaderTerm();
-      if (term != Proposer.PASSIVE && term != transferredTerm && !ownership().isShared()) {
+      if (term != Proposer.PASSIVE
+          && term != transferredTerm
+          && !(onlyIfSoleOwner && ownership().isShared())) {
         transferredTerm = term;
         transferLeadership(successor);
       }

@@ -391,6 +391,16 @@ final class EngineReplica implements Replica {
   }
 
   @Override
+  public boolean isGated() {
+    return engine.replayGate().status().gated();
+  }
+
+  @Override
+  public long substitute() {
+    return engine.replayGate().substitute();
+  }
+
+  @Override
   public SnapshotView openSnapshotView() {
     return engine.backupView();
   }

@@ -12,14 +12,18 @@ import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.client.BackupFile;
 import io.raftoral.workflow.engine.WorkflowEngine;
 import io.raftoral.workflow.engine.cluster.EngineConfig;
+import io.raftoral.workflow.engine.deploy.DefinitionCheck;
 import io.raftoral.workflow.engine.lifecycle.JournalReplays;
 import io.raftoral.workflow.engine.lifecycle.ReplayResult;
+import io.raftoral.workflow.engine.replica.ReplayGuard;
 import io.raftoral.workflow.engine.runtime.VirtualThreadRuntime;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
+import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.StateImage;
 import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.payload.Envelopes;
+import io.raftoral.workflow.wire.Schedule;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
@@ -31,6 +35,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -44,17 +49,24 @@ final class FileReplay {
   private static final long DEFAULT_TIMEOUT_MS = 30_000;
   private static final int MAX_OUTSTANDING = 64;
 
-  private record Outstanding(RunInfo run, CompletableFuture<ReplayResult> result) {}
+  /** An owner that has not ended a run this long after its last entry is not about to. */
+  private static final long SETTLED_MS = 1_000;
+
+  private record Outstanding(
+      RunInfo run, boolean open, boolean settled, CompletableFuture<ReplayResult> result) {}
 
   private final NodeProvider.Replay request;
   private final KeyLayout keys = new KeyLayout(NodeComponents.GROUP);
   private final long timeoutMs;
   private final Queue<Outstanding> outstanding = new ArrayDeque<>();
   private final List<ReplayReport.Failure> failures = new ArrayList<>();
+  private final Set<String> excluded;
+  private long takenMs;
   private long replayedRuns;
   private long failedRuns;
 
-  FileReplay(NodeProvider.Replay request) {
+  FileReplay(NodeProvider.Replay request, Set<String> excluded) {
+    this.excluded = excluded;
     this.request = request;
     Duration timeout = request.timeout();
     long defaultMs = hasDebugger() ? Long.MAX_VALUE : DEFAULT_TIMEOUT_MS;
@@ -92,7 +104,12 @@ final class FileReplay {
       WorkflowEngine engine =
           new WorkflowEngine(config, request.types(), store, runtime, NodeListener.NONE);
       try {
-        replayRuns(new StateReader(keys, store), engine.bindForReplay());
+        StateReader reader = new StateReader(keys, store);
+        replayRuns(reader, engine.bindForReplay());
+        if (request.workflowId() == null) {
+          reader.forEachSchedule(
+              schedule -> checkSchedule(engine.replayGate().definitions(), schedule));
+        }
       } finally {
         engine.close();
       }
@@ -109,6 +126,7 @@ final class FileReplay {
               ? BackupFile.readExport(request.file(), staging::add)
               : BackupFile.read(request.file(), staging::add);
       staging.install();
+      takenMs = header.takenAt().toEpochMilli();
       return header;
     } catch (IllegalArgumentException e) {
       throw new ConfigurationException(request.file() + " cannot be read: " + e.getMessage(), e);
@@ -121,11 +139,12 @@ final class FileReplay {
       reader.scanRuns(
           0,
           0,
-          (run, _) -> (only == null || only.equals(run.workflowId())) && submit(replays, run));
+          (run, _) ->
+              (only == null || only.equals(run.workflowId())) && submit(reader, replays, run));
     } else if (only == null) {
-      reader.scanOpenRuns(0, 0, (run, _) -> submit(replays, run));
+      reader.scanOpenRuns(0, 0, (run, _) -> submit(reader, replays, run));
     } else {
-      Optional.ofNullable(reader.info(only)).ifPresent(run -> submit(replays, run));
+      Optional.ofNullable(reader.info(only)).ifPresent(run -> submit(reader, replays, run));
     }
     boolean expectsOneRun = request.export() || only != null;
     if (expectsOneRun && outstanding.isEmpty()) {
@@ -139,12 +158,46 @@ final class FileReplay {
     }
   }
 
-  private boolean submit(JournalReplays replays, RunInfo run) {
+  /** A test need not register the types that have only schedules. */
+  private void checkSchedule(DefinitionCheck definitions, Schedule schedule) {
+    RunProblem problem =
+        excluded.contains(schedule.id()) ? null : definitions.checkSchedule(schedule);
+    if (problem != null && problem.kind() != RunProblem.Kind.BLOCKED_ON_VERSION) {
+      fail(
+          new ReplayReport.Failure(
+              "schedule " + schedule.id(),
+              schedule.type(),
+              schedule.progress().version(),
+              problem));
+    }
+  }
+
+  /** Whether the recorded build has had time to continue the run after its last entry. */
+  private boolean isSettled(StateReader reader, RunInfo run, RunHead head) {
+    long lastMs =
+        reader.newestEntries(run, head.main().next(), 1).stream()
+            .mapToLong(entry -> entry.timeMs())
+            .max()
+            .orElse(run.startedMs());
+    return !reader.isQueued(run)
+        && (head.wakeMs() != RunHead.AWAKE
+            || takenMs - Math.max(lastMs, reader.dispatchedMs(run)) > SETTLED_MS);
+  }
+
+  private boolean submit(StateReader reader, JournalReplays replays, RunInfo run) {
+    if (excluded.contains(run.workflowId())) {
+      return true;
+    }
+    RunHead head = reader.head(run);
     if (outstanding.size() == MAX_OUTSTANDING) {
       record(outstanding.remove(), false);
     }
     return outstanding.add(
-        new Outstanding(run.withoutLargeInput(), replays.replay(run.slot(), run.run(), timeoutMs)));
+        new Outstanding(
+            run.withoutLargeInput(),
+            !head.status().ended(),
+            isSettled(reader, run, head),
+            replays.replay(run.slot(), run.run(), timeoutMs)));
   }
 
   /**
@@ -153,7 +206,25 @@ final class FileReplay {
    */
   private void record(Outstanding replay, boolean required) {
     switch (replay.result().join()) {
-      case ReplayResult.Replayed _ -> replayedRuns++;
+      case ReplayResult.Replayed(ReplayGuard.Frontier frontier) -> {
+        boolean harmed =
+            switch (frontier.kind()) {
+              case WAITS, PROCEEDS -> false;
+              case ENDS -> replay.settled();
+              case THROWS, SUSPENDS -> true;
+            };
+        if (replay.open() && harmed) {
+          fail(
+              replay.run(),
+              RunProblem.of(
+                  RunProblem.Kind.DIVERGED,
+                  "the run is open, but after its recorded steps the code "
+                      + frontier.action()
+                      + ". If the deployed code does the same, exclude the run"));
+        } else {
+          replayedRuns++;
+        }
+      }
       case ReplayResult.Blocked(RunProblem problem) -> fail(replay.run(), problem);
       case ReplayResult.Inconclusive(String reason) ->
           fail(replay.run(), RunProblem.of(RunProblem.Kind.STUCK, reason));
@@ -168,8 +239,12 @@ final class FileReplay {
   }
 
   private void fail(RunInfo run, RunProblem problem) {
+    fail(new ReplayReport.Failure(run.workflowId(), run.type(), run.version(), problem));
+  }
+
+  private void fail(ReplayReport.Failure failure) {
     if (failedRuns++ < ReplayReport.MAX_FAILURES) {
-      failures.add(new ReplayReport.Failure(run.workflowId(), run.type(), run.version(), problem));
+      failures.add(failure);
     }
   }
 

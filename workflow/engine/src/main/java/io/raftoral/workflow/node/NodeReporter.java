@@ -8,6 +8,8 @@ import io.raftoral.workflow.client.Deadline;
 import io.raftoral.workflow.engine.WorkflowEngine;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Request;
+import io.raftoral.workflow.wire.TypeVersion;
+import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -33,7 +35,6 @@ final class NodeReporter {
   private final ClusterMember self;
   private final long node;
   private final String name;
-  private final Request.Announce announcement;
 
   NodeReporter(
       ClusterMember self, WorkflowEngine engine, RequestServer server, RequestThreads threads) {
@@ -43,9 +44,6 @@ final class NodeReporter {
     this.self = self;
     node = self.id();
     name = self.name();
-    announcement =
-        new Request.Announce(
-            node, name, engine.views().announcedTypes(), UUID.randomUUID().toString());
   }
 
   /**
@@ -70,17 +68,18 @@ final class NodeReporter {
    * announcement from the previous process generation may be applied late.
    */
   private void announce(int retries) {
+    List<TypeVersion> types = engine.views().announcedTypes();
     if (engine.views().nodes().stream()
         .anyMatch(
             announced ->
                 announced.node() == node
                     && announced.name().equals(name)
-                    && announced.types().equals(announcement.types()))) {
+                    && announced.types().equals(types))) {
       threads.schedule(LOCAL_CHECK_INTERVAL_MS, () -> announce(retries));
       return;
     }
     Futures.whenDone(
-        server.sendToLeader(announcement),
+        server.sendToLeader(new Request.Announce(node, name, types, UUID.randomUUID().toString())),
         response -> {
           boolean accepted = response instanceof Answer.Accepted;
           if (!accepted) {
@@ -88,7 +87,7 @@ final class NodeReporter {
           }
           // The task is dropped if the node is stopping.
           threads.schedule(
-              accepted ? RECHECK_INTERVAL_MS : Deadline.pauseMs(retries),
+              accepted ? LOCAL_CHECK_INTERVAL_MS : Deadline.pauseMs(retries),
               () -> announce(accepted ? retries : retries + 1));
         },
         failure -> {

@@ -24,6 +24,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Set;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -111,7 +112,12 @@ public final class NodeStarter implements NodeProvider {
 
   @Override
   public ReplayReport replay(Replay replay) {
-    return new FileReplay(replay).run();
+    return replay(replay, Set.of());
+  }
+
+  @Override
+  public ReplayReport replay(Replay replay, Set<String> excluded) {
+    return new FileReplay(replay, excluded).run();
   }
 
   private static Identity identity(Restored node) {

@@ -138,4 +138,14 @@ interface Replica {
 
   /** Overrides this node's replay check. */
   default void acceptBuild() {}
+
+  /** Whether the replay check keeps work away from this node. */
+  default boolean isGated() {
+    return false;
+  }
+
+  /** An ungated member that can serve reads while this node is gated; 0 if none is known. */
+  default long substitute() {
+    return 0;
+  }
 }

@@ -78,6 +78,7 @@ final class RequestServer implements RequestHandler {
   private final Members members;
   private final RequestThreads threads;
   private final ReadRequests reads;
+  private final GatedReads gatedReads;
   private final int maxRequests;
   private final int maxWaits;
   private final LatencyRecorder latencies;
@@ -130,6 +131,7 @@ final class RequestServer implements RequestHandler {
     this.latencies = latencies;
     members.relayThroughLeader(() -> replica.role().leader());
     reads = new ReadRequests(replica, members, threads);
+    gatedReads = new GatedReads(replica, members, threads, reads);
     Measurements.refusalCauses().forEach(cause -> refusedStarts.put(cause, new LongAdder()));
   }
 
@@ -306,7 +308,11 @@ final class RequestServer implements RequestHandler {
           threads.submit(
               call.answer(),
               () -> {
-                replica.checkFields(strict.asked());
+                if (call.forwarded()
+                    || !replica.isGated()
+                    || replica.substitute() == Message.NOBODY) {
+                  replica.checkFields(strict.asked());
+                }
                 if (strict.asked() instanceof Request.Command command) {
                   // Forwarded unchanged: this node may lack the type, and the destination may be
                   // able to check it.
@@ -326,7 +332,7 @@ final class RequestServer implements RequestHandler {
               call.answer()::complete,
               failure -> call.answer().complete(RequestThreads.refusal(failure)));
       case Request.OfWorker worker -> serveWorker(worker, call);
-      default -> reads.serve(call);
+      default -> gatedReads.serve(call);
     }
   }
 

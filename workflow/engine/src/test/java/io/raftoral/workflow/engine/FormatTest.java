@@ -13,6 +13,7 @@ import io.raftoral.workflow.engine.cluster.ClusterCapabilities;
 import io.raftoral.workflow.engine.cluster.Deployments;
 import io.raftoral.workflow.engine.cluster.WorkflowTypes;
 import io.raftoral.workflow.engine.state.apply.DeploymentState;
+import io.raftoral.workflow.engine.state.apply.SchemaState;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
 import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.wire.Answer;
@@ -275,7 +276,10 @@ class FormatTest {
     WorkflowTypes types = new WorkflowTypes(List.of(TYPE));
     Deployments deployments =
         new Deployments(
-            "n1", types, type -> 1, () -> new DeploymentState.Snapshot(List.of(), null));
+            "n1",
+            types,
+            type -> 1,
+            () -> new DeploymentState.Snapshot(List.of(), null, SchemaState.Schemas.NONE));
     ClusterCapabilities capabilities = new ClusterCapabilities(types, Set.of(), deployments);
     capabilities.replaceAnnouncements(three.engine(1).views().nodes());
     capabilities.setMembers(three.engine(1).configuration());

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -199,11 +200,11 @@ class ReplayGateTest {
   }
 
   @Test
-  void aRestartWithTheSameBuildChecksNothing() {
+  void aRestartWithTheSameBuildPasses() {
     startWithSleepingOrders(false);
     deploy(3, old);
     assertOpen(3);
-    assertThat(build(3).replayCheck()).isEqualTo(BuildStatus.SKIPPED);
+    assertThat(build(3).replayCheck()).isEqualTo(BuildStatus.PASSED);
   }
 
   @Test
@@ -366,5 +367,101 @@ class ReplayGateTest {
     assertThat(build(3).gated()).isTrue();
     assertThat(isReady(3)).isTrue();
     assertThat(cluster.engine(3).status().share()).isZero();
+  }
+
+  @Test
+  void aChangeOutsideTheBuildIdIsARegression() {
+    startWithSleepingOrders(false);
+    cluster.fingerprints = _ -> System.identityHashCode(old);
+
+    deploy(3, incompatible);
+
+    assertThat(build(3).id()).isEqualTo(build(1).id());
+    assertThat(build(3).regressions()).isEqualTo(RUNS);
+    assertThat(isReady(3)).isFalse();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aCanaryThatLacksATypeDoesNotPreventItsStarts(boolean everyNode) {
+    startWithSleepingOrders(everyNode);
+
+    deploy(3, ReplayCheck.ENFORCE);
+
+    assertNewOrdersComplete();
+    assertThat(isReady(3)).isFalse();
+  }
+
+  @Test
+  void aReplayThatNeverFinishesIsARegression() {
+    startWithSleepingOrders(false);
+
+    deploy(
+        3,
+        order(
+            "stuck",
+            () -> {
+              cluster.runtime.park();
+              return "charge";
+            }));
+    cluster.advance(40_000);
+
+    assertThat(isReady(3)).isFalse();
+    assertThat(cluster.engine(3).replayGate().problem()).contains("may loop or block");
+  }
+
+  @Test
+  void aRunThatIsSuspendedOnTheRunningBuildDoesNotStopItsFix() {
+    startWithSleepingOrders(false);
+    WorkflowType<String, String> buggy =
+        WorkflowType.of(
+                "locking",
+                1,
+                String.class,
+                String.class,
+                (context, _) -> {
+                  context.sideEffect("unlock", String.class, _ -> "").call();
+                  throw new NullPointerException();
+                })
+            .withSuspendOn(List.of(NullPointerException.class));
+    IntStream.rangeClosed(1, 3).forEach(node -> deploy(node, ReplayCheck.OFF, old, buggy));
+    cluster.submit("locking", "suspended", "\"\"");
+    cluster.advance(100);
+
+    deploy(
+        3,
+        ReplayCheck.ENFORCE,
+        old,
+        WorkflowType.of("locking", 1, String.class, String.class, (_, _) -> ""));
+
+    assertThat(build(3).blockedRuns()).isEqualTo(1);
+    assertOpen(3);
+  }
+
+  @Test
+  void oneBusyTypeGetsTheSampleThatTheOthersLeave() {
+    startWithSleepingOrders(false);
+    IntStream.range(0, 100).forEach(i -> cluster.submit("order", "more-" + i, "\"\""));
+    cluster.advance(100);
+    // With 200 types, an equal share would be 50 runs.
+    WorkflowType<?, ?>[] types =
+        Stream.concat(
+                Stream.of(old),
+                IntStream.range(1, 200)
+                    .mapToObj(
+                        i ->
+                            WorkflowType.of(
+                                "idle-" + i, 1, String.class, String.class, old.code())))
+            .toArray(WorkflowType<?, ?>[]::new);
+
+    restartWith(3, ReplayCheck.ENFORCE, types);
+    cluster.settle();
+    cluster.announce(3);
+    for (int step = 0; step < 1_000 && !isReady(3); step++) {
+      cluster.advance(20);
+    }
+
+    assertOpen(3);
+    assertThat(build(3).checkedRuns()).isEqualTo(RUNS + 100);
   }
 }

@@ -8,6 +8,7 @@ import io.raftoral.workflow.NodeStoppedException;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
 import io.raftoral.workflow.engine.state.store.StateReader;
+import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Result;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
@@ -57,11 +58,13 @@ class WaitsTest {
     Waits waits = new Waits(nothing, (id, run) -> false);
     CompletableFuture<RunEnd> second = waits.awaitEnd("a", 2);
     CompletableFuture<RunEnd> other = waits.awaitEnd("aa");
-    waits.onRunEnded(new RunEnd("a", 1, RunStatus.COMPLETED, new Result.Value(new byte[] {'1'})));
+    waits.onRunEnded(
+        new RunEnd("a", 1, RunStatus.COMPLETED, new Result.Value(new byte[] {'1'}), Format.NEWEST));
     assertThat(second).isNotDone();
 
     // It may have continued as a third one.
-    RunEnd third = new RunEnd("a", 3, RunStatus.COMPLETED, new Result.Value(new byte[] {'3'}));
+    RunEnd third =
+        new RunEnd("a", 3, RunStatus.COMPLETED, new Result.Value(new byte[] {'3'}), Format.NEWEST);
     waits.onRunEnded(third);
     assertThat(second).isCompletedWithValue(third);
     assertThat(other).isNotDone();

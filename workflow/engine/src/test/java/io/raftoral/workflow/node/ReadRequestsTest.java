@@ -17,6 +17,7 @@ import io.raftoral.workflow.engine.RunEnd;
 import io.raftoral.workflow.engine.state.store.StateImage;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Answer.Refusal;
+import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.Request.Replicas.Decision;
 import io.raftoral.workflow.wire.Result;
@@ -107,7 +108,12 @@ class ReadRequestsTest extends NodeOfThree {
     replica.ends.put(
         "id",
         CompletableFuture.completedFuture(
-            new RunEnd("id", 1, RunStatus.FAILED, new Result.Failure("E", "old", List.of()))));
+            new RunEnd(
+                "id",
+                1,
+                RunStatus.FAILED,
+                new Result.Failure("E", "old", List.of()),
+                Format.NEWEST)));
     replica.onBarrier =
         () -> {
           replica.ends.put("id", new CompletableFuture<>());
@@ -133,7 +139,9 @@ class ReadRequestsTest extends NodeOfThree {
     assertThat(answer).isNotDone();
     replica
         .end("id")
-        .complete(new RunEnd("id", 1, RunStatus.COMPLETED, new Result.Value(new byte[] {'7'})));
+        .complete(
+            new RunEnd(
+                "id", 1, RunStatus.COMPLETED, new Result.Value(new byte[] {'7'}), Format.NEWEST));
     assertThat(answer.get(60, TimeUnit.SECONDS))
         .isInstanceOfSatisfying(
             Answer.Completed.class,
@@ -143,7 +151,12 @@ class ReadRequestsTest extends NodeOfThree {
     replica.ends.put(
         "bad",
         CompletableFuture.completedFuture(
-            new RunEnd("bad", 2, RunStatus.FAILED, new Result.Failure("E", "no", List.of()))));
+            new RunEnd(
+                "bad",
+                2,
+                RunStatus.FAILED,
+                new Result.Failure("E", "no", List.of()),
+                Format.NEWEST)));
     assertThat(ask(new Request.AwaitEnd("bad", 2), LONG))
         .isEqualTo(new Answer.Failed(RunStatus.FAILED, "E", "no"));
   }

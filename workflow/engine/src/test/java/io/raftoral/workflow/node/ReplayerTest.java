@@ -25,6 +25,7 @@ import java.util.Base64;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -186,5 +187,40 @@ class ReplayerTest {
                     .restore(export))
         .isInstanceOf(ConfigurationException.class)
         .hasMessageContaining("not a cluster backup");
+  }
+
+  @Test
+  void codeThatThrowsAfterTheRecordedStepsFails() {
+    WorkflowType<String, String> throwing =
+        WorkflowType.of(
+            "order",
+            1,
+            String.class,
+            String.class,
+            (context, _) -> {
+              context.all(
+                  List.of(1, 2), 1, _ -> context.sideEffect("pack", Integer.class, _ -> 0).call());
+              throw new NullPointerException();
+            });
+
+    assertThatThrownBy(ofBackup().register(throwing)::assertCompatible)
+        .hasMessageContainingAll("throws java.lang.NullPointerException", "ReplayerTest.java");
+  }
+
+  @Test
+  void excludedRunsAreLeftOut() {
+    assertThat(ofBackup().exclude("open-1", "open-2").replay().failures())
+        .extracting(ReplayReport.Failure::workflowId)
+        .hasSize(OPEN_RUNS - 2)
+        .doesNotContain("open-1", "open-2");
+  }
+
+  @Test
+  void replayingNothingIsNotCompatible() {
+    String[] all = IntStream.range(0, OPEN_RUNS).mapToObj(i -> "open-" + i).toArray(String[]::new);
+
+    assertThatThrownBy(ofBackup().exclude(all)::assertCompatible)
+        .isInstanceOf(AssertionError.class)
+        .hasMessageContaining("no run was replayed");
   }
 }

@@ -43,6 +43,12 @@ public final class ClusterCapabilities implements Ownership.Policy {
    */
   public static final TypeVersion SHARING_MARKER = new TypeVersion("#owners", 1);
 
+  /**
+   * The pseudo-type of a gated node with a new build. It executes nothing, so it need not have
+   * every type.
+   */
+  private static final TypeVersion CANARY_MARKER = new TypeVersion("#canary", 1);
+
   /** The version number which means that no version can be started. */
   public static final int NONE = 0;
 
@@ -55,6 +61,7 @@ public final class ClusterCapabilities implements Ownership.Policy {
   private volatile Map<Long, NodeTypes> nodes = Map.of();
   private volatile List<Long> members = List.of();
   private volatile List<TypeVersion> limitedTypes = List.of();
+  private volatile boolean gated;
   private volatile int format = Format.FIRST;
   private volatile OwnerTable owners = OwnerTable.NONE;
   private volatile LongPredicate reachable = _ -> true;
@@ -119,6 +126,14 @@ public final class ClusterCapabilities implements Ownership.Policy {
     format = present;
   }
 
+  /**
+   * Sets whether the replay check keeps work away from this node, which may change its
+   * announcement.
+   */
+  public void setGated(boolean present) {
+    gated = present;
+  }
+
   /** Sets the owner table. */
   public void setOwners(OwnerTable present) {
     owners = present;
@@ -127,6 +142,9 @@ public final class ClusterCapabilities implements Ownership.Policy {
   /** Returns the pseudo-types that this node announces in addition to its types and format. */
   public Stream<TypeVersion> announced(EngineConfig.Sharing sharing) {
     Stream<TypeVersion> needs = TypePlacement.pseudoTypes(labels, types.registered());
+    if (gated && deployments.dropsType()) {
+      needs = Stream.concat(needs, Stream.of(CANARY_MARKER));
+    }
     return sharing.everyNode() ? Stream.concat(Stream.of(SHARING_MARKER), needs) : needs;
   }
 
@@ -377,7 +395,8 @@ public final class ClusterCapabilities implements Ownership.Policy {
   public boolean haveSameSignature(String type, int one, int other) {
     OptionalInt signature = deployments.signatureOf(new TypeVersion(type, one));
     return signature.isPresent()
-        && signature.equals(deployments.signatureOf(new TypeVersion(type, other)));
+        && signature.equals(deployments.signatureOf(new TypeVersion(type, other)))
+        && !deployments.schemas().areReordered(type, one, other);
   }
 
   /**
@@ -445,6 +464,9 @@ public final class ClusterCapabilities implements Ownership.Policy {
   /** A member that has never been up is assumed to have every type except the limited ones. */
   private static boolean lacks(
       @Nullable NodeTypes node, TypeVersion wanted, boolean limited, boolean slotsPending) {
+    if (node != null && !limited && node.types().contains(CANARY_MARKER)) {
+      return false;
+    }
     return node == null ? limited : slotsPending || !TypePlacement.canRun(node, wanted);
   }
 

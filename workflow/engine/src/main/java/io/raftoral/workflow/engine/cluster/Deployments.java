@@ -32,6 +32,7 @@ public final class Deployments {
 
   private final String node;
   private final Build local;
+  private final SchemaRegistry schemas;
   private final Supplier<Snapshot> state;
 
   /**
@@ -66,6 +67,12 @@ public final class Deployments {
               MarkerScanner.markers(type.code())));
     }
     local = new Build(code);
+    schemas = new SchemaRegistry(types, () -> state.get().schemas());
+  }
+
+  /** The names on which stored values depend, in this build and others. */
+  public SchemaRegistry schemas() {
+    return schemas;
   }
 
   /** A hash of the names of a workflow's input and result types. */
@@ -106,6 +113,19 @@ public final class Deployments {
   public List<String> fullyDeployedBuilds() {
     Rollouts rollouts = state.get().rollouts();
     return rollouts == null ? List.of() : rollouts.builds();
+  }
+
+  /**
+   * Whether this build has never been fully deployed, and lacks a type that another member has and
+   * all nodes need.
+   */
+  boolean dropsType() {
+    return !fullyDeployedBuilds().contains(localBuild())
+        && members()
+            .filter(member -> !member.name().equals(node))
+            .flatMap(member -> member.build().types().entrySet().stream())
+            .anyMatch(
+                type -> !type.getValue().limited() && !local.types().containsKey(type.getKey()));
   }
 
   /** The fingerprint of a type on this node; 0 if it is not registered. */

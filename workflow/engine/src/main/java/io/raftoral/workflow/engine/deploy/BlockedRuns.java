@@ -1,14 +1,15 @@
 package io.raftoral.workflow.engine.deploy;
 
-import io.raftoral.workflow.RunProblem;
-import io.raftoral.workflow.engine.state.model.RunInfo;
+import io.raftoral.workflow.engine.replica.ReplayGuard;
 import io.raftoral.workflow.engine.state.store.StateReader;
+import io.raftoral.workflow.wire.Request;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.SequencedMap;
-import java.util.function.LongPredicate;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The runs that this build cannot replay. They are reviewed in rotation, because a run may finish
@@ -16,27 +17,40 @@ import java.util.function.LongPredicate;
  * thread-safe.
  */
 final class BlockedRuns {
-  /** With IDs and messages bounded as well, the table takes at most about 10 MB. */
+  /** With IDs and messages bounded as well, the table takes at most about 15 MB. */
   private static final int MAX_RUNS = 10_000;
 
-  private static final int MAX_MESSAGE_CHARS = 500;
+  private static final int MAX_MESSAGE_CHARS = 1_000;
   private static final int REVIEWS_PER_CALL = 50;
 
   /** A run that blocks. Times are on the monotonic clock. */
   static final class Entry {
-    final int slot;
+    final Request.ReplayRuns.Run target;
     final long run;
     final String workflowId;
     final String message;
+
+    /**
+     * Null if the replay failed. Otherwise the run is only a suspect: it replays, but the code then
+     * does not wait.
+     */
+    final ReplayGuard.@Nullable Frontier frontier;
+
     private final long foundMs;
     private long retryMs;
     private long lastOpenMs;
 
-    private Entry(RunInfo info, RunProblem problem, long nowMs, long retryMs) {
-      slot = info.slot();
-      run = info.run();
-      workflowId = info.workflowId();
-      String full = problem.message();
+    private Entry(
+        Request.ReplayRuns.Run target,
+        String workflowId,
+        String full,
+        ReplayGuard.@Nullable Frontier frontier,
+        long nowMs,
+        long retryMs) {
+      this.target = target;
+      run = target.number();
+      this.workflowId = workflowId;
+      this.frontier = frontier;
       message =
           full.length() > MAX_MESSAGE_CHARS ? full.substring(0, MAX_MESSAGE_CHARS) + "…" : full;
       foundMs = nowMs;
@@ -65,8 +79,23 @@ final class BlockedRuns {
     this.finishedHoldMs = finishedHoldMs;
   }
 
-  void add(RunInfo info, RunProblem problem, long nowMs) {
-    entries.putIfAbsent(info.run(), new Entry(info, problem, nowMs, nowMs + firstRetryMs));
+  void add(
+      Request.ReplayRuns.Run target,
+      String workflowId,
+      String message,
+      ReplayGuard.@Nullable Frontier frontier,
+      long nowMs) {
+    Entry known = entries.get(target.number());
+    if (known == null || (known.frontier == null) != (frontier == null)) {
+      entries.put(
+          target.number(),
+          new Entry(target, workflowId, message, frontier, nowMs, nowMs + firstRetryMs));
+    }
+  }
+
+  /** Drops the suspects with which the peers agree. */
+  void dropClearedSuspects(Predicate<Entry> mayBeRegression) {
+    entries.values().removeIf(entry -> entry.frontier != null && !mayBeRegression.test(entry));
   }
 
   void remove(long run) {
@@ -81,18 +110,21 @@ final class BlockedRuns {
     return entries.values();
   }
 
-  long count() {
-    return entries.size() + evicted;
+  long count(Predicate<Entry> isRegression) {
+    return evicted
+        + entries.values().stream()
+            .filter(entry -> entry.frontier == null || isRegression.test(entry))
+            .count();
   }
 
   /**
    * Whether more runs may be checked. A full table first evicts the runs that cannot be
    * regressions.
    */
-  boolean makeSpace(LongPredicate mayBeRegression) {
+  boolean makeSpace(Predicate<Entry> mayBeRegression) {
     if (entries.size() >= MAX_RUNS) {
       evicted += entries.size();
-      entries.keySet().removeIf(run -> !mayBeRegression.test(run));
+      entries.values().removeIf(mayBeRegression.negate());
       evicted -= entries.size();
     }
     return entries.size() < MAX_RUNS;
@@ -102,18 +134,20 @@ final class BlockedRuns {
    * Reviews the next few runs. Drops finished ones, and returns those that are due for another
    * replay.
    */
-  List<Entry> review(long nowMs, LongPredicate mayBeRegression) {
+  List<Entry> review(long nowMs, Predicate<Entry> mayBeRegression) {
     List<Entry> due = new ArrayList<>();
     for (int left = Math.min(REVIEWS_PER_CALL, entries.size()); left > 0; left--) {
       Entry entry = entries.pollFirstEntry().getValue();
-      if (reader.isOpen(entry.workflowId, entry.run)) {
+      boolean isRun = entry.target.subject().isEmpty();
+      if (!isRun || reader.isOpen(entry.workflowId, entry.run)) {
         entry.lastOpenMs = nowMs;
-      } else if (nowMs - entry.lastOpenMs > finishedHoldMs || !mayBeRegression.test(entry.run)) {
+      } else if (nowMs - entry.lastOpenMs > finishedHoldMs || !mayBeRegression.test(entry)) {
         continue;
       }
       if (nowMs >= entry.retryMs) {
         // Exponential backoff: most replays fail for the same reason forever.
-        entry.retryMs = nowMs + (nowMs - entry.foundMs);
+        entry.retryMs =
+            nowMs + Math.min(nowMs - entry.foundMs, isRun ? Long.MAX_VALUE : finishedHoldMs);
         due.add(entry);
       }
       entries.put(entry.run, entry);

@@ -13,8 +13,8 @@ import java.util.Map;
  *
  * <p>The first pass takes an equal quota of each type and version, so that a million runs of one
  * type cannot hide ten of another. Runs are visited by slot, which is a hash of the workflow ID, so
- * the sample covers all ages. The second pass takes the runs that exceeded their quota. Not
- * thread-safe.
+ * the sample covers all ages. The second pass takes the runs that exceeded their quota, and first
+ * fills the sample with them. Not thread-safe.
  */
 final class OpenRunScan {
   /** Bounds the reads of one call, since most of the visited runs may belong to the other pass. */
@@ -46,7 +46,7 @@ final class OpenRunScan {
     this.reader = reader;
     endRun = reader.nextRun();
     quota = Math.max(1, sampleSize / Math.max(1, typeCount));
-    sampleCapacity = quota * Math.max(1, typeCount);
+    sampleCapacity = Math.max(sampleSize, typeCount);
   }
 
   /**
@@ -66,6 +66,7 @@ final class OpenRunScan {
           next = new Position(run.slot(), run.run() + 1);
           if (run.run() < endRun && belongsToPass(run)) {
             found.add(run.withoutLargeInput());
+            sampleCapacity--;
           }
           return ++visits < MAX_VISITS_PER_CALL && found.size() < max;
         });
@@ -88,13 +89,13 @@ final class OpenRunScan {
       firstLeftOut.putIfAbsent(type, position);
       return false;
     }
-    sampleCapacity--;
+
     return true;
   }
 
   /** Whether the whole sample has been returned. */
   boolean hasReturnedSample() {
-    return secondPass || sampleCapacity <= 0;
+    return done || sampleCapacity <= 0;
   }
 
   boolean isDone() {

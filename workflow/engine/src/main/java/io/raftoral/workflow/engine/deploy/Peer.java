@@ -25,6 +25,9 @@ final class Peer {
   /** For each run that the peer has reported on, whether it replayed the run. */
   private final Map<Long, Boolean> results = new HashMap<>();
 
+  /** Empty for a peer of release 0.4.0. */
+  private final Map<Long, Answer.Replayed.Frontier> frontiers = new HashMap<>();
+
   private @Nullable CompletableFuture<Answer> request;
   private State state = State.UNKNOWN;
   private boolean accepted;
@@ -53,7 +56,7 @@ final class Peer {
   }
 
   /** Processes the last response, if it has arrived, and sends the next request. */
-  void poll(PeerChannel channel, BlockedRuns blocked, boolean wantsResults, long elapsedMs) {
+  void poll(PeerChannel channel, BlockedRuns blocked, long elapsedMs) {
     unconfirmedMs += elapsedMs;
     if (request != null && !request.isDone()) {
       return;
@@ -62,11 +65,12 @@ final class Peer {
       onResponse(request.join());
     }
     results.keySet().removeIf(run -> !blocked.contains(run));
+    frontiers.keySet().retainAll(results.keySet());
     List<Request.ReplayRuns.Run> runs =
         blocked.entries().stream()
-            .filter(entry -> wantsResults && !results.containsKey(entry.run))
+            .filter(entry -> !results.containsKey(entry.run))
             .limit(RUNS_PER_REQUEST)
-            .map(entry -> new Request.ReplayRuns.Run(entry.slot, entry.run))
+            .map(entry -> entry.target)
             .toList();
     request = channel.send(node, new Request.ReplayRuns(self, runs));
   }
@@ -78,6 +82,7 @@ final class Peer {
       unconfirmedMs = 0;
       replayed.replayed().forEach(run -> results.put(run, true));
       replayed.failed().forEach(run -> results.put(run, false));
+      replayed.frontiers().forEach(frontier -> frontiers.put(frontier.run(), frontier));
     } else if (response instanceof Answer.Replayed) {
       // Two builds can gate each other at the same moment. If both then opened at once, they would
       // gate each other
@@ -95,16 +100,30 @@ final class Peer {
 
   /**
    * Whether the peer can replay the run, and is reachable and ungated, so that it could execute it.
+   * For a suspect, its code must also do less after the same journal entries.
    */
-  boolean vouchesFor(long run) {
-    return isWitness() && results.getOrDefault(run, false);
+  boolean vouchesFor(BlockedRuns.Entry entry) {
+    Answer.Replayed.Frontier theirs = frontiers.get(entry.run);
+    return isWitness()
+        && results.getOrDefault(entry.run, false)
+        && (entry.frontier == null
+            || theirs != null
+                && theirs.positions() == entry.frontier.positions()
+                && theirs.rank() < entry.frontier.kind().rank());
+  }
+
+  /** Whether the peer is ungated, or may still turn out to be. */
+  boolean mayWork() {
+    return state != State.DECLINED && unconfirmedMs < timeoutMs;
   }
 
   /** Whether the peer may still report that it can replay the run. */
-  boolean isUndecided(long run) {
+  boolean isUndecided(BlockedRuns.Entry entry) {
+    // Any effect in flight makes a suspect, so a member that is down must not delay those for long.
+    long limitMs = entry.frontier != null && state == State.UNKNOWN ? timeoutMs / 5 : timeoutMs;
     return (state == State.UNKNOWN || state == State.UNGATED)
-        && unconfirmedMs < timeoutMs
-        && !results.containsKey(run);
+        && unconfirmedMs < limitMs
+        && !results.containsKey(entry.run);
   }
 
   /** Whether the peer has confirmed within {@code maxAgeMs} that it is ungated. */

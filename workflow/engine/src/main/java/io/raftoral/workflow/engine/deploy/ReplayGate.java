@@ -11,12 +11,15 @@ import io.raftoral.workflow.engine.cluster.EngineConfig;
 import io.raftoral.workflow.engine.lifecycle.JournalReplays;
 import io.raftoral.workflow.engine.lifecycle.ReplayResult;
 import io.raftoral.workflow.engine.owners.PeerChannel;
+import io.raftoral.workflow.engine.replica.ReplayGuard;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import io.raftoral.workflow.engine.state.model.Command.NodeTypes;
+import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Request;
+import java.util.ArrayDeque;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -30,19 +33,21 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * The replay check: a node with a new build replays the open runs, and decides whether it may take
- * work.
+ * The replay check: a node that starts replays the open runs, and decides whether it may take work.
  *
  * <p>A run that blocks here is a <em>regression</em> only if a <em>witness</em> replays it: a
- * reachable, ungated member with another build that could own it. Under {@link ReplayCheck#ENFORCE}
- * the node is <em>gated</em> while it checks its sample and while it has a regression. Gating keeps
- * work on a node that can do it, and never stops work:
+ * reachable, ungated member that could own it. Its build ID may be the same, because IDs omit
+ * libraries and configuration. A run that replays is a regression too if the code then throws, ends
+ * or continues, and the witness's does not. Under {@link ReplayCheck#ENFORCE} the node is
+ * <em>gated</em> while it checks its sample and while it has a regression. Gating keeps work on a
+ * node that can do it, and never stops work:
  *
  * <ul>
  *   <li>A regression implies an ungated node. Without one, as after a cold start, the gate opens.
  *   <li>A run that is broken everywhere has no witness, so a fix passes.
- *   <li>A build that was recently deployed on all members is exempt, so a rollback passes.
- *   <li>A timeout is inconclusive, and the initial check has a time limit.
+ *   <li>A build that was recently deployed on all members is not gated by other builds, so a
+ *       rollback passes.
+ *   <li>The initial check has a time limit.
  * </ul>
  *
  * <p>A witness is given up only after it has been unresponsive for a while <em>with a leader
@@ -97,15 +102,19 @@ public final class ReplayGate {
     void setGated(boolean gated);
 
     /**
-     * Transfers leadership to {@code successor}, if this node is the leader and only the leader
-     * owns workflows.
+     * Transfers leadership to {@code successor}, if this node is the leader.
+     *
+     * @param onlyIfSoleOwner whether to do so only if the leader owns all workflows
      */
-    void handOverIfSoleOwner(long successor);
+    void handOver(long successor, boolean onlyIfSoleOwner);
   }
 
-  /** A replay in flight; {@code info} is null if the run is already known to block. */
+  /** A replay in flight; {@code name} is the workflow ID or the subject. */
   private record Pending(
-      @Nullable RunInfo info, boolean fromScan, CompletableFuture<ReplayResult> result) {}
+      Request.ReplayRuns.Run target,
+      String name,
+      boolean fromScan,
+      CompletableFuture<ReplayResult> result) {}
 
   private final ReplayCheck mode;
   private final EngineConfig config;
@@ -117,6 +126,7 @@ public final class ReplayGate {
   private final PeerChannel channel;
   private final Node node;
   private final ReplayWitness witness;
+  private final DefinitionCheck definitions;
 
   /** Whether an earlier process of this node announced another build. */
   private volatile boolean buildChanged;
@@ -125,6 +135,7 @@ public final class ReplayGate {
   private final Map<Long, Pending> pending = new LinkedHashMap<>();
   private final SortedMap<Long, Peer> peers = new TreeMap<>();
   private final Queue<RunInfo> blockedShadows = new ConcurrentLinkedQueue<>();
+  private final Queue<Request.ReplayRuns.Run> subjects = new ArrayDeque<>();
   private @Nullable OpenRunScan scan;
   private long startedMs;
   private long lastStepMs;
@@ -136,6 +147,7 @@ public final class ReplayGate {
 
   private volatile BuildStatus status;
   private volatile @Nullable String problem;
+  private volatile long substitute = Message.NOBODY;
   private volatile boolean everOpen;
   private volatile boolean accepted;
   private volatile boolean stopped;
@@ -162,7 +174,8 @@ public final class ReplayGate {
     this.channel = channel;
     this.node = node;
     deployments = capabilities.deployments();
-    witness = new ReplayWitness(runtime, replays);
+    definitions = new DefinitionCheck(runtime, reader, capabilities, config.envelopes());
+    witness = new ReplayWitness(runtime, this::check);
     long self = config.sharing().self().node();
     buildChanged =
         capabilities.hasAnnounced(self)
@@ -178,7 +191,7 @@ public final class ReplayGate {
     if (mode == ReplayCheck.OFF || node.isSafeMode()) {
       everOpen = true;
     } else {
-      publish(BuildStatus.CHECKING, 0);
+      publish(BuildStatus.CHECKING, 0, true);
       scheduleStep(INITIAL_STEP_MS);
     }
   }
@@ -223,6 +236,15 @@ public final class ReplayGate {
     return !everOpen;
   }
 
+  /** An ungated member that can serve reads while this node is gated, or {@link Message#NOBODY}. */
+  public long substitute() {
+    return substitute;
+  }
+
+  public DefinitionCheck definitions() {
+    return definitions;
+  }
+
   /** The message of the health check; null if no run is known to block. */
   public @Nullable String problem() {
     return problem;
@@ -265,7 +287,7 @@ public final class ReplayGate {
           Answer.Refusal.UNAVAILABLE, "node " + config.node() + " is still catching up");
     }
     return status.gated() || node.isSafeMode()
-        ? new Answer.Replayed(true, false, List.of(), List.of())
+        ? new Answer.Replayed(true, false, List.of(), List.of(), List.of())
         : witness.serve(request, accepted);
   }
 
@@ -299,14 +321,10 @@ public final class ReplayGate {
     long nowMs = TimeUnit.NANOSECONDS.toMillis(runtime.nanoTime());
     if (scan == null) {
       if (!node.isCaughtUp() || node.leader() == Message.NOBODY) {
-        publish(BuildStatus.CHECKING, 0);
+        publish(BuildStatus.CHECKING, 0, true);
         return true;
       }
-      if (!buildChanged && !hasMixedBuilds()) {
-        initialCheck = false;
-        publish(BuildStatus.SKIPPED, 0);
-        return false;
-      }
+      subjects.addAll(definitions.subjects());
       scan = new OpenRunScan(reader, SAMPLE_RUNS, capabilities.types().all().size());
       blockedShadows.clear();
       totalRuns = node.openRuns();
@@ -320,7 +338,10 @@ public final class ReplayGate {
     collectResults(nowMs);
     pollPeers(elapsedMs);
     startReplays(scan, nowMs);
-    boolean scanned = scan.isDone() && pending.values().stream().noneMatch(Pending::fromScan);
+    blocked.dropClearedSuspects(this::mayBeRegression);
+    boolean scanned =
+        (scan.isDone() || !sampling && isRestart())
+            && pending.values().stream().noneMatch(Pending::fromScan);
     decide(scanned, nowMs);
     return initialCheck || !scanned || !blocked.entries().isEmpty() || hasMixedBuilds();
   }
@@ -337,45 +358,90 @@ public final class ReplayGate {
         checkedRuns++;
         inconclusiveRuns += result instanceof ReplayResult.Inconclusive ? 1 : 0;
       }
-      if (result instanceof ReplayResult.Blocked(RunProblem cause) && replay.info() != null) {
-        blocked.add(replay.info(), cause, nowMs);
-      } else if (result instanceof ReplayResult.Replayed) {
-        blocked.remove(run);
+      if (result instanceof ReplayResult.Blocked(RunProblem cause)) {
+        blocked.add(replay.target(), replay.name(), cause.message(), null, nowMs);
+      } else if (result instanceof ReplayResult.Replayed(ReplayGuard.Frontier frontier)) {
+        if (isSuspect(replay.target(), frontier)) {
+          String message =
+              "after the recorded steps, the code "
+                  + frontier.action()
+                  + ", but the running build does not. Keep the old behaviour for existing runs, for example with changed(...)";
+          blocked.add(replay.target(), replay.name(), message, frontier, nowMs);
+        } else {
+          blocked.remove(run);
+        }
       }
     }
   }
 
+  /** Whether the running build may do less at the end of this journal. */
+  private boolean isSuspect(Request.ReplayRuns.Run target, ReplayGuard.Frontier frontier) {
+    if (frontier.kind() == ReplayGuard.Frontier.Kind.WAITS) {
+      return false;
+    }
+    RunHead head = reader.headOrNull(target.slot(), target.number());
+    if (head == null || head.status().ended()) {
+      return false;
+    }
+    if (frontier.kind() != ReplayGuard.Frontier.Kind.PROCEEDS) {
+      return true;
+    }
+    // Taking a step is normal for a run that has not begun, and almost always for an awake one.
+    RunInfo info = reader.info(target.slot(), target.number());
+    return info != null
+        && !reader.isQueued(info)
+        && (head.wakeMs() != RunHead.AWAKE || !isRestart());
+  }
+
   private void startReplays(OpenRunScan openRuns, long nowMs) {
     if (sampling) {
-      boolean inFlight = pending.values().stream().anyMatch(Pending::fromScan);
+      boolean inFlight =
+          !subjects.isEmpty()
+              || pending.values().stream()
+                  .anyMatch(
+                      each ->
+                          each.fromScan()
+                              || !each.target().subject().isEmpty()
+                                  && !blocked.contains(each.target().number()));
       sampling = (inFlight || !openRuns.hasReturnedSample()) && nowMs - startedMs < SAMPLE_MS;
     }
     if (blocked.makeSpace(this::mayBeRegression)) {
+      while (!subjects.isEmpty() && pending.size() < MAX_SAMPLE_REPLAYS) {
+        Request.ReplayRuns.Run subject = subjects.remove();
+        replay(subject, subject.subject(), false);
+      }
+      int backgroundLimit = isRestart() ? 0 : MAX_BACKGROUND_REPLAYS;
       int limit =
-          !sampling
-              ? MAX_BACKGROUND_REPLAYS
-              : openRuns.hasReturnedSample() ? 0 : MAX_SAMPLE_REPLAYS;
-      openRuns
-          .next(limit - pending.size())
-          .forEach(run -> replay(run.slot(), run.run(), run, true));
+          !sampling ? backgroundLimit : openRuns.hasReturnedSample() ? 0 : MAX_SAMPLE_REPLAYS;
+      openRuns.next(limit - pending.size()).forEach(run -> replay(run, true));
       for (int i = 0; i < SHADOWS_PER_STEP && pending.size() < 2 * MAX_SAMPLE_REPLAYS; i++) {
         RunInfo run = blockedShadows.poll();
         if (run != null && !blocked.contains(run.run()) && !pending.containsKey(run.run())) {
-          replay(run.slot(), run.run(), run, false);
+          replay(run, false);
         }
       }
     }
     if (pending.size() < MAX_SAMPLE_REPLAYS) {
       for (BlockedRuns.Entry due : blocked.review(nowMs, this::mayBeRegression)) {
         if (!pending.containsKey(due.run)) {
-          replay(due.slot, due.run, null, false);
+          replay(due.target, due.workflowId, false);
         }
       }
     }
   }
 
-  private void replay(int slot, long run, @Nullable RunInfo info, boolean fromScan) {
-    pending.put(run, new Pending(info, fromScan, replays.replay(slot, run, REPLAY_TIMEOUT_MS)));
+  private void replay(RunInfo run, boolean fromScan) {
+    replay(new Request.ReplayRuns.Run(run.slot(), run.run(), ""), run.workflowId(), fromScan);
+  }
+
+  private void replay(Request.ReplayRuns.Run target, String name, boolean fromScan) {
+    pending.put(target.number(), new Pending(target, name, fromScan, check(target)));
+  }
+
+  private CompletableFuture<ReplayResult> check(Request.ReplayRuns.Run target) {
+    return target.subject().isEmpty()
+        ? replays.replay(target.slot(), target.number(), REPLAY_TIMEOUT_MS)
+        : definitions.check(target.subject());
   }
 
   private void pollPeers(long elapsedMs) {
@@ -395,9 +461,7 @@ public final class ReplayGate {
       }
     }
     for (Peer peer : peers.values()) {
-      if (hasOtherBuild(peer) || status.gated()) {
-        peer.poll(channel, blocked, hasOtherBuild(peer), elapsedMs);
-      }
+      peer.poll(channel, blocked, elapsedMs);
       if (!hasOtherBuild(peer) && peer.isAccepted()) {
         accept();
       }
@@ -409,17 +473,22 @@ public final class ReplayGate {
     if (initialCheck && !sampling) {
       initialCheck =
           nowMs - startedMs < INITIAL_CHECK_MS
-              && blocked.entries().stream().anyMatch(entry -> isUndecided(entry.run));
+              && blocked.entries().stream().anyMatch(this::isUndecided);
     }
     totalRuns = scanned ? checkedRuns : Math.max(totalRuns, checkedRuns);
     List<BlockedRuns.Entry> regressions =
-        blocked.entries().stream().filter(entry -> isRegression(entry.run)).toList();
+        blocked.entries().stream().filter(this::isRegression).toList();
     boolean hadRegressions = status.regressions() > 0;
     String result =
         !regressions.isEmpty()
             ? BuildStatus.FAILED
             : initialCheck ? BuildStatus.CHECKING : BuildStatus.PASSED;
-    publish(result, regressions.size());
+    // Once no other node can work, the rest of the sample is checked with an open gate.
+    boolean awaitsSample =
+        initialCheck && !everOpen && peers.values().stream().anyMatch(Peer::mayWork);
+    boolean failed =
+        regressions.stream().anyMatch(entry -> !isExempt() || replaysOnSameBuild(entry));
+    publish(result, regressions.size(), awaitsSample || failed);
     problem = describe(regressions);
     if (problem != null
         && (wasInitialCheck ? !initialCheck : !hadRegressions && !regressions.isEmpty())) {
@@ -433,17 +502,23 @@ public final class ReplayGate {
           totalRuns,
           inconclusiveRuns);
     }
-    if (status.gated()) {
-      peers.values().stream()
-          .filter(peer -> peer.isUngated(electionMs()))
-          .findFirst()
-          .ifPresent(successor -> node.handOverIfSoleOwner(successor.node));
+    substitute =
+        peers.values().stream()
+            .filter(peer -> peer.isUngated(electionMs()))
+            .mapToLong(peer -> peer.node)
+            .findFirst()
+            .orElse(Message.NOBODY);
+    // A short check is cheaper than an election. A failed build must not start schedules either.
+    if (status.gated()
+        && substitute != Message.NOBODY
+        && (failed || nowMs - startedMs > electionMs())) {
+      node.handOver(substitute, !failed);
     }
   }
 
-  private void publish(String result, long regressions) {
-    boolean objects = !result.equals(BuildStatus.PASSED) && !result.equals(BuildStatus.SKIPPED);
-    boolean gated = mode == ReplayCheck.ENFORCE && objects && !accepted && !isExempt();
+  private void publish(String result, long regressions, boolean mayGate) {
+    boolean objects = !result.equals(BuildStatus.PASSED);
+    boolean gated = mode == ReplayCheck.ENFORCE && mayGate && !accepted;
     boolean changed = gated != status.gated();
     status =
         new BuildStatus(
@@ -453,7 +528,7 @@ public final class ReplayGate {
             checkedRuns,
             totalRuns,
             inconclusiveRuns,
-            blocked.count(),
+            blocked.count(this::isRegression),
             regressions,
             List.of());
     if (changed) {
@@ -467,20 +542,23 @@ public final class ReplayGate {
   private @Nullable String describe(List<BlockedRuns.Entry> regressions) {
     BlockedRuns.Entry example =
         (regressions.isEmpty() ? blocked.entries() : regressions)
-            .stream().min((one, other) -> Long.compare(one.run, other.run)).orElse(null);
+            .stream()
+                .filter(entry -> entry.frontier == null || !regressions.isEmpty())
+                .min((one, other) -> Long.compare(one.run, other.run))
+                .orElse(null);
     if (example == null || regressions.isEmpty() && initialCheck) {
       return null;
     }
     String found =
         regressions.isEmpty()
-            ? blocked.count()
-                + " runs, which no reachable node with another build can replay either"
-            : regressions.size() + " runs that another build can replay";
+            ? blocked.count(this::isRegression)
+                + " runs, which no other reachable node can replay either"
+            : regressions.size() + " runs that another node can replay";
     String advice =
         status.gated()
             ? "The node takes no work: deploy compatible code, or run raftoral cluster accept-build "
                 + config.node()
-            : "These runs block when this node owns them: deploy compatible code";
+            : "These runs block or fail when this node owns them: deploy compatible code";
     return "build "
         + status.id()
         + " cannot replay "
@@ -495,16 +573,26 @@ public final class ReplayGate {
 
   // ------------------------------------------------------------------------------------------------ rules
 
-  private boolean isRegression(long run) {
-    return peers.values().stream().anyMatch(peer -> hasOtherBuild(peer) && peer.vouchesFor(run));
+  private boolean isRegression(BlockedRuns.Entry entry) {
+    return peers.values().stream().anyMatch(peer -> peer.vouchesFor(entry));
   }
 
-  private boolean isUndecided(long run) {
-    return peers.values().stream().anyMatch(peer -> hasOtherBuild(peer) && peer.isUndecided(run));
+  /** If so, the cause is a library or configuration, and not a rollback. */
+  private boolean replaysOnSameBuild(BlockedRuns.Entry entry) {
+    return peers.values().stream().anyMatch(peer -> !hasOtherBuild(peer) && peer.vouchesFor(entry));
   }
 
-  private boolean mayBeRegression(long run) {
-    return isRegression(run) || isUndecided(run);
+  private boolean isUndecided(BlockedRuns.Entry entry) {
+    return peers.values().stream().anyMatch(peer -> peer.isUndecided(entry));
+  }
+
+  private boolean mayBeRegression(BlockedRuns.Entry entry) {
+    return isRegression(entry) || isUndecided(entry);
+  }
+
+  /** Whether no build ID has changed. Only the sample is checked then. */
+  private boolean isRestart() {
+    return !buildChanged && !hasMixedBuilds();
   }
 
   private boolean isExempt() {

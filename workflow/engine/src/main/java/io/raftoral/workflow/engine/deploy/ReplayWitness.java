@@ -1,8 +1,8 @@
 package io.raftoral.workflow.engine.deploy;
 
 import io.raftoral.workflow.base.Futures;
-import io.raftoral.workflow.engine.lifecycle.JournalReplays;
 import io.raftoral.workflow.engine.lifecycle.ReplayResult;
+import io.raftoral.workflow.engine.replica.ReplayGuard;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Request;
@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
 
 /**
  * Replays runs for a peer that cannot replay them. Responds at once with the results that are
@@ -26,13 +27,15 @@ final class ReplayWitness {
 
   private static final long RESULT_RETENTION_MS = 10_000;
 
-  private record Key(long peer, long run) {}
+  private record Key(long peer, Request.ReplayRuns.Run run) {}
 
   private final EngineRuntime runtime;
-  private final JournalReplays replays;
+  private final Function<Request.ReplayRuns.Run, CompletableFuture<ReplayResult>> replays;
   private final Map<Key, CompletableFuture<ReplayResult>> results = new ConcurrentHashMap<>();
 
-  ReplayWitness(EngineRuntime runtime, JournalReplays replays) {
+  ReplayWitness(
+      EngineRuntime runtime,
+      Function<Request.ReplayRuns.Run, CompletableFuture<ReplayResult>> replays) {
     this.runtime = runtime;
     this.replays = replays;
   }
@@ -40,22 +43,30 @@ final class ReplayWitness {
   Answer.Replayed serve(Request.ReplayRuns request, boolean accepted) {
     List<Long> replayed = new ArrayList<>();
     List<Long> failed = new ArrayList<>();
+    List<Answer.Replayed.Frontier> frontiers = new ArrayList<>();
     for (Request.ReplayRuns.Run run : request.runs()) {
-      Key key = new Key(request.holder().node(), run.number());
+      Key key = new Key(request.holder().node(), run);
       CompletableFuture<ReplayResult> result = results.get(key);
       if (result == null && results.size() < MAX_REPLAYS) {
-        start(key, run.slot());
+        start(key);
       } else if (result != null && result.isDone()) {
         results.remove(key);
-        (result.join() instanceof ReplayResult.Replayed ? replayed : failed).add(run.number());
+        if (result.join() instanceof ReplayResult.Replayed(ReplayGuard.Frontier frontier)
+            && frontier.kind() != ReplayGuard.Frontier.Kind.SUSPENDS) {
+          replayed.add(run.number());
+          frontiers.add(
+              new Answer.Replayed.Frontier(
+                  run.number(), frontier.positions(), frontier.kind().rank()));
+        } else {
+          failed.add(run.number());
+        }
       }
     }
-    return new Answer.Replayed(false, accepted, replayed, failed);
+    return new Answer.Replayed(false, accepted, replayed, failed, frontiers);
   }
 
-  private void start(Key key, int slot) {
-    CompletableFuture<ReplayResult> result =
-        replays.replay(slot, key.run(), ReplayGate.REPLAY_TIMEOUT_MS);
+  private void start(Key key) {
+    CompletableFuture<ReplayResult> result = replays.apply(key.run());
     results.put(key, result);
     Futures.whenEnded(
         result, () -> runtime.schedulePoll(RESULT_RETENTION_MS, () -> results.remove(key, result)));

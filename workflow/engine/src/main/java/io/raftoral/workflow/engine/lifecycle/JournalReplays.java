@@ -2,6 +2,8 @@ package io.raftoral.workflow.engine.lifecycle;
 
 import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.engine.operation.RunCode;
+import io.raftoral.workflow.engine.replica.Incarnation;
+import io.raftoral.workflow.engine.replica.ReplayGuard;
 import io.raftoral.workflow.engine.replica.RunHost;
 import io.raftoral.workflow.engine.replica.RunServices;
 import io.raftoral.workflow.engine.replica.Watchdog;
@@ -11,6 +13,7 @@ import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.wire.TypeVersion;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -63,7 +66,7 @@ public final class JournalReplays {
   /**
    * Replays a run's journal as it is stored now. Does not block.
    *
-   * @param timeoutMs the limit for the replay itself, excluding its time in the queue
+   * @param timeoutMs how long the code may take to get from one journal entry to the next
    * @return a future that never fails, and does not complete if the node stops
    */
   public CompletableFuture<ReplayResult> replay(int slot, long run, long timeoutMs) {
@@ -95,6 +98,11 @@ public final class JournalReplays {
     private final int slot;
     private final long run;
     private final long timeoutMs;
+
+    // Confined to the polls, which do not overlap.
+    private long lastPositions;
+    private long stalledMs;
+
     private final CompletableFuture<ReplayResult> result = new CompletableFuture<>();
 
     Replay(int slot, long run, long timeoutMs) {
@@ -123,7 +131,7 @@ public final class JournalReplays {
       if (info == null || head == null) {
         return new ReplayResult.Skipped();
       }
-      RunCode code = new RunCode(services, info);
+      RunCode code = new RunCode(services, info, true);
       String missingCode = code.missingCodeMessage();
       if (missingCode != null) {
         return code.mayBeMissing()
@@ -141,32 +149,39 @@ public final class JournalReplays {
         host.stop(false);
       } else {
         host.startProbe();
-        schedulePoll(host, services.runtime().nanoTime(), 1);
+        schedulePoll(host, 1);
       }
       return null;
     }
 
-    private void schedulePoll(RunHost host, long startedNanos, long delayMs) {
-      var _ = services.runtime().schedule(delayMs, () -> poll(host, startedNanos, delayMs));
+    private void schedulePoll(RunHost host, long delayMs) {
+      var _ = services.runtime().schedule(delayMs, () -> poll(host, delayMs));
     }
 
-    private void poll(RunHost host, long startedNanos, long lastDelayMs) {
+    private void poll(RunHost host, long lastDelayMs) {
       if (stopped) {
         return;
       }
       ReplayResult found = resultOf(host);
-      if (found == null
-          && TimeUnit.NANOSECONDS.toMillis(services.runtime().nanoTime() - startedNanos)
-              > timeoutMs) {
+      Incarnation incarnation = host.incarnation();
+      long positions = incarnation == null ? 0 : incarnation.positionCount();
+      // Summing the delays leaves out pauses of the whole process.
+      stalledMs = positions == lastPositions ? stalledMs + lastDelayMs : 0;
+      lastPositions = positions;
+      if (found == null && stalledMs > timeoutMs) {
         countTimeout(typeOf(host.info()));
         found =
-            new ReplayResult.Inconclusive(
-                "the replay did not finish within "
-                    + timeoutMs
-                    + " ms; the workflow code may loop or block");
+            new ReplayResult.Blocked(
+                RunProblem.of(
+                    RunProblem.Kind.STUCK,
+                    "the replay made no progress for "
+                        + timeoutMs
+                        + " ms after "
+                        + positions
+                        + " journal entries; the workflow code may loop or block"));
       }
       if (found == null) {
-        schedulePoll(host, startedNanos, Math.min(MAX_POLL_MS, 2 * lastDelayMs));
+        schedulePoll(host, Math.min(MAX_POLL_MS, 2 * lastDelayMs));
       } else {
         host.closeAndDiscard();
         finish(found);
@@ -189,7 +204,11 @@ public final class JournalReplays {
         return null;
       }
       if (complete) {
-        return new ReplayResult.Replayed();
+        ReplayGuard guard = Objects.requireNonNull(host.incarnation()).guard();
+        RunProblem next = guard.checkNextSteps();
+        return next == null
+            ? new ReplayResult.Replayed(guard.frontier())
+            : new ReplayResult.Blocked(next);
       }
       RunProblem problem = host.blockage().problem();
       if (problem != null) {

@@ -94,7 +94,9 @@ final class EffectAttempt<T extends @Nullable Object> {
     sinceMs = branch.journal().operationStartMs();
     signals = context.signals().canRunHandlers() ? branch.scope().handledNames() : Set.of();
     variables = branch.turn() == null ? null : branch.scope().captureInheritedVariables();
-    codec = new ResultCodec<>(context, "effect", options.name(), options.type());
+    codec =
+        new ResultCodec<>(
+            context, "effect", options.name(), options.type(), options.task() != null);
   }
 
   /** The attempt's idempotency key. Computed on demand: shadows rarely need it. */

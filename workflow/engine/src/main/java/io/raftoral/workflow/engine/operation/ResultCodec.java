@@ -19,6 +19,7 @@ final class ResultCodec<T extends @Nullable Object> {
   private final String kind;
   private final String name;
   private final Type type;
+  private final boolean fromWorker;
 
   /** The result that {@link #encode} has verified, and its decoded value. */
   private @Nullable Result verified;
@@ -27,6 +28,11 @@ final class ResultCodec<T extends @Nullable Object> {
 
   /** Creates the codec; {@code kind} and {@code name} identify the operation in messages. */
   ResultCodec(RunContext context, String kind, String name, Type type) {
+    this(context, kind, name, type, false);
+  }
+
+  ResultCodec(RunContext context, String kind, String name, Type type, boolean fromWorker) {
+    this.fromWorker = fromWorker;
     this.context = context;
     this.kind = kind;
     this.name = name;
@@ -64,7 +70,16 @@ final class ResultCodec<T extends @Nullable Object> {
     return switch (result) {
       case Result.Value value -> {
         context.branch().incarnation().chargeJsonBytes(value.json().length);
-        yield (T) (result == verified ? verifiedValue : readOrBlock(value));
+        Object decoded = result == verified ? verifiedValue : readOrBlock(value);
+        String loss =
+            result == verified
+                ? null
+                : new StoredValues(context)
+                    .findLossInResult(type, decoded, value.json(), fromWorker);
+        if (loss != null) {
+          throw new UnreadableHistory(context, "the result of " + kind + " " + name, loss).block();
+        }
+        yield (T) decoded;
       }
       case Result.Failure failure -> throw RunContext.toException(kind + " " + name, failure);
       // The wording is fixed: workflow code may store this message, and replays must reproduce it.

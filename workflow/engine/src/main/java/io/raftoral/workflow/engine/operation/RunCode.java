@@ -10,6 +10,7 @@ import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.bytecode.CodePrint;
 import io.raftoral.workflow.bytecode.CodeRelease;
+import io.raftoral.workflow.engine.cluster.SchemaRegistry;
 import io.raftoral.workflow.engine.replica.Branch;
 import io.raftoral.workflow.engine.replica.ContinueAsNew;
 import io.raftoral.workflow.engine.replica.Incarnation;
@@ -57,7 +58,17 @@ public final class RunCode implements RunProgram {
    */
   private volatile boolean inputHasUnknownProperties;
 
+  private final boolean isCheck;
+
   public RunCode(RunServices services, RunInfo info) {
+    this(services, info, false);
+  }
+
+  /**
+   * If {@code isCheck}, the code runs for the replay check, which examines more than an owner does.
+   */
+  public RunCode(RunServices services, RunInfo info, boolean isCheck) {
+    this.isCheck = isCheck;
     this.services = services;
     this.info = info.withoutLargeInput();
     firstInput = info.hasInput() && !this.info.hasInput() ? info.input() : null;
@@ -79,6 +90,10 @@ public final class RunCode implements RunProgram {
             + " is not registered on node "
             + services.config().node()
             + "; restart the node with a release that has it";
+  }
+
+  boolean isCheck() {
+    return isCheck;
   }
 
   @Override
@@ -248,6 +263,7 @@ public final class RunCode implements RunProgram {
     try {
       Object input =
           context.payloads().decode("the input of " + info.workflowId(), inputType, json);
+      new StoredValues(context).checkInput(inputType, input, json);
       inputHasUnknownProperties =
           info.format() >= Format.FOURTH && hasUnknownProperties(json, input, inputType, context);
       return input;
@@ -330,7 +346,14 @@ public final class RunCode implements RunProgram {
     try {
       Payloads.of(services.capabilities().format())
           .decode("the input of " + info.workflowId(), newest.inputType(), input.json());
-      return newest.version();
+      SchemaRegistry schemas = services.capabilities().deployments().schemas();
+      boolean misread =
+          schemas.areReordered(info.type(), info.version(), newest.version())
+              || schemas
+                      .changes(info.type(), newest.version())
+                      .checkJson(newest.inputType(), input.json())
+                  != null;
+      return misread ? Outcome.Ended.SAME_VERSION : newest.version();
     } catch (PayloadException older) {
       return Outcome.Ended.SAME_VERSION;
     }

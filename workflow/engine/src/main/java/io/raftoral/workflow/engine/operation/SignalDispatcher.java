@@ -199,6 +199,8 @@ final class SignalDispatcher {
         if (context.info().format() != Format.FIRST) {
           return new Outcome.Received(entry, Result.Failure.of(malformed).message());
         }
+      } catch (Incarnation.ThreadDiscarded discarded) {
+        throw discarded;
       } catch (Throwable failed) {
         // Thrown by the value's own code. It fails the run on every replica when the value is
         // delivered.
@@ -263,7 +265,9 @@ final class SignalDispatcher {
     if (strict) {
       context.payloads().checkFields(what, type, json);
     }
-    return context.payloads().decode(what, type, json);
+    Object value = context.payloads().decode(what, type, json);
+    new StoredValues(context).checkMessage(entry, type, value, json);
+    return value;
   }
 
   /** Returns whether handlers may run while the current branch waits. */

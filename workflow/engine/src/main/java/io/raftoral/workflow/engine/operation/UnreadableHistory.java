@@ -37,7 +37,10 @@ record UnreadableHistory(RunContext context, String what, @Nullable String reaso
             + (line.isEmpty() ? "" : ", at " + line)
             + " ("
             + context.services().sealOrRedact(String.valueOf(reason))
-            + "); the run has not failed, and continues when code that can read it is deployed";
+            + "); the run has not failed, and continues when code that can read it is deployed"
+            + (String.valueOf(reason).contains("from its JSON")
+                ? ". @JsonAlias keeps a renamed property or enum constant readable"
+                : "");
     return new RunProblem(
         RunProblem.Kind.DIVERGED,
         message,

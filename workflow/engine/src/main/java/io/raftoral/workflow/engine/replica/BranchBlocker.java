@@ -77,6 +77,14 @@ public final class BranchBlocker {
     }
   }
 
+  /**
+   * The problem that blocks the next new step. Other threads may call this while the branch is
+   * parked, under the run's lock.
+   */
+  @Nullable RunProblem deferred() {
+    return deferred;
+  }
+
   void onUnrecordedFailure(String description) {
     unrecordedFailure = description;
   }

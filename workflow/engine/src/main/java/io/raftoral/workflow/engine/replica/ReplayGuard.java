@@ -1,6 +1,7 @@
 package io.raftoral.workflow.engine.replica;
 
 import io.raftoral.workflow.RunProblem;
+import io.raftoral.workflow.engine.cluster.SchemaChanges;
 import io.raftoral.workflow.engine.runtime.ShortLock;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import java.util.Objects;
@@ -31,7 +32,11 @@ public final class ReplayGuard {
       WAITS(0),
       PROCEEDS(1),
       ENDS(2),
-      THROWS(3);
+      THROWS(3),
+      /**
+       * The owner would block instead of taking the next step, so the run is broken on this build.
+       */
+      SUSPENDS(4);
 
       private final int rank;
 
@@ -74,6 +79,20 @@ public final class ReplayGuard {
    */
   void beforeNewStep(Branch branch, Operation operation) {
     blockIfPresent(branch, checkNewStep(branch, operation));
+    RunHost host = incarnation.host();
+    SchemaChanges changes =
+        branch.services().capabilities().deployments().schemas().changes(host.info());
+    Outcome.InboxEntry orphan =
+        changes.hasRetiredMessages()
+            ? host.findSignal(entry -> changes.checkMessageName(entry.name()) != null)
+            : null;
+    if (orphan != null) {
+      blockIfPresent(
+          branch,
+          RunProblem.of(
+              RunProblem.Kind.DIVERGED,
+              "an accepted message is pending: " + changes.checkMessageName(orphan.name())));
+    }
   }
 
   /** Called when the entry method has returned or thrown. */
@@ -99,6 +118,11 @@ public final class ReplayGuard {
     Frontier found = new Frontier(Frontier.Kind.WAITS, positions, "waits");
     for (Branch branch : incarnation.branches()) {
       Operation next = branch.currentOperation();
+      RunProblem deferred = branch.isFinished() ? null : branch.journal().blocker().deferred();
+      if (deferred != null) {
+        return new Frontier(
+            Frontier.Kind.SUSPENDS, positions, "blocks (" + deferred.message() + ")");
+      }
       if (branch.isFinished()
           || next instanceof Operation.Wait
           || next instanceof Operation.AwaitJoin) {

@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class DeploymentState {
   private final StateWriter writer;
+  private final SchemaState schemas;
   private final SortedMap<Long, Member> announced = new TreeMap<>();
   private final SortedMap<Long, NodeTypes> announcements = new TreeMap<>();
   private ConfState configuration = ConfState.EMPTY;
@@ -27,7 +28,7 @@ public final class DeploymentState {
    * Replaced while the command is applied, not after its batch. A thread that has read a later
    * journal entry and still saw the previous snapshot would skip a marker that replay then takes.
    */
-  private volatile Snapshot snapshot = new Snapshot(List.of(), null);
+  private volatile Snapshot snapshot = new Snapshot(List.of(), null, SchemaState.Schemas.NONE);
 
   /** A node and the build that it announced last. */
   public record Member(long node, String name, Build build) {}
@@ -38,10 +39,12 @@ public final class DeploymentState {
    * @param members the members that have announced a build, in the order of their node IDs
    * @param rollouts null before format 4
    */
-  public record Snapshot(List<Member> members, @Nullable Rollouts rollouts) {}
+  public record Snapshot(
+      List<Member> members, @Nullable Rollouts rollouts, SchemaState.Schemas schemas) {}
 
   DeploymentState(StateWriter writer) {
     this.writer = writer;
+    schemas = new SchemaState(writer);
   }
 
   /** Returns the current state. Any thread. */
@@ -52,11 +55,16 @@ public final class DeploymentState {
   void load() {
     announced.clear();
     announcements.clear();
+    schemas.load();
     writer.nodes().forEach(this::remember);
     configuration = writer.meta.applied().confState();
     updateCooperativeTypes();
     byte[] stored = writer.get(writer.keys.rollouts());
-    snapshot = new Snapshot(members(), stored == null ? null : RolloutCodec.decode(stored));
+    snapshot =
+        new Snapshot(
+            members(),
+            stored == null ? null : RolloutCodec.decode(stored),
+            schemas.snapshot(members()));
   }
 
   void onAnnounced(NodeTypes node) {
@@ -85,8 +93,11 @@ public final class DeploymentState {
       if (!after.equals(before)) {
         writer.put(writer.keys.rollouts(), RolloutCodec.encode(after));
       }
+      if (writer.meta.format() >= Format.FIFTH) {
+        schemas.update(members, now);
+      }
     }
-    snapshot = new Snapshot(members, after);
+    snapshot = new Snapshot(members, after, schemas.snapshot(members));
   }
 
   private void updateCooperativeTypes() {
@@ -97,6 +108,7 @@ public final class DeploymentState {
 
   private void remember(NodeTypes node) {
     announcements.put(node.node(), node);
+    schemas.remember(node);
     announced.put(
         node.node(), new Member(node.node(), node.name(), Build.fromAnnouncement(node.types())));
   }

@@ -33,6 +33,7 @@ import java.util.Arrays;
  * group:8 0xFFFF 'D' due:8 schedule's id                       empty: index of schedules by due time
  * group:8 0xFFFF 'H' node:8 generation:8                       PlaceHolder: a process that has requested permits
  * group:8 0xFFFF 'J' node:8 generation:8 number:8              AskedPlace: a permit request, in {@link RecordPage}s
+ * group:8 0xFFFF 'L' workflow type                             SchemaHistory
  * group:8 0xFFFF 'M'                                           GroupMetadata
  * group:8 0xFFFF 'N' node:8                                    Announce: the node's workflow types
  * group:8 0xFFFF 'P'                                           Roster
@@ -61,6 +62,7 @@ public final class KeyLayout {
   private static final byte ID = 'I';
   private static final byte PERMIT_HOLDER = 'H';
   private static final byte PERMIT_REQUEST = 'J';
+  private static final byte SCHEMAS = 'L';
   private static final byte META = 'M';
   private static final byte NODE = 'N';
   private static final byte ROSTER = 'P';
@@ -121,6 +123,16 @@ public final class KeyLayout {
 
   public byte[] rollouts() {
     return slotKey(GROUP_SLOT, ROLLOUTS, 0).array();
+  }
+
+  public byte[] schemaHistory(String type) {
+    byte[] bytes = bytes(type);
+    return slotKey(GROUP_SLOT, SCHEMAS, bytes.length).put(bytes).array();
+  }
+
+  /** These keys directly precede {@link #meta}, so that an export reads both as one range. */
+  public Range schemaHistories() {
+    return all(GROUP_SLOT, SCHEMAS);
   }
 
   public byte[] roster() {

@@ -5,8 +5,10 @@ import io.raftoral.workflow.engine.state.model.Build;
 import io.raftoral.workflow.engine.state.model.Rollouts;
 import io.raftoral.workflow.engine.state.model.Rollouts.Since;
 import io.raftoral.workflow.engine.state.model.Rollouts.TypeRollout;
+import io.raftoral.workflow.engine.state.model.SchemaHistory;
 import io.raftoral.workflow.wire.TypeVersion;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -68,5 +70,32 @@ public final class RolloutCodec {
 
   private static Since decode(WorkflowProto.Rollouts.Since since) {
     return new Since(since.getTimeMs(), since.getFirstRun());
+  }
+
+  /** Encodes the schema history of a workflow type. */
+  public static byte[] encodeSchemas(String type, SchemaHistory history) {
+    WorkflowProto.SchemaHistory.Builder out =
+        WorkflowProto.SchemaHistory.newBuilder().setType(type);
+    for (SchemaHistory.Deployed entry : history.entries()) {
+      out.addEntriesBuilder()
+          .setVersion(entry.version())
+          .setSchema(entry.schema())
+          .setSince(encode(entry.since()));
+    }
+    return out.build().toByteArray();
+  }
+
+  /** Decodes the result of {@link #encodeSchemas} into a map by type name. */
+  public static void decodeSchemas(byte[] bytes, Map<String, SchemaHistory> into) {
+    WorkflowProto.SchemaHistory in = RecordCodec.parse(WorkflowProto.SchemaHistory.parser(), bytes);
+    into.put(
+        in.getType(),
+        new SchemaHistory(
+            in.getEntriesList().stream()
+                .map(
+                    each ->
+                        new SchemaHistory.Deployed(
+                            each.getVersion(), each.getSchema(), decode(each.getSince())))
+                .toList()));
   }
 }

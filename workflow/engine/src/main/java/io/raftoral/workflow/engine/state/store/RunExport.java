@@ -8,9 +8,9 @@ import java.util.Arrays;
 import java.util.function.UnaryOperator;
 
 /**
- * Reduces the parts of a {@link StateImage} to one run and the group's metadata. It also moves each
- * part's cursor past the keys in between, so an export transfers little more than the run, from a
- * node of any release.
+ * Reduces the parts of a {@link StateImage} to one run, the schema histories and the group's
+ * metadata. It also moves each part's cursor past the keys in between, so an export transfers
+ * little more than the run, from a node of any release.
  */
 public final class RunExport implements UnaryOperator<Answer.BackupPart> {
   /** A cursor after all keys. Reading from it tells the node that the image is no longer needed. */
@@ -18,6 +18,7 @@ public final class RunExport implements UnaryOperator<Answer.BackupPart> {
 
   private final byte[] runFrom;
   private final byte[] runTo;
+  private final byte[] schemas;
   private final byte[] meta;
 
   /** Selects the run with this number of a workflow ID. */
@@ -26,6 +27,7 @@ public final class RunExport implements UnaryOperator<Answer.BackupPart> {
     KeyLayout.Range range = keys.runs(KeyLayout.slot(workflowId), run, run + 1);
     runFrom = withoutGroup(range.from());
     runTo = withoutGroup(range.to());
+    schemas = withoutGroup(keys.schemaHistories().from());
     meta = withoutGroup(keys.meta());
   }
 
@@ -51,7 +53,8 @@ public final class RunExport implements UnaryOperator<Answer.BackupPart> {
       int valueBytes = in.getInt();
       byte[] key = Arrays.copyOfRange(data, in.position(), in.position() + keyBytes);
       in.position(in.position() + keyBytes + valueBytes);
-      if (Arrays.equals(key, meta) || !isBefore(key, runFrom) && isBefore(key, runTo)) {
+      if (!isBefore(key, schemas) && !isBefore(meta, key)
+          || !isBefore(key, runFrom) && isBefore(key, runTo)) {
         kept.write(data, start, in.position() - start);
       }
     }
@@ -68,10 +71,7 @@ public final class RunExport implements UnaryOperator<Answer.BackupPart> {
     if (!isBefore(cursor, meta)) {
       return END;
     }
-    byte[] beforeMeta = Arrays.copyOf(meta, meta.length + 1);
-    beforeMeta[meta.length - 1]--;
-    beforeMeta[meta.length] = -1;
-    return isBefore(cursor, beforeMeta) ? beforeMeta : cursor;
+    return isBefore(cursor, schemas) ? schemas : cursor;
   }
 
   private static boolean isBefore(byte[] key, byte[] other) {

@@ -1,0 +1,150 @@
+package io.raftoral.workflow.payload;
+
+import io.raftoral.workflow.base.ApplicationFrames;
+import java.lang.reflect.Type;
+import java.util.ArrayDeque;
+import java.util.Collection;
+import java.util.Deque;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.AnnotationIntrospector;
+import tools.jackson.databind.BeanDescription;
+import tools.jackson.databind.DeserializationConfig;
+import tools.jackson.databind.JavaType;
+import tools.jackson.databind.PropertyName;
+import tools.jackson.databind.introspect.BeanPropertyDefinition;
+import tools.jackson.databind.introspect.ClassIntrospector;
+import tools.jackson.databind.jsontype.NamedType;
+
+/**
+ * The JSON properties that a record or bean reads.
+ *
+ * @param types the type of each property, by name
+ * @param aliases the property that each alias stands for
+ * @param ignored the names that the class discards explicitly
+ */
+public record BeanProperties(
+    Map<String, JavaType> types,
+    Map<String, String> aliases,
+    Set<String> ignored,
+    List<Class<?>> subtypes) {
+  private static final int MAX_TYPES = 1_000;
+  private static final BeanProperties NONE =
+      new BeanProperties(Map.of(), Map.of(), Set.of(), List.of());
+
+  private static final ClassValue<BeanProperties> KNOWN =
+      new ClassValue<>() {
+        @Override
+        protected BeanProperties computeValue(Class<?> type) {
+          try {
+            return type.isEnum()
+                    || type.isPrimitive()
+                    || type.isArray()
+                    || type.getName().startsWith("java.")
+                ? NONE
+                : introspect(type);
+          } catch (JacksonException
+              | IllegalArgumentException
+              | TypeNotPresentException
+              | LinkageError notABean) {
+            // It has a custom deserializer, or reading a value fails with the same reason.
+            return NONE;
+          }
+        }
+      };
+
+  static BeanProperties of(Class<?> type) {
+    return KNOWN.get(type);
+  }
+
+  /**
+   * Returns the property names of all classes that values of these types may contain, by {@link
+   * #nameOf}.
+   */
+  public static SortedMap<String, Set<String>> reachableFrom(Collection<Type> roots) {
+    Deque<JavaType> pending = new ArrayDeque<>();
+    roots.stream()
+        .flatMap(
+            root -> root instanceof Payloads.Parts parts ? parts.types().stream() : Stream.of(root))
+        .forEach(root -> pending.add(Mappers.PRESENT.constructType(root)));
+    SortedMap<String, Set<String>> classes = new TreeMap<>();
+    Set<JavaType> seen = new HashSet<>();
+    while (!pending.isEmpty() && seen.size() < MAX_TYPES) {
+      JavaType type = pending.remove();
+      if (seen.add(type)) {
+        BeanProperties bean = of(type.getRawClass());
+        if (!bean.types.isEmpty()) {
+          classes.put(nameOf(type.getRawClass()), bean.types.keySet());
+        }
+        pending.addAll(bean.types.values());
+        pending.addAll(type.getBindings().getTypeParameters());
+        Optional.ofNullable(type.getContentType()).ifPresent(pending::add);
+        bean.subtypes.forEach(subtype -> pending.add(Mappers.PRESENT.constructType(subtype)));
+      }
+    }
+    return classes;
+  }
+
+  /** The name of a class as it was compiled. */
+  static String nameOf(Class<?> type) {
+    return type.getName().replace(ApplicationFrames.TWIN, "");
+  }
+
+  /** Returns the properties of a JSON object with aliases resolved, and without ignored names. */
+  Map<String, Object> resolve(Map<String, Object> stored) {
+    Map<String, Object> resolved = new TreeMap<>();
+    stored.forEach(
+        (name, value) -> {
+          if (!ignored.contains(name)) {
+            resolved.put(aliases.getOrDefault(name, name), value);
+          }
+        });
+    return resolved;
+  }
+
+  private static BeanProperties introspect(Class<?> raw) {
+    DeserializationConfig config = Mappers.PRESENT.deserializationConfig();
+    JavaType type = config.constructType(raw);
+    ClassIntrospector introspector = config.classIntrospectorInstance();
+    BeanDescription bean =
+        introspector.introspectForDeserialization(
+            type, introspector.introspectClassAnnotations(type));
+    AnnotationIntrospector annotations = config.getAnnotationIntrospector();
+    Map<String, JavaType> types = new TreeMap<>();
+    Map<String, String> aliases = new TreeMap<>();
+    for (BeanPropertyDefinition property : bean.findProperties()) {
+      if (property.couldDeserialize()) {
+        types.put(property.getName(), property.getPrimaryType());
+        for (PropertyName alias :
+            orEmpty(annotations.findPropertyAliases(config, property.getPrimaryMember()))) {
+          aliases.put(alias.getSimpleName(), property.getName());
+        }
+      }
+    }
+    aliases.keySet().removeAll(types.keySet());
+    Set<String> ignored = new TreeSet<>(bean.getIgnoredPropertyNames());
+    ignored.addAll(
+        annotations
+            .findPropertyIgnoralByName(config, bean.getClassInfo())
+            .findIgnoredForDeserialization());
+    types.keySet().removeAll(ignored);
+    List<Class<?>> subtypes =
+        orEmpty(annotations.findSubtypes(config, bean.getClassInfo())).stream()
+            .<Class<?>>map(NamedType::getType)
+            .toList();
+    return new BeanProperties(types, aliases, ignored, subtypes);
+  }
+
+  private static <T> List<T> orEmpty(@Nullable List<T> list) {
+    return list == null ? List.of() : list;
+  }
+}

@@ -1,0 +1,162 @@
+package io.raftoral.workflow.payload;
+
+import io.raftoral.workflow.PayloadException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonPointer;
+
+/**
+ * Finds data that was silently lost when stored JSON was decoded into classes that have changed
+ * since.
+ */
+public final class DecodingLoss {
+  /** For JSON that was encoded from a class, which therefore declared every name in it. */
+  public static final Predicate<Rename> ALL_DECLARED = _ -> true;
+
+  /**
+   * A class that has no property {@code lost}, although the JSON has it, and that reads {@code
+   * missing} as absent. The names are equal if the property has moved to another class.
+   */
+  public record Rename(String className, String lost, String missing) {}
+
+  /** A property of the object at a JSON pointer. */
+  private record Property(String object, Class<?> bean, String name) {}
+
+  /** Bounds the quadratic search for moved properties. */
+  private static final int MAX_PROPERTIES = 100;
+
+  private final Map<JsonPointer, Class<?>> beans;
+  private final Predicate<Rename> wasDeclared;
+
+  private final List<Property> lost = new ArrayList<>();
+  private final List<Property> missing = new ArrayList<>();
+  private @Nullable String problem;
+
+  private DecodingLoss(Map<JsonPointer, Class<?>> beans, Predicate<Rename> wasDeclared) {
+    this.beans = beans;
+    this.wasDeclared = wasDeclared;
+  }
+
+  /**
+   * Returns a description of the loss and its remedy, or null. It contains no values.
+   *
+   * @param wasDeclared whether the writer's class declared the lost name. A client or worker may
+   *     also just send a property that no build knows
+   */
+  public static @Nullable String find(
+      TypedValue decoded, byte[] stored, Predicate<Rename> wasDeclared) {
+    Object value = decoded.value();
+    if (value == null
+        || value instanceof String
+        || value instanceof Boolean
+        || value instanceof Number) {
+      return null;
+    }
+    try {
+      byte[] kept = decoded.payloads().encode("a value", decoded.type(), value);
+      if (Arrays.equals(kept, stored)) {
+        return null;
+      }
+      DecodingLoss search = new DecodingLoss(decoded.beans(), wasDeclared);
+      search.compare(JsonPointer.empty(), JsonTrees.parse(stored), JsonTrees.parse(kept));
+      return search.problem != null ? search.problem : search.findMove();
+    } catch (PayloadException | JacksonException readOnly) {
+      // A class that can only be decoded does not reveal what it has kept.
+      return null;
+    }
+  }
+
+  private void compare(JsonPointer at, Object stored, @Nullable Object kept) {
+    if (problem != null) {
+      return;
+    }
+    Map<String, Object> properties = JsonTrees.properties(stored);
+    Map<String, Object> keptProperties = JsonTrees.properties(kept);
+    if (properties != null && keptProperties != null) {
+      compareObjects(at, properties, keptProperties);
+    } else if (stored instanceof List<?> elements && kept instanceof List<?> keptElements) {
+      for (int i = 0; i < Math.min(elements.size(), keptElements.size()); i++) {
+        compare(at.appendIndex(i), elements.get(i), keptElements.get(i));
+      }
+    }
+  }
+
+  private void compareObjects(
+      JsonPointer at, Map<String, Object> stored, Map<String, Object> kept) {
+    Object subtype = stored.get(ImpliedAnnotations.PROPERTY);
+    if (subtype != null
+        && !subtype.equals(kept.getOrDefault(ImpliedAnnotations.PROPERTY, subtype))) {
+      // These are different elements of a set that encoding has sorted.
+      return;
+    }
+    Class<?> bean = beans.get(at);
+    Map<String, Object> resolved = bean == null ? stored : BeanProperties.of(bean).resolve(stored);
+    if (bean != null) {
+      compareNames(at, bean, resolved, kept);
+    }
+    resolved.forEach((name, value) -> compare(at.appendProperty(name), value, kept.get(name)));
+  }
+
+  private void compareNames(
+      JsonPointer at, Class<?> bean, Map<String, Object> stored, Map<String, Object> kept) {
+    Set<String> declared = BeanProperties.of(bean).types().keySet();
+    List<String> absent = declared.stream().filter(name -> !stored.containsKey(name)).toList();
+    absent.forEach(name -> remember(missing, new Property(at + "/", bean, name)));
+    stored.forEach(
+        (name, value) -> {
+          boolean survives =
+              declared.contains(name)
+                  || kept.containsKey(name)
+                  || name.equals(ImpliedAnnotations.PROPERTY)
+                  || value.equals(JsonTrees.NULL)
+                  || absent.stream().anyMatch(other -> value.equals(kept.get(other)));
+          if (survives) {
+            return;
+          }
+          remember(lost, new Property(at + "/", bean, name));
+          List<String> candidates =
+              absent.stream()
+                  .filter(
+                      other ->
+                          wasDeclared.test(new Rename(BeanProperties.nameOf(bean), name, other)))
+                  .toList();
+          if (!candidates.isEmpty()) {
+            problem =
+                "the JSON has \"%1$s\", but %2$s has %3$s instead. If it was renamed, annotate it with @JsonProperty(\"%1$s\") or @JsonAlias(\"%1$s\"); if it was removed, annotate the class with @JsonIgnoreProperties(\"%1$s\")"
+                    .formatted(name, bean.getSimpleName(), candidates);
+          }
+        });
+  }
+
+  private static void remember(List<Property> properties, Property property) {
+    if (properties.size() < MAX_PROPERTIES) {
+      properties.add(property);
+    }
+  }
+
+  /** Finds a property that has moved into a nested object, or out of one. */
+  private @Nullable String findMove() {
+    for (Property from : lost) {
+      for (Property to : missing) {
+        if (from.name.equals(to.name)
+            && (from.object.startsWith(to.object) || to.object.startsWith(from.object))
+            && wasDeclared.test(new Rename(BeanProperties.nameOf(from.bean), from.name, to.name))) {
+          return "property \""
+              + from.name
+              + "\" has moved from "
+              + from.bean.getSimpleName()
+              + " to "
+              + to.bean.getSimpleName()
+              + "; keep it in both, or register a new version";
+        }
+      }
+    }
+    return null;
+  }
+}

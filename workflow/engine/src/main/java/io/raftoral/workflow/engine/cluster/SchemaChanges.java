@@ -1,0 +1,260 @@
+package io.raftoral.workflow.engine.cluster;
+
+import io.raftoral.workflow.PayloadException;
+import io.raftoral.workflow.bytecode.DeclaredNames;
+import io.raftoral.workflow.engine.state.codec.RecordCodec;
+import io.raftoral.workflow.engine.state.model.Outcome;
+import io.raftoral.workflow.engine.state.model.Rollouts;
+import io.raftoral.workflow.engine.state.model.RunInfo;
+import io.raftoral.workflow.engine.state.store.StateReader;
+import io.raftoral.workflow.payload.DecodingLoss;
+import io.raftoral.workflow.payload.Payloads;
+import io.raftoral.workflow.payload.TypedValue;
+import io.raftoral.workflow.wire.Schedule;
+import java.lang.reflect.Type;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * How this node's schema of one type version differs from those of other builds. Methods return a
+ * description of the problem with its remedy, or null. Immutable.
+ */
+public final class SchemaChanges {
+  static final SchemaChanges NONE =
+      new SchemaChanges(0, TypeSchema.UNKNOWN, true, List.of(), List.of());
+
+  /** A parsed entry of the {@link SchemaHistory}. */
+  record Period(int version, TypeSchema schema, Rollouts.Since since) {}
+
+  private final int version;
+  private final TypeSchema local;
+
+  /**
+   * Of all versions, because schedules and continuations carry values from one version to the next.
+   */
+  private final List<Period> history;
+
+  /** The history, followed by the schemas that are being rolled out. */
+  private final List<TypeSchema> all;
+
+  private final boolean classesDiffer;
+  private final Set<String> retiredMessages = new TreeSet<>();
+
+  SchemaChanges(
+      int version,
+      TypeSchema local,
+      boolean computesNames,
+      List<Period> history,
+      List<TypeSchema> announced) {
+    this.version = version;
+    this.local = local;
+    this.history = history;
+    List<TypeSchema> deployed = history.stream().map(Period::schema).toList();
+    all =
+        Stream.concat(
+                deployed.stream(), announced.stream().filter(each -> !deployed.contains(each)))
+            .toList();
+    classesDiffer = all.stream().anyMatch(schema -> !schema.classes().equals(local.classes()));
+    for (Period period : history) {
+      if (period.version == version && !computesNames) {
+        retiredMessages.addAll(period.schema.handlers());
+        // Without a new name, a call may just have moved to code that the scan does not reach.
+        if (!Stream.concat(local.handlers().stream(), local.received().stream())
+            .allMatch(period.schema::accepts)) {
+          retiredMessages.addAll(period.schema.received());
+        }
+      }
+    }
+    retiredMessages.removeIf(local::accepts);
+  }
+
+  /** Whether the cluster has recorded any schema of the type. */
+  public boolean hasHistory() {
+    return !history.isEmpty();
+  }
+
+  /** Checks a decoded value for a property that another build has under a different name. */
+  public @Nullable String checkValue(TypedValue decoded, byte[] json) {
+    return classesDiffer ? DecodingLoss.find(decoded, json, this::wasDeclared) : null;
+  }
+
+  /** Like {@link #checkValue}, for JSON that has not been decoded. Ignores JSON that cannot be. */
+  public @Nullable String checkJson(Type type, byte[] json) {
+    Payloads payloads = Payloads.ofRequests();
+    try {
+      return classesDiffer
+          ? checkValue(new TypedValue(payloads, type, payloads.decode("a value", type, json)), json)
+          : null;
+    } catch (PayloadException reportedByDecoding) {
+      return null;
+    }
+  }
+
+  /** Whether some build had the lost property instead of the missing one. */
+  private boolean wasDeclared(DecodingLoss.Rename rename) {
+    boolean declared = false;
+    for (TypeSchema schema : all) {
+      for (Set<String> properties : counterparts(schema, rename.className())) {
+        if (rename.lost().equals(rename.missing())) {
+          declared |= properties.contains(rename.lost());
+        } else if (!properties.contains(rename.missing())) {
+          // A later build with neither name shows that one was removed, and the other added
+          // separately.
+          declared = properties.contains(rename.lost());
+          if (declared) {
+            break;
+          }
+        }
+      }
+    }
+    return declared;
+  }
+
+  /**
+   * The class in another schema or, if it has been renamed or moved, all classes that this build
+   * lacks.
+   */
+  private List<Set<String>> counterparts(TypeSchema other, String className) {
+    Set<String> same = other.classes().get(className);
+    return same != null
+        ? List.of(same)
+        : other.classes().entrySet().stream()
+            .filter(each -> !local.classes().containsKey(each.getKey()))
+            .map(Map.Entry::getValue)
+            .toList();
+  }
+
+  /** Whether {@link #checkMessageName} rejects any name. */
+  public boolean hasRetiredMessages() {
+    return !retiredMessages.isEmpty();
+  }
+
+  /**
+   * Checks for a signal or update that an earlier build handled, and that this one would never
+   * handle.
+   */
+  public @Nullable String checkMessageName(String name) {
+    return !retiredMessages.contains(name)
+        ? null
+        : "an earlier build handled \""
+            + name
+            + "\", but this build does not. If its handler was renamed, keep the old name, as in @Signal(name = \""
+            + name
+            + "\")";
+  }
+
+  /**
+   * Checks whether a variable is unassigned only because the run has stored it under an earlier
+   * name.
+   */
+  public @Nullable String checkUnassigned(String variable, Set<String> stored) {
+    return all.stream()
+        .filter(
+            schema ->
+                local.variables().contains(variable) && !schema.variables().contains(variable))
+        .flatMap(schema -> stored.stream().filter(schema.variables()::contains))
+        .filter(name -> !local.variables().contains(name))
+        .findFirst()
+        .map(
+            name ->
+                "the run has stored \""
+                    + name
+                    + "\", but this build has \""
+                    + variable
+                    + "\" instead. If it was renamed, keep the old name, as in @Replicated(name = \""
+                    + name
+                    + "\")")
+        .orElse(null);
+  }
+
+  /** Checks all parameter lists against the deployed ones, which running clients still use. */
+  public @Nullable String checkParameters() {
+    return local.parameters().keySet().stream()
+        .sorted()
+        .map(method -> reordering(method, period -> period.version == version))
+        .filter(Objects::nonNull)
+        .findFirst()
+        .orElse(null);
+  }
+
+  /**
+   * Checks the entry method's parameters against those for which a run's input was written. May
+   * read the store.
+   */
+  public @Nullable String checkInputOrder(StateReader reader, RunInfo run) {
+    if (!wasEverReordered(DeclaredNames.ENTRY)) {
+      return null;
+    }
+    RunInfo first = run;
+    while (first.origin().previous() != RunInfo.Origin.NO_RUN
+        && first.origin().previous() == first.origin().restartOf()) {
+      RunInfo source = reader.info(first.slot(), first.origin().restartOf());
+      if (source == null) {
+        break;
+      }
+      first = source;
+    }
+    RunInfo writer = first;
+    Schedule schedule =
+        writer.origin().previous() == RunInfo.Origin.NO_RUN && !writer.origin().schedule().isEmpty()
+            ? reader.schedule(writer.origin().schedule())
+            : null;
+    return schedule != null && schedule.createdMs() <= writer.startedMs()
+        ? checkScheduleOrder(schedule)
+        : reordering(
+            DeclaredNames.ENTRY,
+            period ->
+                period.version == writer.version() && period.since.firstRun() <= writer.run());
+  }
+
+  /** Checks the entry method's parameters against those that it had when a schedule was created. */
+  public @Nullable String checkScheduleOrder(Schedule schedule) {
+    Predicate<Period> earlier = period -> period.since.timeMs() <= schedule.createdMs();
+    int newest = history.stream().filter(earlier).mapToInt(Period::version).max().orElse(version);
+    String problem =
+        reordering(DeclaredNames.ENTRY, earlier.and(period -> period.version == newest));
+    return problem == null
+        ? null
+        : problem + ", or delete the schedule and create it again after the rollout";
+  }
+
+  /**
+   * Checks a handler's parameters against those that it had when a message was sent. May read the
+   * store.
+   */
+  public @Nullable String checkMessageOrder(
+      StateReader reader, RunInfo run, Outcome.InboxEntry message) {
+    if (!wasEverReordered(message.name())) {
+      return null;
+    }
+    RecordCodec.RequestRecord request = reader.request(run.slot(), run.run(), message.requestId());
+    long sentMs = request == null ? run.startedMs() : request.appliedMs();
+    return reordering(
+        message.name(), period -> period.version == version && period.since.timeMs() <= sentMs);
+  }
+
+  private boolean wasEverReordered(String method) {
+    return local.parameters().containsKey(method)
+        && history.stream()
+            .anyMatch(period -> local.reorderingSince(period.schema, method) != null);
+  }
+
+  /**
+   * Compares with the last matching period or, for a value that is older than the history, with the
+   * first one.
+   */
+  private @Nullable String reordering(String method, Predicate<Period> precedesValue) {
+    return Stream.concat(
+            history.reversed().stream().filter(precedesValue),
+            history.stream().filter(period -> period.version == version))
+        .findFirst()
+        .map(period -> local.reorderingSince(period.schema, method))
+        .orElse(null);
+  }
+}

@@ -1,0 +1,125 @@
+package io.raftoral.workflow.engine.cluster;
+
+import io.raftoral.workflow.PayloadException;
+import io.raftoral.workflow.SignalTypes;
+import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.bytecode.DeclaredNames;
+import io.raftoral.workflow.bytecode.ParameterNames;
+import io.raftoral.workflow.bytecode.PayloadScanner;
+import io.raftoral.workflow.payload.BeanProperties;
+import io.raftoral.workflow.payload.Payloads;
+import io.raftoral.workflow.wire.Format;
+import java.lang.reflect.Type;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The names on which the stored values of one version of a workflow type depend. Nodes announce it
+ * as JSON, so its components must keep their names.
+ *
+ * @param classes the property names of each payload class
+ * @param parameters the parameter names of each of the {@link DeclaredNames#methods} that has
+ *     several; an empty list if they were not compiled in
+ * @param handlers the signals and updates that the workflow declares
+ * @param received those that its code names in calls of the plain API
+ */
+record TypeSchema(
+    Map<String, Set<String>> classes,
+    Map<String, List<String>> parameters,
+    Set<String> handlers,
+    Set<String> received,
+    Set<String> variables) {
+  static final TypeSchema UNKNOWN =
+      new TypeSchema(Map.of(), Map.of(), Set.of(), Set.of(), Set.of());
+
+  TypeSchema {
+    classes = Map.copyOf(classes);
+    parameters = Map.copyOf(parameters);
+    handlers = Set.copyOf(handlers);
+    received = Set.copyOf(received);
+    variables = Set.copyOf(variables);
+  }
+
+  static TypeSchema of(WorkflowType<?, ?> type) {
+    PayloadScanner.Uses uses = PayloadScanner.uses(type.code());
+    Map<String, Type> handlers = new TreeMap<>();
+    if (type.code() instanceof SignalTypes declared) {
+      handlers.putAll(declared.signals());
+      handlers.putAll(declared.updates());
+    }
+    List<Type> payloads = new ArrayList<>(List.of(type.inputType()));
+    payloads.addAll(handlers.values());
+    payloads.addAll(uses.types());
+    Set<String> variables = new TreeSet<>(uses.variables());
+    Map<String, List<String>> parameters = new TreeMap<>();
+    if (type.code() instanceof DeclaredNames declared) {
+      variables.addAll(declared.variables().keySet());
+      payloads.addAll(declared.variables().values());
+      declared
+          .methods()
+          .forEach(
+              (name, method) -> {
+                if (method.getParameterCount() > 1) {
+                  parameters.put(name, ParameterNames.of(method));
+                }
+              });
+    }
+    return new TypeSchema(
+        BeanProperties.reachableFrom(payloads),
+        parameters,
+        handlers.keySet(),
+        uses.messages().keySet(),
+        variables);
+  }
+
+  /** Returns {@link #UNKNOWN} for a schema that this release cannot read. */
+  static TypeSchema parse(String json) {
+    try {
+      return Payloads.of(Format.FIFTH)
+                  .decode("a schema", TypeSchema.class, json.getBytes(StandardCharsets.UTF_8))
+              instanceof TypeSchema schema
+          ? schema
+          : UNKNOWN;
+    } catch (PayloadException unreadable) {
+      return UNKNOWN;
+    }
+  }
+
+  String toJson() {
+    return Payloads.text(
+        Payloads.of(Format.FIFTH).encodeStable("a schema", TypeSchema.class, this));
+  }
+
+  boolean accepts(String message) {
+    return handlers.contains(message) || received.contains(message);
+  }
+
+  /**
+   * Describes how a method's parameters have moved since an earlier schema; null if none has. New
+   * names are harmless.
+   */
+  @Nullable String reorderingSince(TypeSchema earlier, String method) {
+    List<String> before = earlier.parameters.getOrDefault(method, List.of());
+    List<String> after = parameters.getOrDefault(method, List.of());
+    boolean moved =
+        before.size() == after.size()
+            && before.stream()
+                .anyMatch(
+                    name -> after.contains(name) && after.indexOf(name) != before.indexOf(name));
+    return !moved
+        ? null
+        : "the parameters of "
+            + (method.equals(DeclaredNames.ENTRY) ? "the entry method" : "handler " + method)
+            + " were "
+            + before
+            + ", but are now "
+            + after
+            + ". Arguments are stored and sent by position: restore the order";
+  }
+}

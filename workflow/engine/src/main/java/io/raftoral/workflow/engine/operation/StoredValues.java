@@ -1,0 +1,113 @@
+package io.raftoral.workflow.engine.operation;
+
+import io.raftoral.workflow.PayloadException;
+import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.engine.cluster.SchemaChanges;
+import io.raftoral.workflow.engine.cluster.SchemaRegistry;
+import io.raftoral.workflow.engine.state.model.Outcome;
+import io.raftoral.workflow.engine.state.model.RunInfo;
+import io.raftoral.workflow.payload.DecodingLoss;
+import io.raftoral.workflow.payload.TypedValue;
+import io.raftoral.workflow.wire.Format;
+import java.lang.reflect.Type;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Blocks the replica if a stored value decodes without an error but has changed its meaning,
+ * because a property was renamed or parameters were reordered. Called on a branch's thread.
+ */
+record StoredValues(RunContext context) {
+  /** Checks the run's input. The replay check also checks the inbox, which its code never reads. */
+  void checkInput(Type type, @Nullable Object input, byte[] json) {
+    SchemaChanges changes = changes();
+    blockIfPresent(
+        "the run's input", changes.checkInputOrder(context.services().reader(), context.info()));
+    blockIfPresent("the run's input", findLoss(type, input, json));
+    if (isCheck()
+        && context.services().reader().isOpen(context.workflowId(), context.info().run())) {
+      checkInbox();
+    }
+  }
+
+  /** Checks a signal or update. */
+  void checkMessage(Outcome.InboxEntry message, Type type, @Nullable Object value, byte[] json) {
+    String problem =
+        changes().checkMessageOrder(context.services().reader(), context.info(), message);
+    problem = problem != null ? problem : findLoss(type, value, json);
+    if (problem != null) {
+      blockIfPresent(describe(message), problem);
+    }
+  }
+
+  /**
+   * Returns what a recorded result has lost, or null. A worker may send properties that no build
+   * declares.
+   */
+  @Nullable String findLossInResult(
+      Type type, @Nullable Object value, byte[] json, boolean fromWorker) {
+    if (fromWorker) {
+      return findLoss(type, value, json);
+    }
+    return context.format() >= Format.FIFTH || changes().hasHistory()
+        ? DecodingLoss.find(
+            new TypedValue(context.payloads(), type, value), json, DecodingLoss.ALL_DECLARED)
+        : null;
+  }
+
+  private @Nullable String findLoss(Type type, @Nullable Object value, byte[] json) {
+    return changes().checkValue(new TypedValue(context.payloads(), type, value), json);
+  }
+
+  private void checkInbox() {
+    RunInfo run = context.info();
+    WorkflowType<?, ?> workflow =
+        Objects.requireNonNull(
+            context.services().capabilities().types().find(run.type(), run.version()));
+    for (Outcome.InboxEntry message = next(0);
+        message != null;
+        message = next(message.sequence())) {
+      blockIfPresent(describe(message), changes().checkMessageName(message.name()));
+      Type type = SchemaRegistry.messageType(workflow, message.name());
+      if (type == null) {
+        continue;
+      }
+      byte[] json = context.decrypt(describe(message), message.value());
+      try {
+        checkMessage(message, type, context.payloads().decode("its value", type, json), json);
+      } catch (PayloadException unreadable) {
+        if (!message.update()) {
+          blockIfPresent(describe(message), unreadable.getMessage());
+        }
+      }
+    }
+  }
+
+  private Outcome.@Nullable InboxEntry next(long after) {
+    return context
+        .services()
+        .reader()
+        .findSignal(context.info(), after + 1, Long.MAX_VALUE, _ -> true);
+  }
+
+  private static String describe(Outcome.InboxEntry message) {
+    return (message.update() ? "the update " : "the signal ") + message.name();
+  }
+
+  private boolean isCheck() {
+    return context.branch().incarnation().host().code() instanceof RunCode code && code.isCheck();
+  }
+
+  /** The replay check changes nothing, so it also checks the runs of older formats. */
+  private SchemaChanges changes() {
+    SchemaRegistry schemas = context.services().capabilities().deployments().schemas();
+    RunInfo run = context.info();
+    return isCheck() ? schemas.changes(run.type(), run.version()) : schemas.changes(run);
+  }
+
+  private void blockIfPresent(String what, @Nullable String problem) {
+    if (problem != null) {
+      throw new UnreadableHistory(context, what, problem).block();
+    }
+  }
+}

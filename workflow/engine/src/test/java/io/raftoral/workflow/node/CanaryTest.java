@@ -1,0 +1,102 @@
+package io.raftoral.workflow.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.raftoral.workflow.RaftoralClient;
+import io.raftoral.workflow.RaftoralNode;
+import io.raftoral.workflow.ReplayCheck;
+import io.raftoral.workflow.Workflow;
+import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.annotation.DistributedWorkflow;
+import io.raftoral.workflow.annotation.Query;
+import io.raftoral.workflow.annotation.Replicated;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * A node with a renamed replicated field and without one type, next to two nodes with the old
+ * build.
+ */
+class CanaryTest {
+  record Receipt(long cents) {}
+
+  record RenamedReceipt(@Nullable Long amount) {}
+
+  @DistributedWorkflow(name = "order")
+  static class Order {
+    @Replicated private String status = "NEW";
+
+    public void run(String input) {
+      status = "PAID";
+      Workflow.await(() -> false);
+    }
+
+    @Query
+    public String progress() {
+      return status;
+    }
+  }
+
+  @DistributedWorkflow(name = "order")
+  static class RenamedOrder {
+    @Replicated private String state = "NEW";
+
+    public void run(String input) {
+      state = "PAID";
+      Workflow.await(() -> false);
+    }
+
+    @Query
+    public String progress() {
+      return state;
+    }
+  }
+
+  private static <T> WorkflowType<String, T> billing(Class<T> type, T result) {
+    return WorkflowType.of("billing", 1, String.class, type, (_, _) -> result);
+  }
+
+  @Test
+  void aRenameNeverYieldsAWrongAnswer(@TempDir Path directory) {
+    WorkflowType<String, Receipt> billing = billing(Receipt.class, new Receipt(500));
+    try (TestCluster cluster = new TestCluster(directory, 3)) {
+      cluster.others = (_, node) -> node.register(Order.class).register(billing);
+      cluster.startAll();
+      try (RaftoralClient client = cluster.remote()) {
+        assertThat(client.start(Order.class, "paid", "").query(Order::progress)).isEqualTo("PAID");
+        cluster.stop(cluster.node("n3"));
+        // A long election timeout keeps the canary from giving up its witnesses on a busy machine.
+        cluster.others =
+            (_, node) ->
+                node.register(RenamedOrder.class)
+                    .electionTimeout(Duration.ofSeconds(10))
+                    .replayCheck(ReplayCheck.ENFORCE);
+        RaftoralNode canary = cluster.start("n3");
+        await()
+            .atMost(TestCluster.PATIENCE)
+            .until(() -> Objects.requireNonNull(canary.status().build()).regressions() > 0);
+
+        assertThat(canary.health().gated()).isTrue();
+        assertThat(canary.client().find(Order.class, "paid").query(Order::progress))
+            .isEqualTo("PAID");
+        assertThat(client.start(billing, "bill", "").result()).isEqualTo(new Receipt(500));
+        assertThatThrownBy(
+                client.start(billing(RenamedReceipt.class, new RenamedReceipt(0L)), "bill", "")
+                    ::result)
+            .hasMessageContaining("@JsonAlias(\"cents\")");
+
+        client.acceptBuild("n3");
+        await().atMost(TestCluster.PATIENCE).until(() -> !canary.health().gated());
+
+        assertThatThrownBy(() -> canary.client().find(Order.class, "paid").query(Order::progress))
+            .hasMessageContaining("@Replicated(name = \"status\")");
+      }
+    }
+  }
+}
