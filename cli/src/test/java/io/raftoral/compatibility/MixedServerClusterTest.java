@@ -165,4 +165,30 @@ class MixedServerClusterTest {
     waiting.close();
     assertThat(ask(startOld("n2", "n2"), "count")).isEqualTo("21");
   }
+
+  @Test
+  void oldMemberPreventsNameReuseAndKeepsARemovedServerFromBootstrapping() throws IOException {
+    startOld("n1", "n1");
+    RaftServer n2 = start(builder("n2", "n2"));
+    n2.transferLeadership("n1").join();
+    n2.removeMember("n3").join();
+    n2.close();
+    RaftServer impatient = start(builder("n2", "n2").requestTimeout(Duration.ofSeconds(1)));
+    String address = "127.0.0.1:" + FreePorts.next();
+    await()
+        .atMost(Duration.ofSeconds(90))
+        .ignoreExceptions()
+        .untilAsserted(
+            () -> {
+              impatient.transferLeadership("n2").join();
+              assertThatThrownBy(() -> impatient.addVoter("n3", address).join())
+                  .hasMessageContaining("release 0.5.0");
+              assertThatThrownBy(() -> impatient.updateAddress("n1", address).join())
+                  .hasMessageContaining("release 0.5.0");
+            });
+    impatient.close();
+
+    RaftServer removed = start(builder("n3", "n3").bootstrapWait(Duration.ofMinutes(1)));
+    assertThatThrownBy(() -> execute(removed, "write")).hasMessageContaining("was removed");
+  }
 }

@@ -111,11 +111,11 @@ final class Candidate implements Role {
         return; // The news ended this candidacy.
       }
     }
-    if (core.membership().agree(id -> ballots.getOrDefault(id, false))
-        && satisfiesBootstrapPolicy()) {
-      if (pre) {
+    if (core.membership().agree(id -> ballots.getOrDefault(id, false))) {
+      if (pre && satisfiesBootstrapPolicy()) {
         core.elections().campaign(false);
-      } else {
+      } else if (!pre && satisfiesBootstrapPolicy()) {
+        // Unanimous pre-votes are not enough: another bootstrap may have succeeded since.
         core.becomeLeader(quietTicks);
       }
     } else if (!core.membership().agree(id -> ballots.getOrDefault(id, true))) {

@@ -150,12 +150,15 @@ public final class BootstrapGuard implements BootstrapControl, HandshakeObserver
   }
 
   @Override
-  public boolean expectsUnknownNodes() {
+  public boolean isEmpty() {
     return empty;
   }
 
   @Override
   public void helloReceived(PeerHello hello) {
+    if (empty && hello.hasLog()) {
+      noteEvidence(hello.name() + " has data");
+    }
     boolean sameOrigin = hello.origin().equals(identity.origin());
     if (empty && !(sameOrigin && hello.members().equals(initialMembers))) {
       noteEvidence(
@@ -182,7 +185,7 @@ public final class BootstrapGuard implements BootstrapControl, HandshakeObserver
     boolean first = !evidence.getAndSet(true);
     listened.countDown();
     if (first && settings.policy() != BootstrapPolicy.NEVER) {
-      log.warn(
+      log.info(
           "Node {} has no data, but will not bootstrap cluster {}: {}",
           identity.node(),
           identity.cluster(),

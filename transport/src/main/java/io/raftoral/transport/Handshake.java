@@ -109,7 +109,7 @@ public final class Handshake {
     try {
       checkHello(hello, self, peers);
     } catch (ProtocolException refusal) {
-      if (refusal.code() == CloseCode.CLOSE_CODE_UNKNOWN_NODE && observer.expectsUnknownNodes()) {
+      if (refusal.code() == CloseCode.CLOSE_CODE_UNKNOWN_NODE && observer.isEmpty()) {
         // Every release retries this code promptly.
         throw new ProtocolException(
             CloseCode.CLOSE_CODE_OVERLOADED,
@@ -137,7 +137,7 @@ public final class Handshake {
     addresses.removeIf(
         address -> address.host().isEmpty() || address.port() < 1 || address.port() > 65_535);
     return new HandshakeObserver.PeerHello(
-        hello.getNodeName(), hello.getOrigin(), members, List.copyOf(addresses));
+        hello.getNodeName(), hello.getOrigin(), members, List.copyOf(addresses), hello.getHasLog());
   }
 
   /** Checks the Hello of the connecting side: the acceptor's side. */

@@ -17,9 +17,14 @@ public interface HandshakeObserver {
    * @param origin the backup that the sender's cluster was restored from, empty if none
    * @param members the names of the sender's members, by ID
    * @param addresses where the sender may be reachable, most likely first
+   * @param hasLog whether the sender says that it has a Raft log
    */
   record PeerHello(
-      String name, String origin, Map<Long, String> members, List<NetworkAddress> addresses) {}
+      String name,
+      String origin,
+      Map<Long, String> members,
+      List<NetworkAddress> addresses,
+      boolean hasLog) {}
 
   /**
    * Called before the sender is admitted or refused, and so before any of its messages is
@@ -31,10 +36,10 @@ public interface HandshakeObserver {
   default void refusedAsUnknown(PeerAddress peer) {}
 
   /**
-   * Returns whether unknown nodes should keep dialing at the normal rate, instead of backing off
-   * for up to a minute.
+   * Returns whether this node has no Raft log. Unknown nodes are then told to keep dialing at the
+   * normal rate, instead of backing off for up to a minute.
    */
-  default boolean expectsUnknownNodes() {
+  default boolean isEmpty() {
     return false;
   }
 }

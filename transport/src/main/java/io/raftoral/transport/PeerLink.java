@@ -312,7 +312,10 @@ final class PeerLink extends DialedLink {
 
   @Override
   Hello hello() {
-    return Handshake.peerHello(node.config, node.listenPort, node.peers, id, address.name());
+    return Handshake.peerHello(node.config, node.listenPort, node.peers, id, address.name())
+        .toBuilder()
+        .setHasLog(!node.observer.isEmpty())
+        .build();
   }
 
   @Override

@@ -47,6 +47,7 @@ final class BootstrapCluster {
   /** Whether roster requests time out, as they do under overload. */
   boolean dropsRequests;
 
+  Duration electionTimeout = Duration.ofMillis(500);
   long messages;
   long elections;
   long faults;

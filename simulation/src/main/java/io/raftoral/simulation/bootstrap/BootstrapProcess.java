@@ -36,7 +36,6 @@ import java.util.function.Consumer;
 /** One process: the production driver and membership code, hosted by the event queue. */
 final class BootstrapProcess
     implements DriverHost, NodeTimer, MembershipRefresher.Node, ClusterLocator.Environment {
-  private static final Duration ELECTION_TIMEOUT = Duration.ofMillis(500);
 
   final ValueLog state;
   final MemberTable members;
@@ -73,7 +72,7 @@ final class BootstrapProcess
             new BootstrapGuard.Settings(
                 host.policy, Duration.ofMillis(BootstrapGuard.Settings.DEFAULT_WAIT_MS)));
     transport = new DialingTransport(cluster, this, self, host.address);
-    DriverConfig config = NodeAssembly.driverConfig(self.nodeId(), ELECTION_TIMEOUT);
+    DriverConfig config = NodeAssembly.driverConfig(self.nodeId(), cluster.electionTimeout);
     driver = new RaftDriver(config, host.disk.open(), transport, this);
     group =
         driver.open(

@@ -6,6 +6,7 @@ import io.raftoral.raft.message.Message;
 import io.raftoral.raft.message.SnapshotMetadata;
 import io.raftoral.simulation.check.Invariant;
 import io.raftoral.simulation.world.SimRandom;
+import java.time.Duration;
 import java.util.List;
 
 /** Operations that could create a second cluster, with random sizes, victims and timing. */
@@ -23,7 +24,8 @@ record BootstrapScenarios(BootstrapCluster cluster, SimRandom random) {
             this::leftoverNode,
             this::reusedNameAndMove,
             this::restore,
-            this::diskLossAfterReplacement);
+            this::diskLossAfterReplacement,
+            this::reachableSurvivor);
     scenarios.get(Math.floorMod(seed, scenarios.size())).run();
     cluster.awaitAgreement();
   }
@@ -75,6 +77,22 @@ record BootstrapScenarios(BootstrapCluster cluster, SimRandom random) {
     cluster.advance(3_000, 8_000);
     initial.getLast().start();
     cluster.await("the removed member to stop", () -> initial.getFirst().process == null);
+  }
+
+  /**
+   * Two of three disks are lost. The survivor may not campaign before the others do, but it dials
+   * them.
+   */
+  private void reachableSurvivor() {
+    cluster.electionTimeout = Duration.ofSeconds(10);
+    List<BootstrapHost> initial = cluster.create(3, BootstrapPolicy.MAJORITY);
+    initial.getLast().crash();
+    initial.getLast().start();
+    majority(initial).forEach(BootstrapHost::wipe);
+    cluster.start(majority(initial));
+    cluster.advance(40_000, 40_000);
+    // Nothing can make progress without a restore.
+    initial.forEach(BootstrapHost::crash);
   }
 
   /** A strict policy needs no evidence. */

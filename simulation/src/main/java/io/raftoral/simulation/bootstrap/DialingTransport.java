@@ -110,7 +110,9 @@ final class DialingTransport implements Transport {
       DialingTransport other = target.transport;
       try {
         Handshake.receiveHello(
-            Handshake.peerHello(config, config.listenPort(), peers, id, address.name()),
+            Handshake.peerHello(config, config.listenPort(), peers, id, address.name()).toBuilder()
+                .setHasLog(!owner.guard.isEmpty())
+                .build(),
             config.listenHost(),
             other.config,
             other.peers,

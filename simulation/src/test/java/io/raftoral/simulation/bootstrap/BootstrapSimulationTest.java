@@ -12,7 +12,7 @@ class BootstrapSimulationTest {
   void noScenarioCreatesASecondClusterOrLosesAWrite() {
     SoftAssertions.assertSoftly(
         softly -> {
-          for (long seed = 1; seed <= Long.getLong("bootstrap.seeds", 18); seed++) {
+          for (long seed = 1; seed <= 20; seed++) {
             softly
                 .assertThat(BootstrapRun.in(new World(seed), Trace.recent()).violation())
                 .as("seed %d", seed)
