@@ -44,6 +44,9 @@ public enum Invariant {
   TIMELY(
       Kind.LIVENESS,
       "a healthy cluster serves each request without a retry, and meets its deadlines"),
+  CATCH_UP(
+      Kind.LIVENESS,
+      "a leader keeps the log after a snapshot until its follower has caught up or stops responding"),
   PROGRESS(Kind.LIVENESS, "a healed cluster has a leader, serves its clients and converges"),
   NO_CRASH(Kind.CRASH, "production code throws nothing that no fault explains"),
   SAME_SEED_SAME_RUN(Kind.NON_DETERMINISM, "the same plan gives the same run");

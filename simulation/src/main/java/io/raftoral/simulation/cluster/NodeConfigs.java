@@ -31,6 +31,7 @@ final class NodeConfigs {
   private final List<Long> bootstrap;
   private final DriverLimits limits;
   private final long maxUncommittedBytes;
+  private final long logBytes;
 
   /**
    * Configures a run.
@@ -42,6 +43,7 @@ final class NodeConfigs {
     this.cluster = cluster;
     this.knobs = knobs;
     this.bootstrap = bootstrap;
+    this.logBytes = asInProduction ? 1L << 30 : 1024L * knobs.snapshotEntries();
     this.limits = asInProduction ? DriverLimits.DEFAULTS : drawLimits(world.random("limits"));
     this.maxUncommittedBytes =
         asInProduction
@@ -96,7 +98,7 @@ final class NodeConfigs {
                 16 * knobs.maxBytesPerMessage());
     return GroupConfig.of(raft, bootstrap, stream)
         .withMayHaveLostData(node.lostData || bootstrap.contains((long) node.id))
-        .withCompaction(knobs.snapshotEntries(), 1L << 30, knobs.snapshotEntries() / 4);
+        .withCompaction(knobs.snapshotEntries(), logBytes, knobs.snapshotEntries() / 4);
   }
 
   // -------------------------------------------------------------------------------------------

@@ -1,6 +1,7 @@
 package io.raftoral.simulation.cluster;
 
 import io.raftoral.raft.driver.Group;
+import io.raftoral.raft.driver.GroupConfig;
 import io.raftoral.raft.driver.RaftDriver;
 import io.raftoral.raft.driver.StateMachine;
 import io.raftoral.raft.driver.StateMachine.Committed;
@@ -32,6 +33,8 @@ final class SimGroup implements EngineMachine.Observer {
   private final StateMachine machine;
 
   private final Group group;
+
+  final LogHoldCheck logHolds;
 
   /** Steps of the state machine that wait for their turn. */
   final ArrayDeque<Runnable> applying = new ArrayDeque<>();
@@ -66,13 +69,16 @@ final class SimGroup implements EngineMachine.Observer {
         && log.termAt(state.index()) != state.term()) {
       cluster.marks().hit(Mark.STALE_LOG_UNDER_SNAPSHOT);
     }
+    GroupConfig config = cluster.configs().group(node, world.random("raft." + life));
+    this.logHolds = new LogHoldCheck(cluster, node.id, config);
     this.group =
         driver.open(
             id,
-            cluster
-                .configs()
-                .group(node, world.random("raft." + life))
-                .withTracer(event -> cluster.onTransition(node.id, id, event)),
+            config.withTracer(
+                event -> {
+                  cluster.onTransition(node.id, id, event);
+                  logHolds.onTransition(event);
+                }),
             machine);
     if (machine instanceof EngineMachine engine) {
       SimCourier courier = new SimCourier(cluster, cluster.network(), world, node);

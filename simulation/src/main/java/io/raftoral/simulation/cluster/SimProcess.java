@@ -178,6 +178,12 @@ final class SimProcess implements DriverHost, Transport, SimRuntime.Host {
           scheduleTick(cluster.configs().tickNanos());
           node.ticks++;
           driver.tick();
+          for (SimGroup group : groups) {
+            if (alive) {
+              group.logHolds.onTick(
+                  log.issued(group.id()).startIndex(), group.handle().transfers());
+            }
+          }
           turn();
         });
   }
@@ -332,6 +338,7 @@ final class SimProcess implements DriverHost, Transport, SimRuntime.Host {
         EventKind.DELIVER,
         () -> {
           world.note(message.term() * 31 + message.from());
+          group(groupId).logHolds.delivered(message);
           driver.received(groupId, message);
         });
   }

@@ -88,6 +88,9 @@ public final class PlanGenerator {
    * @param nodes how many nodes vote, 0 to draw that too
    */
   public static SimPlan generate(long seed, Profile profile, int nodes) {
+    if (CatchUpPlans.covers(seed, profile, nodes)) {
+      return CatchUpPlans.generate(seed, nodes);
+    }
     SimPlan dense = DensePlans.generate(seed, profile, nodes);
     if (dense != null) {
       return dense;

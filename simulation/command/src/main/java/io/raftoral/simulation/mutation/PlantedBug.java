@@ -625,6 +625,22 @@ public enum PlantedBug {
   COMPACTION_PAST_DURABLE_STATE(
       "the log is compacted up to the snapshot, whatever of the state is durable",
       new CallGivesFirst(Names.DRIVER + "Compaction", "compactTo", "min", 0)),
+  LOG_RELEASED_AT_INSTALLATION(
+      "the log is released when a snapshot is installed, before the backlog is sent",
+      Profile.DISK,
+      new Returns(Names.DRIVER + "Compaction", "isWellWithinTail", 1)),
+  DEAD_FOLLOWER_HOLDS_LOG(
+      "a follower that dies during its snapshot transfer holds the log forever",
+      Profile.DISK,
+      new Returns(Names.DRIVER + "LogHolds", "isUnresponsive", 0)),
+  INSTALLING_FOLLOWER_TIMES_OUT(
+      "the log is released while a follower that answers heartbeats installs its snapshot",
+      Profile.DISK,
+      new Skips(Names.DRIVER + "SnapshotSender", "responded")),
+  HELD_LOG_HAS_FIXED_BOUND(
+      "a snapshot transfer is abandoned after a fixed amount of log, although the disk has space",
+      Profile.DISK,
+      new Returns(Names.DRIVER + "DriverContext", "maxHeldBytes", 16 * 8 * 1024)),
   HARD_STATE_NOT_MERGED(
       "of Readys that are merged into one write the hard state is lost",
       new OneCallAnswers(Names.DRIVER + "Persistence", "merge", "hardState", 0, 0)),

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftoral.simulation.plan.SimPlan.Profile;
 import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -50,6 +51,24 @@ class PlantedBugTest {
           .isEqualTo("I7_DURABLE_FIRST");
       assertThat(worker.search(Profile.SWARM, 1, 1, "", Duration.ofMinutes(5)))
           .isEqualTo(SearchProcess.UNNOTICED);
+    }
+  }
+
+  @Test
+  void logThatIsReleasedTooEarlyOrNeverIsFound() {
+    try (WorkerJvm worker = new WorkerJvm(Profile.DISK)) {
+      for (PlantedBug bug :
+          List.of(
+              PlantedBug.LOG_RELEASED_AT_INSTALLATION,
+              PlantedBug.DEAD_FOLLOWER_HOLDS_LOG,
+              PlantedBug.INSTALLING_FOLLOWER_TIMES_OUT,
+              PlantedBug.HELD_LOG_HAS_FIXED_BOUND)) {
+        assertThat(bug.find(worker, 30))
+            .as("%s", bug)
+            .isNotNull()
+            .extracting(PlantedBug.Found::invariant)
+            .isEqualTo("CATCH_UP");
+      }
     }
   }
 }
