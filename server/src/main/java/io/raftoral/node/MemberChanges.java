@@ -244,6 +244,8 @@ public final class MemberChanges {
               Status.Peer peer = peer(status, node.id());
               if (peer == null
                   || isSilent(peer)
+                  // A new learner counts as active before its first response.
+                  || peer.match() == 0
                   || status.lastIndex() - peer.match() > CAUGHT_UP_ENTRIES) {
                 throw refused(
                     Kind.UNAVAILABLE,
@@ -273,7 +275,7 @@ public final class MemberChanges {
   private CompletableFuture<@Nullable Void> removeMember(String name, long memberId) {
     Roster roster = rosterWith(memberId);
     if (wasRemoved(roster, name) || wasReplaced(roster, name, memberId)) {
-      return done();
+      return completeRemoval(name);
     }
     Roster.Node node = member(name);
     if (!isMember(node.id())) {
@@ -381,7 +383,8 @@ public final class MemberChanges {
   // ------------------------------------------------------------------------------------------------ steps
 
   private CompletableFuture<@Nullable Void> dismiss(Roster.Node node) {
-    return enroll(roster().with(node.withStanding(Standing.REMOVED)));
+    return enroll(roster().with(node.withStanding(Standing.REMOVED)))
+        .thenCompose(dismissed -> completeRemoval(node.name()));
   }
 
   private CompletableFuture<@Nullable Void> enroll(Roster next) {
@@ -397,6 +400,9 @@ public final class MemberChanges {
   }
 
   private CompletableFuture<@Nullable Void> configure(ConfChange.Kind kind, Roster.Node node) {
+    if (wouldUndoRemoval(kind, node.id())) {
+      throw refused(Kind.UNAVAILABLE, node.name() + " was removed concurrently");
+    }
     return committed(listener -> group.proposeChange(ConfChange.simple(kind, node.id()), listener))
         .thenCompose(
             applied -> {
@@ -468,6 +474,31 @@ public final class MemberChanges {
 
   private static boolean isSilent(Status.@Nullable Peer peer) {
     return peer == null || !peer.recentlyActive();
+  }
+
+  /**
+   * Raft adds a node that is not in the configuration, even if the change was meant as a promotion.
+   */
+  private boolean wouldUndoRemoval(ConfChange.Kind kind, long id) {
+    return switch (kind) {
+      case ADD_VOTER -> !isMember(id) || isDismissed(id);
+      case ADD_LEARNER -> isDismissed(id);
+      case REMOVE -> false;
+    };
+  }
+
+  private boolean isDismissed(long id) {
+    return roster().node(id).filter(node -> node.standing() == Standing.REMOVED).isPresent();
+  }
+
+  /** Takes a removed member out of the configuration, if a concurrent change has put it back. */
+  private CompletableFuture<@Nullable Void> completeRemoval(String name) {
+    for (Roster.Node node : roster().nodes()) {
+      if (node.name().equals(name) && isDismissed(node.id()) && isMember(node.id())) {
+        return configure(ConfChange.Kind.REMOVE, node);
+      }
+    }
+    return done();
   }
 
   private boolean isMember(long id) {

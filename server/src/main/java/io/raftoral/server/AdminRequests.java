@@ -16,6 +16,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,6 +34,7 @@ final class AdminRequests {
   private final MemberChanges changes;
   private final Group group;
   private final ReadQueue reads;
+  private final BooleanSupplier formatUndecided;
   private final ReplicaHost host;
   private final Duration timeout;
   private final Set<PendingChange> pending = new LinkedHashSet<>();
@@ -43,6 +45,7 @@ final class AdminRequests {
       MemberTable members,
       Group group,
       ReadQueue reads,
+      BooleanSupplier formatUndecided,
       ReplicaHost host,
       Duration timeout) {
     this.state = state;
@@ -50,6 +53,7 @@ final class AdminRequests {
     this.changes = new MemberChanges(state, group, members, members.roster(), host);
     this.group = group;
     this.reads = reads;
+    this.formatUndecided = formatUndecided;
     this.host = host;
     this.timeout = timeout;
   }
@@ -246,6 +250,14 @@ final class AdminRequests {
                         && state.configuration().voters().contains(node.id()))
             .isPresent()) {
       return transferLeadership(request.getName());
+    }
+    // Some changes need the newest format, and must not be rejected just before the cluster adopts
+    // it.
+    if (formatUndecided.getAsBoolean()) {
+      return CompletableFuture.completedFuture(
+          PeerClient.response(
+              ServerProto.PeerResponse.Code.CODE_NO_LEADER,
+              "the leader is still negotiating the cluster's format"));
     }
     // A new leader may still be replaying its log, and must not decide from an old roster.
     return reads

@@ -85,11 +85,12 @@ final class FormatNegotiation {
     }
   }
 
-  /** Returns whether commands are waiting for this server's decision. */
-  boolean isUndecided(Status raft) {
-    return raft.role() == RoleName.LEADER
-        && state.settings().isLegacy()
-        && legacyTerm != raft.term();
+  /**
+   * Returns whether requests must wait for this server, as the leader of {@code term}, to decide
+   * the format.
+   */
+  boolean isUndecided(long term) {
+    return state.settings().isLegacy() && (legacyTerm != term || proposedTerm == term);
   }
 
   /**

@@ -131,7 +131,15 @@ public final class ServerReplica {
         new CommandQueue(
             identity.nodeId(), session, format, state, host, limits, electionTimeoutMs);
     reads = new ReadQueue(group, opened.driver(), state, host, limits);
-    admin = new AdminRequests(applied, members, group, reads, host, limits.timeout());
+    admin =
+        new AdminRequests(
+            applied,
+            members,
+            group,
+            reads,
+            () -> format.isUndecided(role.term()),
+            host,
+            limits.timeout());
     refresher = new MembershipRefresher(members, applied, host, new Peers());
     state.observe(applied);
   }
@@ -169,7 +177,7 @@ public final class ServerReplica {
       applied.roleChanged(current);
     }
     polledRole = current;
-    probes.poll(raft.commit(), format.isUndecided(raft));
+    probes.poll(raft.commit(), current.leads() && format.isUndecided(raft.term()));
     format.poll(raft);
     stalls.poll(raft, intervalMs);
     scheduler.poll();

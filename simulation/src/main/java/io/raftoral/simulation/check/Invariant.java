@@ -41,6 +41,9 @@ public enum Invariant {
   RAFT_RULES(
       Kind.SAFETY, "each decision of a Raft node follows from the messages that it has received"),
   COMMANDS(Kind.SAFETY, "each command changes runs, schedules and queues as documented"),
+  SERVER_REQUESTS(
+      Kind.SAFETY,
+      "a standalone server applies each command once and in order, and reports its outcome truthfully"),
   TIMELY(
       Kind.LIVENESS,
       "a healthy cluster serves each request without a retry, and meets its deadlines"),

@@ -286,7 +286,13 @@ final class FaultInjector {
       return;
     }
     SimProcess process = leading(group);
-    if (process != null && member) {
+    ServerWorkload servers = cluster.servers();
+    if (servers != null) {
+      if (!servers.isChanging()) {
+        servers.change(new Fault.MemberChange(Fault.Change.REMOVE, lost));
+        servers.change(new Fault.MemberChange(Fault.Change.ADD_VOTER, lost));
+      }
+    } else if (process != null && member) {
       List<ConfChange.Change> changes = new ArrayList<>();
       changes.add(new ConfChange.Change(ConfChange.Kind.REMOVE, lost));
       for (int id = cluster.plan().nodes() + 1;
@@ -317,6 +323,11 @@ final class FaultInjector {
   }
 
   private void change(long group, Fault.Membership f) {
+    ServerWorkload servers = cluster.servers();
+    if (servers != null) {
+      f.changes().forEach(servers::change);
+      return;
+    }
     SimProcess process = leading(group);
     if (process == null) {
       return;

@@ -12,6 +12,7 @@ import io.raftoral.raft.message.Message;
 import io.raftoral.simulation.check.Invariant;
 import io.raftoral.simulation.plan.Fault;
 import io.raftoral.simulation.plan.SimPlan.Knobs;
+import io.raftoral.simulation.plan.SimPlan.Profile;
 import io.raftoral.simulation.world.SimRandom;
 import io.raftoral.simulation.world.World;
 import java.time.Duration;
@@ -44,7 +45,11 @@ final class NodeConfigs {
     this.knobs = knobs;
     this.bootstrap = bootstrap;
     this.logBytes = asInProduction ? 1L << 30 : 1024L * knobs.snapshotEntries();
-    this.limits = asInProduction ? DriverLimits.DEFAULTS : drawLimits(world.random("limits"));
+    DriverLimits drawn =
+        asInProduction ? DriverLimits.DEFAULTS : drawLimits(world.random("limits"));
+    // The driver admits a server's forwarded batch as a whole, so the largest one must fit.
+    this.limits =
+        cluster.plan().profile() == Profile.SERVER ? drawn.withProposals(4_096, 1L << 20) : drawn;
     this.maxUncommittedBytes =
         asInProduction
             ? RaftConfig.defaults(1).maxUncommittedSizeBytes()

@@ -62,6 +62,7 @@ public final class SimCluster implements ClusterInspection, WorkflowCluster {
   private final Obituaries obituaries;
   private final @Nullable RandomWorkflows workflows;
   private final @Nullable EngineSetup engines;
+  private final @Nullable ServerWorkload servers;
   private final Health health;
   private final Triggers triggers;
   private final Map<Long, RaftRules> rules = new HashMap<>();
@@ -154,6 +155,7 @@ public final class SimCluster implements ClusterInspection, WorkflowCluster {
                 plan.profile(),
                 plan.workload().owners())
             : null;
+    this.servers = plan.profile() == Profile.SERVER ? new ServerWorkload(this, world, plan) : null;
     this.engines = given != null ? given : operations != null ? operations : workflows;
   }
 
@@ -388,7 +390,7 @@ public final class SimCluster implements ClusterInspection, WorkflowCluster {
 
   /** Whether any number of nodes may lose their data, so that the group may be founded anew. */
   boolean mayLoseMost() {
-    return recovery.mayLoseMost();
+    return servers == null && recovery.mayLoseMost();
   }
 
   /** What is still to happen after the group was founded anew, null if nothing is. */
@@ -403,7 +405,9 @@ public final class SimCluster implements ClusterInspection, WorkflowCluster {
 
   /** What the healed cluster still owes its clients, null if nothing. */
   public @Nullable String clientsWaitFor() {
-    return clients.waitFor();
+    return servers != null && servers.isChanging()
+        ? "a membership request has not ended"
+        : clients.waitFor();
   }
 
   /** Every node in a few words, for a person. */
@@ -435,6 +439,11 @@ public final class SimCluster implements ClusterInspection, WorkflowCluster {
   /** The random workflows of the plan, null if it has none. */
   public @Nullable RandomWorkflows workflows() {
     return workflows;
+  }
+
+  /** Returns null unless the nodes are standalone servers. */
+  @Nullable ServerWorkload servers() {
+    return servers;
   }
 
   @Nullable EngineSetup engines() {
@@ -547,6 +556,9 @@ public final class SimCluster implements ClusterInspection, WorkflowCluster {
 
   @Override
   public long durableState(int node, long group) {
+    if (servers != null) {
+      return servers.snapshotIndex(node);
+    }
     return engines == null
         ? nodes[node].state(group).metadata().index()
         : nodes[node].engineState.durableIndex();

@@ -20,6 +20,7 @@ import io.raftoral.simulation.world.SimRandom;
 import io.raftoral.simulation.world.World;
 import io.raftoral.workflow.RefusedException;
 import java.util.ArrayDeque;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** One Raft group in one life of a process, with what it replicates. */
@@ -33,6 +34,7 @@ final class SimGroup implements EngineMachine.Observer {
   private final StateMachine machine;
 
   private final Group group;
+  private final @Nullable SimServerReplica server;
 
   final LogHoldCheck logHolds;
 
@@ -47,18 +49,31 @@ final class SimGroup implements EngineMachine.Observer {
   private long term;
 
   SimGroup(
-      SimCluster cluster,
-      World world,
-      SimNode node,
-      long id,
-      RaftDriver driver,
-      SimRuntime.Host host) {
+      SimCluster cluster, World world, SimNode node, long id, RaftDriver driver, SimProcess host) {
     this.cluster = cluster;
     this.world = world;
     this.node = node;
     this.id = id;
     String life = node.id + "." + node.incarnation + (id == 1 ? "" : "." + id);
-    this.machine = machine(life, host);
+    GroupConfig config = cluster.configs().group(node, world.random("raft." + life));
+    this.logHolds = new LogHoldCheck(cluster, node.id, config);
+    Function<StateMachine, Group> open =
+        replicated ->
+            driver.open(
+                id,
+                config.withTracer(
+                    event -> {
+                      cluster.onTransition(node.id, id, event);
+                      logHolds.onTransition(event);
+                    }),
+                replicated);
+    ServerWorkload servers = cluster.servers();
+    this.server =
+        servers == null
+            ? null
+            : new SimServerReplica(
+                cluster, servers, this, node, host, world.random("server." + life), open);
+    this.machine = server == null ? machine(life, host) : server.machine();
     LogImage log = node.disk.media(id);
     SnapshotMetadata state = machine.applied();
     if (state.index() < log.hardState().commit()) {
@@ -69,17 +84,7 @@ final class SimGroup implements EngineMachine.Observer {
         && log.termAt(state.index()) != state.term()) {
       cluster.marks().hit(Mark.STALE_LOG_UNDER_SNAPSHOT);
     }
-    GroupConfig config = cluster.configs().group(node, world.random("raft." + life));
-    this.logHolds = new LogHoldCheck(cluster, node.id, config);
-    this.group =
-        driver.open(
-            id,
-            config.withTracer(
-                event -> {
-                  cluster.onTransition(node.id, id, event);
-                  logHolds.onTransition(event);
-                }),
-            machine);
+    this.group = server == null ? open.apply(machine) : server.group();
     if (machine instanceof EngineMachine engine) {
       SimCourier courier = new SimCourier(cluster, cluster.network(), world, node);
       engine.engine().peerChannel(courier);
@@ -146,6 +151,11 @@ final class SimGroup implements EngineMachine.Observer {
     return machine instanceof SimRegisterReplica registers ? registers : null;
   }
 
+  /** Returns null unless the node is a standalone server. */
+  @Nullable SimServerReplica server() {
+    return server;
+  }
+
   long appliedIndex() {
     return machine.applied().index();
   }
@@ -160,6 +170,9 @@ final class SimGroup implements EngineMachine.Observer {
 
   /** Proposals and reads of which nothing was heard so far. */
   int unanswered() {
+    if (server != null) {
+      return server.requests.pending();
+    }
     return machine instanceof SimRegisterReplica registers ? registers.unanswered() : 0;
   }
 

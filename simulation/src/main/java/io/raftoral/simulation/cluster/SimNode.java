@@ -94,6 +94,10 @@ final class SimNode {
     disk.replace();
     states.clear();
     engineState.wipe();
+    ServerWorkload servers = cluster.servers();
+    if (servers != null) {
+      servers.wipe(id);
+    }
     lostData = true;
   }
 
@@ -111,7 +115,8 @@ final class SimNode {
 
   /** Starts a process that is down, unless its machine is gone for good. */
   void start() {
-    if (isUp() || retired) {
+    ServerWorkload servers = cluster.servers();
+    if (isUp() || retired || servers != null && !servers.mayStart(id)) {
       return;
     }
     incarnation++;

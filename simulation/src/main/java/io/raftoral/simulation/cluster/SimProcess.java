@@ -407,6 +407,10 @@ final class SimProcess implements DriverHost, Transport, SimRuntime.Host {
     if (registers != null) {
       run(EventKind.CLIENT, () -> registers.request(call, answer));
     }
+    SimServerReplica server = group.server();
+    if (server != null) {
+      run(EventKind.CLIENT, () -> server.requests.request(call, answer));
+    }
   }
 
   /** Runs something with the engine. */

@@ -414,6 +414,8 @@ public record SimPlan(
     DISK,
     /** Members come and go. */
     MEMBERSHIP,
+    /** The standalone Raft server, under all faults of the swarm. */
+    SERVER,
     /** Workflows, with leaders that fail in the middle of a step. */
     WORKFLOW,
     /** Rolling restarts with other configuration. */

@@ -17,6 +17,7 @@ import io.raftoral.server.internal.ReplicaHost;
 import io.raftoral.server.internal.ReplicaOptions;
 import io.raftoral.simulation.disk.DiskObserver;
 import io.raftoral.simulation.disk.LogImage;
+import io.raftoral.simulation.disk.MemorySnapshots;
 import io.raftoral.simulation.disk.SimDisk;
 import io.raftoral.simulation.world.SimRandom;
 import io.raftoral.simulation.world.World;

@@ -686,7 +686,47 @@ public enum PlantedBug {
       new OneCallAnswers(Names.SEGMENTS + "SegmentBackend", "free", "sync", 1, 0)),
   LOG_CUT_BEFORE_SNAPSHOT_IS_DURABLE(
       "the log is replaced before the snapshot's state is durable",
-      new Returns(Names.DRIVER + "Persistence", "isHeldBack", 0));
+      new Returns(Names.DRIVER + "Persistence", "isHeldBack", 0)),
+  SERVER_RESEND_APPLIED(
+      "a server applies resent commands again",
+      Profile.SERVER,
+      new Returns(Names.SERVER + "Deduplication", "advance", 1)),
+  SERVER_SNAPSHOT_WITHOUT_SESSIONS(
+      "a server's snapshot omits the sessions",
+      Profile.SERVER,
+      new CallAnswers(Names.SERVER + "Deduplication", "encode", "forEach", 0)),
+  SERVER_REQUEST_ID_EVICTED_EARLY(
+      "a full table evicts request IDs that have not expired",
+      Profile.SERVER,
+      new Returns(Names.SERVER + "RequestIdTable", "isExpired", 1)),
+  SERVER_REQUEST_ID_IGNORED(
+      "a retry with a request ID is applied again",
+      Profile.SERVER,
+      new CallAnswers(Names.SERVER + "CommandApplier", "execute", "get", 0)),
+  SERVER_UNKNOWN_REPORTED_AS_NOT_APPLIED(
+      "a command that times out in the log is reported as not applied",
+      Profile.SERVER,
+      new Returns(Names.SERVER + "CommandQueue", "isPossiblyAppended", 0)),
+  SERVER_TIME_GOES_BACK(
+      "the time follows a leader's clock backwards",
+      Profile.SERVER,
+      new ReadsOtherField(Names.SERVER + "ClusterClock", "advance", "timeMs", "elapsedMs")),
+  SERVER_ON_DISK_STATE_REPLAYED(
+      "commands are applied again to an on-disk state that contains them",
+      Profile.SERVER,
+      new Returns(Names.SERVER + "CommandApplier", "isResuming", 0)),
+  SERVER_LOCAL_READ_DOES_NOT_WAIT(
+      "a local read ignores its minimum sequence number",
+      Profile.SERVER,
+      new Returns(Names.SERVER + "StateMachineAdapter", "appliedSequence", Long.MAX_VALUE)),
+  SERVER_READS_NEVER_EXPIRE(
+      "reads are neither retried nor expired",
+      Profile.SERVER,
+      new Skips(Names.SERVER + "ReadQueue", "sweep")),
+  SERVER_REJECTED_COMMAND_NOT_RESENT(
+      "a command that the leader did not append is never resent",
+      Profile.SERVER,
+      new Skips(Names.SERVER + "CommandQueue", "retryFrom"));
 
   private static final class Names {
     static final String RAFT = "io.raftoral.raft.";
@@ -694,6 +734,7 @@ public enum PlantedBug {
     static final String MEMBERSHIP = RAFT + "membership.Membership";
     static final String DRIVER = RAFT + "driver.";
     static final String STORE = "io.raftoral.storage.log.";
+    static final String SERVER = "io.raftoral.server.";
     static final String WAL = "io.raftoral.storage.wal.";
     static final String SEGMENTS = "io.raftoral.storage.segments.";
 

@@ -1,12 +1,24 @@
-package io.raftoral.simulation.server;
+package io.raftoral.simulation.disk;
 
+import io.raftoral.proto.v1.ServerProto;
 import io.raftoral.server.internal.SnapshotStore;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /** The snapshot files of a simulated server. Only a committed snapshot survives its process. */
-final class MemorySnapshots implements SnapshotStore {
+public final class MemorySnapshots implements SnapshotStore {
   private @Nullable MemoryBlob latest;
+  private long latestIndex;
+
+  /** Creates an empty store. */
+  public MemorySnapshots() {}
+
+  /** Returns the log index in the header of the committed snapshot; 0 if there is none. */
+  public long latestIndex() {
+    return latestIndex;
+  }
 
   @Override
   public @Nullable Blob openLatest() {
@@ -38,7 +50,12 @@ final class MemorySnapshots implements SnapshotStore {
     }
 
     @Override
-    public void commit() {
+    public void commit() throws IOException {
+      // The header follows the magic number and the version.
+      latestIndex =
+          ServerProto.SnapshotHeader.parseDelimitedFrom(
+                  new ByteArrayInputStream(bytes, 8, bytes.length - 8))
+              .getIndex();
       latest = this;
     }
 

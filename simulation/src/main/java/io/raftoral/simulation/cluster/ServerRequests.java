@@ -1,0 +1,201 @@
+package io.raftoral.simulation.cluster;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.raftoral.server.NotAppliedException;
+import io.raftoral.server.NotAppliedException.Reason;
+import io.raftoral.server.ServerReplica;
+import io.raftoral.simulation.check.Invariant;
+import io.raftoral.simulation.check.Marks.Mark;
+import io.raftoral.simulation.cluster.KvState.KvCommand;
+import io.raftoral.simulation.linearizability.Register.Input;
+import io.raftoral.simulation.workflow.SimRuntime;
+import io.raftoral.simulation.world.SimRandom;
+import io.raftoral.simulation.world.World;
+import io.raftoral.simulation.world.World.EventKind;
+import java.nio.ByteBuffer;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Makes the clients' requests on one server process, adds bursts, retries and local reads, and
+ * checks that each request ends in time.
+ */
+final class ServerRequests {
+  /** More than the interval at which a server expires requests. */
+  private static final long GRACE_NANOS = 50_000_000;
+
+  /** Several, so that the server's own timer runs first after a pause. */
+  private static final int GRACE_STEPS = 2;
+
+  private final SimCluster cluster;
+  private final ServerWorkload workload;
+  private final ServerReplica replica;
+  private final SimRuntime.Host host;
+  private final SimRandom random;
+  private final int node;
+  private final long session;
+  private int pending;
+
+  ServerRequests(
+      SimCluster cluster,
+      ServerWorkload workload,
+      ServerReplica replica,
+      SimRuntime.Host host,
+      SimRandom random,
+      int node) {
+    this.cluster = cluster;
+    this.workload = workload;
+    this.replica = replica;
+    this.host = host;
+    this.random = random;
+    this.node = node;
+    session = random.nextLong();
+  }
+
+  int pending() {
+    return pending;
+  }
+
+  void request(History.Call call, SimClient.Answer answer) {
+    boolean hasClient = !answer.equals(SimClient.Answer.NOBODY);
+    byte[] key = ByteBuffer.allocate(Integer.BYTES).putInt(call.input().key()).array();
+    KvCommand command =
+        new KvCommand(
+            call.client(),
+            call.sequence(),
+            hasClient ? 0 : cluster.clients().nextProposal(),
+            call.input());
+    boolean read = call.input() instanceof Input.Read;
+    whenDone(
+        read ? checkRead(replica.read(key)) : submit(command),
+        (bytes, _) -> {
+          if (bytes == null) {
+            answer.refused(0, read ? Mark.READ_FAILED : Mark.COMMAND_REFUSED);
+          } else {
+            ServerRegisters.RegisterResult result = ServerRegisters.RegisterResult.decode(bytes);
+            answer.done(result.output(), History.after(ServerRegisters.indexOf(result.sequence())));
+          }
+        });
+    if (!hasClient) {
+      return;
+    }
+    if (random.chance(workload.extraChance)) {
+      if (read) {
+        var _ = checkRead(replica.readLocal(key, workload.ledger.newestSequence()));
+      } else if (!cluster.healed()) {
+        host.after(
+            random.between(0, 400_000_000),
+            EventKind.CLIENT,
+            () -> {
+              var _ = submit(command);
+            });
+      }
+    }
+    if (pending < 50 && random.chance(workload.extraChance)) {
+      for (int left = random.pick(2, 4, 24); left > 0; left--) {
+        // As a command, a read changes no register.
+        var _ = submit(new KvCommand(0, 1, cluster.clients().nextProposal(), new Input.Read(0)));
+      }
+    }
+    if (random.chance(0.01)) {
+      var _ = replica.snapshot();
+    }
+  }
+
+  private CompletableFuture<byte[]> submit(KvCommand command) {
+    workload.ledger.submitted(command, session);
+    boolean hasId = ServerLedger.hasRequestId(command);
+    String id = hasId ? command.client() + "." + command.sequence() : "";
+    CompletableFuture<byte[]> result =
+        replica.submit(id.getBytes(UTF_8), command.encode(hasId ? cluster.valueBytes() : 0));
+    whenDone(result, (bytes, failure) -> workload.ledger.completed(node, command, bytes, failure));
+    return watch(result);
+  }
+
+  private CompletableFuture<byte[]> checkRead(CompletableFuture<byte[]> read) {
+    long required = workload.ledger.newestSequence();
+    whenDone(
+        read,
+        (bytes, _) -> {
+          long seen =
+              bytes == null ? required : ServerRegisters.RegisterResult.decode(bytes).sequence();
+          workload.ledger.require(
+              seen >= required,
+              node,
+              "a read to see sequence number " + required,
+              "a read at " + seen);
+        });
+    return watch(read);
+  }
+
+  /**
+   * Every request ends by its timeout, and none times out on a cluster that has been stable and has
+   * no backlog.
+   */
+  private CompletableFuture<byte[]> watch(CompletableFuture<byte[]> request) {
+    long startNanos = cluster.nowNanos();
+    pending++;
+    long dueNanos = host.nanoTime() + workload.requestTimeout.toNanos();
+    World.Event deadline =
+        host.after(
+            workload.requestTimeout.toNanos(),
+            EventKind.CLIENT,
+            () -> checkEnded(request, dueNanos, GRACE_STEPS));
+    whenDone(
+        request,
+        (_, failure) -> {
+          pending--;
+          deadline.cancel();
+          long tookMs = (cluster.nowNanos() - startNanos) / 1_000_000;
+          boolean unavailable =
+              failure instanceof NotAppliedException rejection
+                  && rejection.reason() == Reason.UNAVAILABLE;
+          if (failure != null
+              && (unavailable || tookMs >= workload.requestTimeout.toMillis() - 1)
+              && cluster.health().responsiveMs() > tookMs) {
+            cluster.violated(
+                Invariant.TIMELY,
+                node,
+                "a healthy cluster to complete every request",
+                failure.toString());
+          }
+        });
+    return request;
+  }
+
+  private void checkEnded(CompletableFuture<byte[]> request, long dueNanos, int stepsLeft) {
+    if (request.isDone()) {
+      return;
+    }
+    // A timer fires early if the clock has slowed down since it was set.
+    long lateNanos = host.nanoTime() - dueNanos;
+    if (stepsLeft == 0) {
+      cluster.violated(
+          Invariant.TIMELY,
+          node,
+          "a request to end by its timeout",
+          "one is pending " + lateNanos / 1_000_000 + " ms later");
+    } else {
+      host.after(
+          GRACE_NANOS,
+          EventKind.CLIENT,
+          () -> checkEnded(request, dueNanos, lateNanos < 0 ? stepsLeft : stepsLeft - 1));
+    }
+  }
+
+  /** A future would swallow an exception of the check. */
+  private void whenDone(
+      CompletableFuture<byte[]> future, BiConsumer<byte @Nullable [], @Nullable Throwable> check) {
+    var _ =
+        future.whenComplete(
+            (bytes, failure) -> {
+              try {
+                check.accept(bytes, failure);
+              } catch (RuntimeException e) {
+                cluster.violated(Invariant.NO_CRASH, node, "a valid result", e.toString());
+              }
+            });
+  }
+}
