@@ -11,7 +11,10 @@ import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Commands for JVMs of their own, with the classes of a release or with today's. Libraries are today's in both. */
+/**
+ * Commands for JVMs of their own, with the classes of a release or with today's. Libraries are
+ * today's in both.
+ */
 final class Jvm {
   private static final List<String> FLAGS =
       List.of(
@@ -19,6 +22,7 @@ final class Jvm {
           "-XX:+UseSerialGC",
           "-Xmx256m",
           "--enable-native-access=ALL-UNNAMED",
+          "-Dio.raftoral.bootstrapWaitMs=0",
           "--sun-misc-unsafe-memory-access=allow");
 
   private static final List<String> TODAY =
@@ -28,7 +32,8 @@ final class Jvm {
 
   /** A release's own jars and today's libraries. */
   static String classPath(Release release) {
-    Stream<String> libraries = TODAY.stream().filter(entry -> entry.endsWith(".jar") && !isOwn(Path.of(entry)));
+    Stream<String> libraries =
+        TODAY.stream().filter(entry -> entry.endsWith(".jar") && !isOwn(Path.of(entry)));
     return Stream.concat(release.jars().stream().map(Path::toString), libraries)
         .collect(Collectors.joining(File.pathSeparator));
   }
@@ -40,7 +45,8 @@ final class Jvm {
 
   /** The directory of the compiled tests, for main classes that run on a release's jars. */
   static Path testClasses() {
-    return Path.of(URI.create(Jvm.class.getProtectionDomain().getCodeSource().getLocation().toString()));
+    return Path.of(
+        URI.create(Jvm.class.getProtectionDomain().getCodeSource().getLocation().toString()));
   }
 
   /** Runs a class of a program. */
@@ -66,9 +72,11 @@ final class Jvm {
    */
   static String run(Path directory, List<String> command) throws IOException, InterruptedException {
     Path said = Files.createTempFile(directory, "said", ".log");
-    Process process = new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(said.toFile()).start();
+    Process process =
+        new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(said.toFile()).start();
     if (process.waitFor() != 0) {
-      throw new IllegalStateException(String.join(" ", command) + " failed and said: " + Files.readString(said));
+      throw new IllegalStateException(
+          String.join(" ", command) + " failed and said: " + Files.readString(said));
     }
     return Files.readString(said);
   }

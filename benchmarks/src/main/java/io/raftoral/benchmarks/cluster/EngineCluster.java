@@ -129,6 +129,7 @@ public final class EngineCluster implements AutoCloseable {
     }
     NodeBuilder builder =
         Raftoral.node(name)
+            .bootstrapWait(Duration.ZERO)
             .cluster("bench")
             .listen(address)
             .peers(addresses)

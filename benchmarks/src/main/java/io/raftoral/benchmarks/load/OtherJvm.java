@@ -17,6 +17,7 @@ public final class OtherJvm {
                 "-Xmx" + heapMib + "m",
                 "-XX:+UseSerialGC",
                 "--enable-native-access=ALL-UNNAMED",
+                "-Dio.raftoral.bootstrapWaitMs=0",
                 "--sun-misc-unsafe-memory-access=allow",
                 "-cp",
                 System.getProperty("java.class.path"),

@@ -65,6 +65,7 @@ final class DemoCluster implements AutoCloseable {
     Witness.Seat seat = witness.seat();
     NodeBuilder builder =
         Raftoral.node(name)
+            .bootstrapWait(Duration.ZERO)
             .cluster(CLUSTER)
             .listen(address(name))
             .peers(addresses)
