@@ -232,6 +232,13 @@
       </modules>
     </profile>
     <profile>
+      <!-- Tests against Temporal's test server, for `.ci/nightly temporal`. -->
+      <id>differential</id>
+      <modules>
+        <module>simulation/differential</module>
+      </modules>
+    </profile>
+    <profile>
       <!-- benchmarks/target/benchmarks.jar, which runs by itself. Nobody who wants it waits for tests. -->
       <id>jmh</id>
       <properties>
