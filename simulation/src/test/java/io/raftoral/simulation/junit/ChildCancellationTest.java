@@ -2,13 +2,13 @@ package io.raftoral.simulation.junit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.raftoral.workflow.Scheduling;
 import io.raftoral.workflow.ChildWorkflow;
 import io.raftoral.workflow.ContinueOptions;
 import io.raftoral.workflow.ParentClosePolicy;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.Scheduling;
 import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.WorkflowCancelledException;
 import io.raftoral.workflow.WorkflowCode;
@@ -337,20 +337,21 @@ class ChildCancellationTest {
     assertThat(status("own")).isEqualTo(RunStatus.TERMINATED);
   }
 
-@Test
-void childOfAHandlerCompensatesBeforeTheHandler() {
-WorkflowType<String, String> cooperative = parent.withScheduling(Scheduling.COOPERATIVE);
-parentCode = (context, _) -> {
-context.onSignal("order", String.class, (String kind) -> awaitChild(context, kind));
-return context.receive("never", String.class);
-};
-try (VirtualCluster own = SimulatedCluster.of(3).register(cooperative, child).open()) {
-SimulatedRun<String> run = own.start(cooperative, "p", "");
-run.signal("order", "saga");
-own.advance(MINUTE);
-run.cancel("stop");
-own.advance(MINUTE.multipliedBy(2));
-assertThat(calls.values()).containsExactly("reserve pc", "release pc", "refund p");
-}
-}
+  @Test
+  void childOfAHandlerCompensatesBeforeTheHandler() {
+    WorkflowType<String, String> cooperative = parent.withScheduling(Scheduling.COOPERATIVE);
+    parentCode =
+        (context, _) -> {
+          context.onSignal("order", String.class, (String kind) -> awaitChild(context, kind));
+          return context.receive("never", String.class);
+        };
+    try (VirtualCluster own = SimulatedCluster.of(3).register(cooperative, child).open()) {
+      SimulatedRun<String> run = own.start(cooperative, "p", "");
+      run.signal("order", "saga");
+      own.advance(MINUTE);
+      run.cancel("stop");
+      own.advance(MINUTE.multipliedBy(2));
+      assertThat(calls.values()).containsExactly("reserve pc", "release pc", "refund p");
+    }
+  }
 }

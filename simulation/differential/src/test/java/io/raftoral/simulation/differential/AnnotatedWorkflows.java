@@ -1,14 +1,5 @@
 package io.raftoral.simulation.differential;
 
-import java.time.Duration;
-import java.util.List;
-import java.util.Map;
-import java.util.ArrayList;
-import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
-import java.util.function.Supplier;
-import java.util.function.UnaryOperator;
-import org.jspecify.annotations.Nullable;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.Query;
@@ -16,58 +7,110 @@ import io.raftoral.workflow.annotation.Replicated;
 import io.raftoral.workflow.annotation.SideEffect;
 import io.raftoral.workflow.annotation.Signal;
 import io.raftoral.workflow.annotation.Update;
+import java.time.Duration;
+import java.util.List;
 
 /** Workflow classes with default settings, for scenarios in which weaving and the lint matter. */
 final class AnnotatedWorkflows {
-private AnnotatedWorkflows() {}
+  private AnnotatedWorkflows() {}
 
-@DistributedWorkflow
-static class Trial {
-private final ExternalService service;
-@Replicated boolean converted;
+  @DistributedWorkflow
+  static class Trial {
+    private final ExternalService service;
+    @Replicated boolean converted;
 
-Trial(ExternalService service) { this.service = service; }
+    Trial(ExternalService service) {
+      this.service = service;
+    }
 
-public String run(String input) {
-return mail(Workflow.race(List.of(() -> { Workflow.await(() -> converted); return "converted"; }, () -> { Workflow.sleep(Duration.ofDays(14)); return "expired"; })));
-}
+    public String run(String input) {
+      return mail(
+          Workflow.race(
+              List.of(
+                  () -> {
+                    Workflow.await(() -> converted);
+                    return "converted";
+                  },
+                  () -> {
+                    Workflow.sleep(Duration.ofDays(14));
+                    return "expired";
+                  })));
+    }
 
-@Signal public void append(String text) { converted = true; }
+    @Signal
+    public void append(String text) {
+      converted = true;
+    }
 
-@SideEffect String mail(String text) { return service.call(text, 1); }
-}
+    @SideEffect
+    String mail(String text) {
+      return service.call(text, 1);
+    }
+  }
 
-@DistributedWorkflow
-static class Subscription {
-private final ExternalService service;
-private String plan = "";
+  @DistributedWorkflow
+  static class Subscription {
+    private final ExternalService service;
+    private String plan = "";
 
-Subscription(ExternalService service) { this.service = service; }
+    Subscription(ExternalService service) {
+      this.service = service;
+    }
 
-public String run(String input) { Workflow.sleep(Duration.ofHours(9)); return plan; }
+    public String run(String input) {
+      Workflow.sleep(Duration.ofHours(9));
+      return plan;
+    }
 
-@Update public String upgrade(String changed) { plan += changed; return charge(plan); }
+    @Update
+    public String upgrade(String changed) {
+      plan += changed;
+      return charge(plan);
+    }
 
-@Signal public void append(String text) { plan += text; }
+    @Signal
+    public void append(String text) {
+      plan += text;
+    }
 
-@Query public String state() { return plan; }
+    @Query
+    public String state() {
+      return plan;
+    }
 
-@SideEffect String charge(String amount) { return service.call(amount, 1); }
-}
+    @SideEffect
+    String charge(String amount) {
+      return service.call(amount, 1);
+    }
+  }
 
-@DistributedWorkflow
-static class Batch {
-private final ExternalService service;
-@Replicated String items = "";
+  @DistributedWorkflow
+  static class Batch {
+    private final ExternalService service;
+    @Replicated String items = "";
 
-Batch(ExternalService service) { this.service = service; }
+    Batch(ExternalService service) {
+      this.service = service;
+    }
 
-public String run(String input) { return ship("ship " + items); }
+    public String run(String input) {
+      return ship("ship " + items);
+    }
 
-@Signal public void append(String item) { items += item; }
+    @Signal
+    public void append(String item) {
+      items += item;
+    }
 
-@Update public String add(String item) { items += item; return items; }
+    @Update
+    public String add(String item) {
+      items += item;
+      return items;
+    }
 
-@SideEffect String ship(String what) { return service.call(what, 1); }
-}
+    @SideEffect
+    String ship(String what) {
+      return service.call(what, 1);
+    }
+  }
 }

@@ -1,41 +1,33 @@
 package io.raftoral.simulation.differential;
 
 import java.time.Duration;
-import java.util.List;
-import java.util.Map;
-import java.util.ArrayList;
-import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
-import java.util.function.Supplier;
-import java.util.function.UnaryOperator;
-import org.jspecify.annotations.Nullable;
 
 /** A client of one engine, on virtual time. Requests go to the workflow {@link Scenario#MAIN}. */
 interface Engine extends AutoCloseable {
-void start(String id);
+  void start(String id);
 
-void signalWithStart(String name, String value);
+  void signalWithStart(String name, String value);
 
-String updateWithStart(String name, String value);
+  String updateWithStart(String name, String value);
 
-void signal(String name, String value);
+  void signal(String name, String value);
 
-String update(String name, String value);
+  String update(String name, String value);
 
-String query();
+  String query();
 
-void cancel(String id);
+  void cancel(String id);
 
-void terminate(String id);
+  void terminate(String id);
 
-void advance(Duration duration);
+  void advance(Duration duration);
 
-/** Returns the result of a workflow, or "running". Throws if it did not complete. */
-String result(String id);
+  /** Returns the result of a workflow, or "running". Throws if it did not complete. */
+  String result(String id);
 
-/** Returns the name of a client's exception, as in {@link Flow#attempt}. */
-String classify(RuntimeException thrown);
+  /** Returns the name of a client's exception, as in {@link Flow#attempt}. */
+  String classify(RuntimeException thrown);
 
-@Override
-void close();
+  @Override
+  void close();
 }

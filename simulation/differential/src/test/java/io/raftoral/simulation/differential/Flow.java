@@ -1,10 +1,7 @@
 package io.raftoral.simulation.differential;
 
 import io.raftoral.workflow.ParentClosePolicy;
-import java.time.Duration;
 import java.util.List;
-import java.util.Map;
-import java.util.ArrayList;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -12,71 +9,83 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The operations of workflow code, which each engine implements as its users would. Every workflow has a string as its state, with a query, a signal {@code append} and an update {@code add}.
+ * The operations of workflow code, which each engine implements as its users would. Every workflow
+ * has a string as its state, with a query, a signal {@code append} and an update {@code add}.
  */
 interface Flow {
-/** Workflow code. */
-interface Program { String run(Flow flow, String input); }
+  /** Workflow code. */
+  interface Program {
+    String run(Flow flow, String input);
+  }
 
-/** A started child. */
-interface Child {
-String result();
-void signal(String name, String value);
-void cancel();
-}
+  /** A started child. */
+  interface Child {
+    String result();
 
-String id();
+    void signal(String name, String value);
 
-String state();
+    void cancel();
+  }
 
-/** Appends to the state, and returns the new state. */
-String append(String text);
+  String id();
 
-/** Calls {@link ExternalService} as an activity or side effect, with an hour between attempts. */
-String call(String name, int attempts);
+  String state();
 
-default String call(String name) { return call(name, 1); }
+  /** Appends to the state, and returns the new state. */
+  String append(String text);
 
-void sleep(int hours);
+  /** Calls {@link ExternalService} as an activity or side effect, with an hour between attempts. */
+  String call(String name, int attempts);
 
-default String after(int hours, String result) { sleep(hours); return result; }
+  default String call(String name) {
+    return call(name, 1);
+  }
 
-void await(BooleanSupplier condition);
+  void sleep(int hours);
 
-boolean await(BooleanSupplier condition, int hours);
+  default String after(int hours, String result) {
+    sleep(hours);
+    return result;
+  }
 
-String receive(String signal);
+  void await(BooleanSupplier condition);
 
-void onSignal(String name, Consumer<String> handler);
+  boolean await(BooleanSupplier condition, int hours);
 
-/** Registers an update whose validator rejects the empty string. */
-void onUpdate(String name, UnaryOperator<String> handler);
+  String receive(String signal);
 
-List<String> all(List<Supplier<String>> branches);
+  void onSignal(String name, Consumer<String> handler);
 
-/** Returns the outcome of the first branch to end, after the others have been cancelled. */
-String race(List<Supplier<String>> branches);
+  /** Registers an update whose validator rejects the empty string. */
+  void onUpdate(String name, UnaryOperator<String> handler);
 
-/** Runs steps, and the compensation if they throw. */
-String saga(Runnable compensation, Supplier<String> steps);
+  List<String> all(List<Supplier<String>> branches);
 
-/** Runs code in a {@code catch} or {@code finally} block, possibly after a cancellation. */
-void cleanUp(Runnable code);
+  /** Returns the outcome of the first branch to end, after the others have been cancelled. */
+  String race(List<Supplier<String>> branches);
 
-/** Starts the scenario's program with this ID. A null policy is the default. */
-Child child(String id, @Nullable ParentClosePolicy policy);
+  /** Runs steps, and the compensation if they throw. */
+  String saga(Runnable compensation, Supplier<String> steps);
 
-default Child child(String id) { return child(id, null); }
+  /** Runs code in a {@code catch} or {@code finally} block, possibly after a cancellation. */
+  void cleanUp(Runnable code);
 
-void signal(String id, String name, String value);
+  /** Starts the scenario's program with this ID. A null policy is the default. */
+  Child child(String id, @Nullable ParentClosePolicy policy);
 
-void cancel(String id);
+  default Child child(String id) {
+    return child(id, null);
+  }
 
-String continueAsNew(String input);
+  void signal(String id, String name, String value);
 
-/** Throws an exception that fails the workflow, or the current update. */
-String fail();
+  void cancel(String id);
 
-/** Returns the code's result, or "cancelled", "terminated", "refused" or "failed". */
-String attempt(Supplier<String> code);
+  String continueAsNew(String input);
+
+  /** Throws an exception that fails the workflow, or the current update. */
+  String fail();
+
+  /** Returns the code's result, or "cancelled", "terminated", "refused" or "failed". */
+  String attempt(Supplier<String> code);
 }

@@ -1,14 +1,5 @@
 package io.raftoral.simulation.differential;
 
-import java.time.Duration;
-import java.util.List;
-import java.util.Map;
-import java.util.ArrayList;
-import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
-import java.util.function.Supplier;
-import java.util.function.UnaryOperator;
-import org.jspecify.annotations.Nullable;
 import io.raftoral.simulation.junit.SimulatedCluster;
 import io.raftoral.simulation.junit.VirtualCluster;
 import io.raftoral.workflow.RaftoralClient;
@@ -17,72 +8,107 @@ import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowHandle;
 import io.raftoral.workflow.WorkflowType;
+import java.time.Duration;
 
 /** Runs a scenario on three simulated nodes. */
 final class RaftoralEngine implements Engine {
-private final Scenario scenario;
-private final ExternalService service;
+  private final Scenario scenario;
+  private final ExternalService service;
 
-// The lint cannot see the scenarios' code through the interface, so the scheduler is declared.
-private final WorkflowType<String, String> type = WorkflowType.of("scenario", 1, String.class, String.class, this::run).withScheduling(Scheduling.COOPERATIVE);
+  // The lint cannot see the scenarios' code through the interface, so the scheduler is declared.
+  private final WorkflowType<String, String> type =
+      WorkflowType.of("scenario", 1, String.class, String.class, this::run)
+          .withScheduling(Scheduling.COOPERATIVE);
 
-private final WorkflowType<String, String> mainType;
-private final VirtualCluster cluster;
-private final RaftoralClient client;
+  private final WorkflowType<String, String> mainType;
+  private final VirtualCluster cluster;
+  private final RaftoralClient client;
 
-@SuppressWarnings("unchecked") // the annotated workflows take and return strings
-RaftoralEngine(Scenario scenario, ExternalService service) {
-this.scenario = scenario;
-this.service = service;
-SimulatedCluster.Builder builder = SimulatedCluster.of(3).register(type);
-Class<?> annotated = scenario.annotated();
-if (annotated == null) { mainType = type; } else {
-mainType = (WorkflowType<String, String>) WorkflowType.of(annotated, service);
-builder.register(mainType);
-}
-cluster = builder.open();
-client = cluster.client();
-}
+  @SuppressWarnings("unchecked") // the annotated workflows take and return strings
+  RaftoralEngine(Scenario scenario, ExternalService service) {
+    this.scenario = scenario;
+    this.service = service;
+    SimulatedCluster.Builder builder = SimulatedCluster.of(3).register(type);
+    Class<?> annotated = scenario.annotated();
+    if (annotated == null) {
+      mainType = type;
+    } else {
+      mainType = (WorkflowType<String, String>) WorkflowType.of(annotated, service);
+      builder.register(mainType);
+    }
+    cluster = builder.open();
+    client = cluster.client();
+  }
 
-private String run(WorkflowContext context, String input) {
-return scenario.program(context.workflowId()).run(new RaftoralFlow(context, type, service), input);
-}
+  private String run(WorkflowContext context, String input) {
+    return scenario
+        .program(context.workflowId())
+        .run(new RaftoralFlow(context, type, service), input);
+  }
 
-private WorkflowHandle<String> main() { return client.handle(Scenario.MAIN, String.class); }
+  private WorkflowHandle<String> main() {
+    return client.handle(Scenario.MAIN, String.class);
+  }
 
-@Override
-public void start(String id) { client.start(id.equals(Scenario.MAIN) ? mainType : type, id, ""); }
+  @Override
+  public void start(String id) {
+    client.start(id.equals(Scenario.MAIN) ? mainType : type, id, "");
+  }
 
-@Override
-public void signalWithStart(String name, String value) { client.start(mainType, Scenario.MAIN, "", StartOptions.DEFAULT.withSignal(name, value)); }
+  @Override
+  public void signalWithStart(String name, String value) {
+    client.start(mainType, Scenario.MAIN, "", StartOptions.DEFAULT.withSignal(name, value));
+  }
 
-@Override
-public String updateWithStart(String name, String value) { return client.startAndUpdate(mainType, Scenario.MAIN, "", name, String.class, value); }
+  @Override
+  public String updateWithStart(String name, String value) {
+    return client.startAndUpdate(mainType, Scenario.MAIN, "", name, String.class, value);
+  }
 
-@Override
-public void signal(String name, String value) { main().signal(name, value); }
+  @Override
+  public void signal(String name, String value) {
+    main().signal(name, value);
+  }
 
-@Override
-public String update(String name, String value) { return main().update(name, String.class, value); }
+  @Override
+  public String update(String name, String value) {
+    return main().update(name, String.class, value);
+  }
 
-@Override
-public String query() { return main().query("state", String.class); }
+  @Override
+  public String query() {
+    return main().query("state", String.class);
+  }
 
-@Override
-public void cancel(String id) { client.cancel(id, "by the client"); }
+  @Override
+  public void cancel(String id) {
+    client.cancel(id, "by the client");
+  }
 
-@Override
-public void terminate(String id) { client.terminate(id, "by the client"); }
+  @Override
+  public void terminate(String id) {
+    client.terminate(id, "by the client");
+  }
 
-@Override
-public void advance(Duration duration) { cluster.advance(duration); }
+  @Override
+  public void advance(Duration duration) {
+    cluster.advance(duration);
+  }
 
-@Override
-public String result(String id) { return client.describe(id).summary().status().ended() ? client.handle(id, String.class).result() : "running"; }
+  @Override
+  public String result(String id) {
+    return client.describe(id).summary().status().ended()
+        ? client.handle(id, String.class).result()
+        : "running";
+  }
 
-@Override
-public String classify(RuntimeException thrown) { return RaftoralFlow.classify(thrown); }
+  @Override
+  public String classify(RuntimeException thrown) {
+    return RaftoralFlow.classify(thrown);
+  }
 
-@Override
-public void close() { cluster.close(); }
+  @Override
+  public void close() {
+    cluster.close();
+  }
 }

@@ -1,4 +1,6 @@
-/** Differential tests against Temporal's test server. Run them with {@code .ci/nightly temporal}. */
+/**
+ * Differential tests against Temporal's test server. Run them with {@code .ci/nightly temporal}.
+ */
 @NullMarked
 package io.raftoral.simulation.differential;
 

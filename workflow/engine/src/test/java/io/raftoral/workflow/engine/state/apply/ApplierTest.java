@@ -3,8 +3,6 @@ package io.raftoral.workflow.engine.state.apply;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import java.util.Objects;
-import io.raftoral.workflow.engine.state.model.ChildPolicy;
 import com.google.protobuf.ByteString;
 import io.raftoral.proto.v1.WorkflowProto;
 import io.raftoral.raft.driver.StateMachine.Committed;
@@ -24,6 +22,7 @@ import io.raftoral.workflow.engine.state.codec.KeyLayout;
 import io.raftoral.workflow.engine.state.codec.OutcomeCodec;
 import io.raftoral.workflow.engine.state.model.Applied;
 import io.raftoral.workflow.engine.state.model.BranchPath;
+import io.raftoral.workflow.engine.state.model.ChildPolicy;
 import io.raftoral.workflow.engine.state.model.Command;
 import io.raftoral.workflow.engine.state.model.Epoch;
 import io.raftoral.workflow.engine.state.model.Outcome;
@@ -42,6 +41,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -110,21 +110,29 @@ class ApplierTest {
   }
 
   @Test
-void cancellationAndTerminationReachTheEndOfALongChainOfChildren() {
-apply(1, new Command.RaiseFormat(100, Format.FIFTH, "cluster"));
-RunInfo last = started("root");
-for (int depth = 0; depth < 10_000; depth++) {
-Outcome.ChildStart child = new Outcome.ChildStart("c" + depth, "type", 1, json("1"), RunInfo.Origin.NO_DEADLINE, ChildPolicy.CANCEL_WITH_PARENT, null);
-apply(1, checkpoint(last, FIRST, 0, 1, new Outcome.ChildStarted(child)));
-last = Objects.requireNonNull(reader.info(child.workflowId()));
-}
-apply(1, new Command.Cancel(300, "root", "cancel", "stop", false));
-assertThat(reader.head(last).requests().cancelReason()).isEqualTo("stop");
-apply(1, new Command.Cancel(300, "root", "terminate", "stop", true));
-assertThat(reader.status(last)).isEqualTo(RunStatus.TERMINATED);
-}
+  void cancellationAndTerminationReachTheEndOfALongChainOfChildren() {
+    apply(1, new Command.RaiseFormat(100, Format.FIFTH, "cluster"));
+    RunInfo last = started("root");
+    for (int depth = 0; depth < 10_000; depth++) {
+      Outcome.ChildStart child =
+          new Outcome.ChildStart(
+              "c" + depth,
+              "type",
+              1,
+              json("1"),
+              RunInfo.Origin.NO_DEADLINE,
+              ChildPolicy.CANCEL_WITH_PARENT,
+              null);
+      apply(1, checkpoint(last, FIRST, 0, 1, new Outcome.ChildStarted(child)));
+      last = Objects.requireNonNull(reader.info(child.workflowId()));
+    }
+    apply(1, new Command.Cancel(300, "root", "cancel", "stop", false));
+    assertThat(reader.head(last).requests().cancelReason()).isEqualTo("stop");
+    apply(1, new Command.Cancel(300, "root", "terminate", "stop", true));
+    assertThat(reader.status(last)).isEqualTo(RunStatus.TERMINATED);
+  }
 
-@Test
+  @Test
   void chainRejectsAPositionThatIsNotTheNextEmptyOne() {
     RunInfo run = started("w");
     apply(1, checkpoint(run, FIRST, 0, 1, assign("a", "1")));
