@@ -68,28 +68,29 @@ public final class Branch implements LingerBuffer.Sender {
   /** Confined to the branch's thread. */
   private int operationsAfterDiscard;
 
-  // Guarded by the run's lock.
-
-  private EngineRuntime.@Nullable EngineThread thread;
-  private boolean parked;
+  @GuardedByRun private EngineRuntime.@Nullable EngineThread thread;
+  @GuardedByRun private boolean parked;
 
   /** Whether a deferred wakeup is pending in {@link ShadowWakeups}. */
-  private boolean wakeupDeferred;
+  @GuardedByRun private boolean wakeupDeferred;
 
   /**
    * The deadline of the current wait, on the group's clock; {@link #NOT_IDLE} for a wait on this
    * node's own work.
    */
-  private long idleUntilMs = NOT_IDLE;
+  @GuardedByRun private long idleUntilMs = NOT_IDLE;
 
   /** When the branch's effect last reported progress, on the group's clock; 0 if it never has. */
-  private long progressReportedMs;
+  @GuardedByRun private long progressReportedMs;
 
-  private boolean finished;
-  private boolean abandoned;
+  
+/** Written under the lock; variables read it without. */
+private volatile boolean finished;
+
+  @GuardedByRun private boolean abandoned;
 
   /** Whether the watchdog has found the thread overdue, and the thread has not parked since. */
-  private boolean seenOverdue;
+  @GuardedByRun private boolean seenOverdue;
 
   /** The event that a branch waits for at the end of its journal, on the active node. */
   @FunctionalInterface

@@ -36,23 +36,23 @@ public final class BranchEffects {
   private final RunServices services;
   private final Branch branch;
 
-  private ExecutionRight executionRight = ExecutionRight.NONE;
+  @GuardedByRun private ExecutionRight executionRight = ExecutionRight.NONE;
 
   /**
    * The position of the effect to which the execution right applies; 0 if none was ever requested.
    */
-  private long executionRightPosition;
+  @GuardedByRun private long executionRightPosition;
 
   /** The position of the outcome of the most recently started effect. */
-  private long lastEffectPosition;
+  @GuardedByRun private long lastEffectPosition;
 
-  private @Nullable RunningEffect running;
+  @GuardedByRun private @Nullable RunningEffect running;
 
   /** The queue permit that the next effect is waiting for, or null. */
-  private EffectPermits.@Nullable PermitRequest awaitedPermit;
+  @GuardedByRun private EffectPermits.@Nullable PermitRequest awaitedPermit;
 
   /** The task for which the next effect is waiting for a worker, or null. */
-  private TaskBoard.@Nullable Offer awaitedWorker;
+  @GuardedByRun private TaskBoard.@Nullable Offer awaitedWorker;
 
   /** The state of the right to run an at-most-once effect. */
   private enum ExecutionRight {
@@ -96,15 +96,15 @@ public final class BranchEffects {
     /** Whether the workflow stopped waiting for the effect while the body was still running. */
     private boolean abandoned;
 
-    private boolean returned;
+    @GuardedByRun private boolean returned;
 
     /**
      * By how long an interrupt may be deferred while the body commits a transaction; null if no
      * commit is in flight.
      */
-    private @Nullable Long commitGraceMs;
+    @GuardedByRun private @Nullable Long commitGraceMs;
 
-    private boolean interruptDeferred;
+    @GuardedByRun private boolean interruptDeferred;
     private boolean committed;
 
     private RunningEffect(

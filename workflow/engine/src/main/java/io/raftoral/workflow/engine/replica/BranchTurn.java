@@ -36,7 +36,7 @@ public final class BranchTurn {
   /**
    * Why the branch has received the turn, until its thread has noticed. Guarded by the run's lock.
    */
-  private @Nullable Grant grant;
+  @GuardedByRun private @Nullable Grant grant;
 
   /** Whether this branch's thread is evaluating a condition for the scheduler. */
   private boolean evaluating;

@@ -23,13 +23,11 @@ final class EventOrder {
   private final Incarnation incarnation;
   private final RunHost host;
 
-  // Guarded by the run's lock.
-
   /** The waits that accept messages, oldest first. */
-  private final Map<BranchTurn, Waiter> listeners = new LinkedHashMap<>(2);
+  @GuardedByRun private final Map<BranchTurn, Waiter> listeners = new LinkedHashMap<>(2);
 
-  private final NavigableSet<Waiter> timers = new TreeSet<>(Waiter.BY_DEADLINE);
-  private long nextSequence;
+  @GuardedByRun private final NavigableSet<Waiter> timers = new TreeSet<>(Waiter.BY_DEADLINE);
+  @GuardedByRun private long nextSequence;
 
   /** A branch and the operation in which it waits. */
   record Waiter(BranchTurn turn, Operation operation, long sequence) {

@@ -58,41 +58,40 @@ public final class Incarnation {
     }
   }
 
-  // Guarded by the run's lock.
-  private int openSagas;
+  @GuardedByRun private int openSagas;
 
   /** The number of effects in flight. They share one fencing token. */
-  private int runningEffects;
+  @GuardedByRun private int runningEffects;
 
-  private long fencingToken;
-  private @Nullable OutcomeOrder order;
+  @GuardedByRun private long fencingToken;
+  @GuardedByRun private @Nullable OutcomeOrder order;
 
   /** Null until the incarnation is started. */
-  private @Nullable Branch main;
+  @GuardedByRun private @Nullable Branch main;
 
   /**
    * All branches, including the main one. Null until the first fork, since most runs never fork.
    */
-  private @Nullable TreeMap<BranchPath, Branch> forked;
+  @GuardedByRun private @Nullable TreeMap<BranchPath, Branch> forked;
 
-  private @Nullable Author author;
+  @GuardedByRun private @Nullable Author author;
 
   /**
    * The sequence numbers of the signals that this incarnation has received. They may still be in
    * the applied inbox.
    */
-  private Set<Long> claimedSignals = Set.of();
+  @GuardedByRun private Set<Long> claimedSignals = Set.of();
 
   /**
    * The branches that wait for a child, by the child's workflow ID. Some may have stopped waiting.
    */
-  private Map<String, Set<Branch>> waitingForChild = Map.of();
+  @GuardedByRun private Map<String, Set<Branch>> waitingForChild = Map.of();
 
   /**
    * The branches that are about to be forked. Each function updates a head that was read from the
    * store with what has been applied since the branch was registered here.
    */
-  private Map<BranchPath, UnaryOperator<BranchHead>> pendingForks = Map.of();
+  @GuardedByRun private Map<BranchPath, UnaryOperator<BranchHead>> pendingForks = Map.of();
 
   /** The number of positions replayed or produced, summed over all branches. */
   private final AtomicLong positionCount = new AtomicLong();

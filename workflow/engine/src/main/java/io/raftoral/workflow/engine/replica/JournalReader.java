@@ -38,15 +38,15 @@ final class JournalReader {
 
   // Applied state. Guarded by the run's lock.
 
-  private BranchHead head;
+  @GuardedByRun private BranchHead head;
 
   /**
    * The most recently applied entries, up to {@code head.next() - 1}, that the thread has not taken
    * yet.
    */
-  private List<JournalEntry> tail = List.of();
+  @GuardedByRun private List<JournalEntry> tail = List.of();
 
-  private long tailBytes;
+  @GuardedByRun private long tailBytes;
 
   // Written only by the branch's thread, or by the holder of the turn.
 

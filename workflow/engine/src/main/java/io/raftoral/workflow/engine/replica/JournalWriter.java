@@ -67,37 +67,37 @@ final class JournalWriter {
   private volatile long base;
 
   /** The last position that has an outcome, applied or not. */
-  private long lastProduced;
+  @GuardedByRun private long lastProduced;
 
   /** The last position that is known to be applied with this incarnation's outcome. */
-  private long lastConfirmed;
+  @GuardedByRun private long lastConfirmed;
 
   /** The {@link OutcomeOrder} sequence number of the oldest unconfirmed outcome. */
-  private long oldestUnconfirmed = OutcomeOrder.NONE;
+  @GuardedByRun private long oldestUnconfirmed = OutcomeOrder.NONE;
 
-  private List<ByteString> batch = List.of();
-  private long batchFirstPosition;
-  private int batchBytes;
+  @GuardedByRun private List<ByteString> batch = List.of();
+  @GuardedByRun private long batchFirstPosition;
+  @GuardedByRun private int batchBytes;
 
   /** The {@link OutcomeOrder} sequence number of the first outcome in the unsent batch. */
-  private long batchSequence = OutcomeOrder.NONE;
+  @GuardedByRun private long batchSequence = OutcomeOrder.NONE;
 
   /** Proposals that have been neither applied nor refused, in the order of sending. */
-  private List<Proposal> inFlight = List.of();
+  @GuardedByRun private List<Proposal> inFlight = List.of();
 
-  private int inFlightBytes;
+  @GuardedByRun private int inFlightBytes;
 
   /** Whether the batch is being held back only to be sent with the next outcome. */
-  private boolean lingering;
+  @GuardedByRun private boolean lingering;
 
   /**
    * Whether the only proposal in flight was refused and is waiting to be resent. No other proposal
    * may overtake it.
    */
-  private boolean awaitingResend;
+  @GuardedByRun private boolean awaitingResend;
 
   /** The number of consecutive refusals. */
-  private int refusals;
+  @GuardedByRun private int refusals;
 
   JournalWriter(Branch branch, RunHost host, RunServices services, long emptyBase) {
     this.branch = branch;

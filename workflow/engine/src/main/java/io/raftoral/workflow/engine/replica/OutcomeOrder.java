@@ -13,13 +13,13 @@ final class OutcomeOrder {
   /** Indicates the absence of a sequence number. */
   static final long NONE = 0;
 
-  private long lastSequence = NONE;
+  @GuardedByRun private long lastSequence = NONE;
 
   /** The branches with unconfirmed outcomes, by the sequence number of their oldest one. */
-  private final TreeMap<Long, Branch> unconfirmed = new TreeMap<>();
+  @GuardedByRun private final TreeMap<Long, Branch> unconfirmed = new TreeMap<>();
 
   /** The waiting branches, by the sequence number at which they started to wait. */
-  private final TreeMap<Long, Branch> waiting = new TreeMap<>();
+  @GuardedByRun private final TreeMap<Long, Branch> waiting = new TreeMap<>();
 
   /** Allocates the next sequence number. */
   long nextSequence() {

@@ -53,27 +53,27 @@ public final class Residency {
   private final SleepScheduler sleeping;
 
   /** Null before the run starts here. A version probe never has one. */
-  private RunMemory.@Nullable Account account;
+  @GuardedByRun private RunMemory.@Nullable Account account;
 
   /** The estimated size of the present incarnation. */
-  private long sizeBytes;
+  @GuardedByRun private long sizeBytes;
 
-  private @Nullable Suspension suspension;
+  @GuardedByRun private @Nullable Suspension suspension;
 
   /**
    * What the run was waiting for when it was suspended. Kept while it is queued, so that failing
    * effects stay visible.
    */
-  private List<RunActivity> activities = List.of();
+  @GuardedByRun private List<RunActivity> activities = List.of();
 
   /** The tasks that the evicted run still offers to workers. */
-  private List<TaskBoard.Offer> evictedTasks = List.of();
+  @GuardedByRun private List<TaskBoard.Offer> evictedTasks = List.of();
 
   /** Since when the run has been queued, on the group's clock. */
-  private long queuedSinceMs;
+  @GuardedByRun private long queuedSinceMs;
 
-  private EngineRuntime.@Nullable Cancellable alarm;
-  private @Nullable Long sleepProposedNanos;
+  @GuardedByRun private EngineRuntime.@Nullable Cancellable alarm;
+  @GuardedByRun private @Nullable Long sleepProposedNanos;
 
   /**
    * What an evicted run waits for.

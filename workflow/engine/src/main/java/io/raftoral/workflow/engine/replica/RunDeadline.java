@@ -41,21 +41,21 @@ final class RunDeadline {
   private final RunInfo info;
 
   /** The number of checks at which the threads had not finished their replay. */
-  private int replayChecks;
+  @GuardedByRun private int replayChecks;
 
   /** The epoch in which this node decided to end the run without compensation, if any. */
-  private @Nullable Epoch expiringEpoch;
+  @GuardedByRun private @Nullable Epoch expiringEpoch;
 
   /**
    * When this replica was last found unable to compensate in time, on the group's clock; 0 if
    * never.
    */
-  private long delayedUntilMs;
+  @GuardedByRun private long delayedUntilMs;
 
   /** Whether a suspended replica has been replayed since the run timed out. */
-  private boolean resumed;
+  @GuardedByRun private boolean resumed;
 
-  private EngineRuntime.@Nullable Cancellable nextCheck;
+  @GuardedByRun private EngineRuntime.@Nullable Cancellable nextCheck;
 
   RunDeadline(RunHost host, RunServices services, RunInfo info) {
     this.host = host;

@@ -51,27 +51,27 @@ public final class RunHost implements GuardedRun {
    * The main branch's head as of the last notification. Other branches' heads are read when their
    * threads start.
    */
-  private BranchHead head;
+  @GuardedByRun private BranchHead head;
 
   /** The run's revision as of the last notification. */
-  private long revision;
+  @GuardedByRun private long revision;
 
   /**
    * The epoch under which this process owns the run, or {@link Epoch#NONE}. May lag behind {@link
    * Ownership}.
    */
-  private Epoch activeEpoch;
+  @GuardedByRun private Epoch activeEpoch;
 
-  private @Nullable Incarnation current;
+  @GuardedByRun private @Nullable Incarnation current;
 
   /**
    * A discarded incarnation of this epoch that may have proposals in flight. The rebuild waits for
    * them.
    */
-  private @Nullable Incarnation draining;
+  @GuardedByRun private @Nullable Incarnation draining;
 
   /** The number of consecutive rebuilds in this epoch without a checkpoint in between. */
-  private int rebuilds;
+  @GuardedByRun private int rebuilds;
 
   /** The run's signal counts and cancellation status. */
   private volatile RunHead.Requests requests;
@@ -98,15 +98,15 @@ public final class RunHost implements GuardedRun {
   private final long createdNanos;
 
   /** When this replica was created or last retried, on the monotonic clock. */
-  private long replayStartNanos;
+  @GuardedByRun private long replayStartNanos;
 
-  private boolean closed;
+  @GuardedByRun private boolean closed;
 
   /** The problem reported while no live node can run the type; otherwise null. */
-  private @Nullable RunProblem noOwnerProblem;
+  @GuardedByRun private @Nullable RunProblem noOwnerProblem;
 
   /** Whether an operator has told this node not to shadow the run. */
-  private boolean skipped;
+  @GuardedByRun private boolean skipped;
 
   public RunHost(
       RunServices services,

@@ -41,13 +41,11 @@ final class Turns {
   private final JournalReader reader;
   private final EventOrder eventOrder;
 
-  // Guarded by the run's lock.
-
-  private @Nullable BranchTurn holder;
-  private final Set<BranchTurn> ready = new LinkedHashSet<>();
+  @GuardedByRun private @Nullable BranchTurn holder;
+  @GuardedByRun private final Set<BranchTurn> ready = new LinkedHashSet<>();
 
   /** The branches that have an event to append, in arrival order. */
-  private final SequencedSet<BranchTurn> contenders = new LinkedHashSet<>();
+  @GuardedByRun private final SequencedSet<BranchTurn> contenders = new LinkedHashSet<>();
 
   // Confined to the holder of the turn.
 

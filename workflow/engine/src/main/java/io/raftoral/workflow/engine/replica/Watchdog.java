@@ -116,30 +116,30 @@ public final class Watchdog {
      * Why the replica is blocked. Only an operator, a new release or the end of the run resolves
      * this.
      */
-    private @Nullable RunProblem blocked;
+    @GuardedByRun private @Nullable RunProblem blocked;
 
     /**
      * Why branches wait in place for the value codec, null if none does. They resume without an
      * operator.
      */
-    private @Nullable RunProblem keyWait;
+    @GuardedByRun private @Nullable RunProblem keyWait;
 
-    private int branchesInKeyWait;
+    @GuardedByRun private int branchesInKeyWait;
 
     /** When the replica became blocked, on the group's clock. */
-    private long sinceMs;
+    @GuardedByRun private long sinceMs;
 
     /** The watchdog's finding; null unless a thread is stuck. */
-    private @Nullable RunProblem stuckAt;
+    @GuardedByRun private @Nullable RunProblem stuckAt;
 
     /** Whether a divergence that does not block the replica has been reported. */
-    private boolean divergenceReported;
+    @GuardedByRun private boolean divergenceReported;
 
     /**
      * Whether the run or this replica has ended. Later problems are not counted, since nothing
      * would uncount them.
      */
-    private boolean ended;
+    @GuardedByRun private boolean ended;
 
     public Blockage(RunInfo info) {
       this.info = info;
