@@ -11,6 +11,7 @@ import io.raftoral.workflow.RunThread;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -59,17 +60,19 @@ final class DescribeCommand implements Callable<Integer> {
       RunDescription found = run == 0 ? cluster.describe(id) : cluster.describe(id, run);
       List<RunThread> threads =
           stack && found.summary().endedAt() == null ? cluster.threads(id) : List.of();
+      String scheduler =
+          cluster.scheduling(id, found.summary().run()).name().toLowerCase(Locale.ROOT);
       if (client.json()) {
-        screen.line(Json.text(json(found, threads)));
+        screen.line(Json.text(json(found, threads).put("scheduler", scheduler)));
       } else {
-        print(found);
+        print(found, scheduler);
         print(threads);
       }
       return ExitCode.OK;
     }
   }
 
-  private void print(RunDescription found) {
+  private void print(RunDescription found, String scheduler) {
     Facts facts = new Facts();
     facts.add("workflow", found.summary().workflowId());
     facts.add(
@@ -80,6 +83,7 @@ final class DescribeCommand implements Callable<Integer> {
       facts.add("started by", found.parent());
     }
     facts.add("type", found.summary().type() + ", version " + found.summary().version());
+    facts.add("scheduler", scheduler);
     facts.add("status", RunRows.status(found.summary()));
     facts.add("started", found.summary().startedAt().toString());
     if (found.summary().endedAt() != null) {

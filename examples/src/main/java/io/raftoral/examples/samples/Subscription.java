@@ -11,7 +11,9 @@ import io.raftoral.workflow.annotation.Signal;
 import io.raftoral.workflow.annotation.Update;
 import java.time.Duration;
 
-/** Charges a customer every thirty days until the subscription is cancelled, for years if need be. */
+/**
+ * Charges a customer every thirty days until the subscription is cancelled, for years if need be.
+ */
 @DistributedWorkflow(name = "subscription")
 public class Subscription {
   /**
@@ -24,6 +26,7 @@ public class Subscription {
   private static final Duration PERIOD = Duration.ofDays(30);
 
   private final Outside outside;
+  private String customer = "";
   @Replicated private int cents;
   @Replicated private int charged;
   @Replicated private boolean cancelled;
@@ -34,14 +37,15 @@ public class Subscription {
 
   /** The workflow; returns how often was charged. */
   public int run(Plan plan) {
+    customer = plan.customer();
     cents = plan.cents();
     charged = plan.charged();
     while (!cancelled) {
-      charge(plan.customer(), cents);
+      charge(customer, cents);
       charged++;
       if (!Workflow.await(() -> cancelled, PERIOD) && charged % 12 == 0) {
-        // A year is over: the run goes on with an empty journal, so that it may last for ever.
-        return Workflow.continueAsNew(new Plan(plan.customer(), cents, charged));
+        // Continue with an empty journal once a year.
+        return Workflow.continueAsNew(new Plan(customer, cents, charged));
       }
     }
     return charged;
@@ -64,6 +68,21 @@ public class Subscription {
     int old = cents;
     cents = newCents;
     return old;
+  }
+
+  /** Switches to a more expensive plan now, and returns the difference that was charged. */
+  @Update(validator = "checkUpgrade")
+  public int upgrade(int newCents) {
+    int difference = newCents - cents;
+    charge(customer, difference);
+    cents = newCents;
+    return difference;
+  }
+
+  void checkUpgrade(int newCents) {
+    if (newCents <= cents) {
+      throw new IllegalArgumentException("an upgrade must cost more than " + cents);
+    }
   }
 
   void checkPrice(int newCents) {

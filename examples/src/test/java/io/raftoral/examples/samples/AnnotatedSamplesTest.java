@@ -8,6 +8,7 @@ import io.raftoral.examples.samples.SalesReport.Region;
 import io.raftoral.examples.service.Ledger;
 import io.raftoral.examples.service.Outside;
 import io.raftoral.examples.service.ServiceCall;
+import io.raftoral.simulation.junit.EffectMoment;
 import io.raftoral.simulation.junit.SimulatedCluster;
 import io.raftoral.workflow.TypedRun;
 import io.raftoral.workflow.UpdateFailedException;
@@ -50,7 +51,9 @@ class AnnotatedSamplesTest {
   @Test
   void checkoutGoesOnAsSoonAsTheCustomerNamesAnotherCard() {
     TypedRun<Checkout, Checkout.Receipt> run =
-        cluster.client().start(Checkout::run, "order-1", new Checkout.Order("book", 1200, "bad card"));
+        cluster
+            .client()
+            .start(Checkout::run, "order-1", new Checkout.Order("book", 1200, "bad card"));
     cluster.advance(Duration.ofMinutes(15));
     assertThat(run.query(Checkout::status)).isEqualTo("bad card was declined");
 
@@ -70,24 +73,32 @@ class AnnotatedSamplesTest {
 
   @Test
   void tripIsBookedWholeOrNotAtAll() {
-    var booked = cluster.client().start(TripBooking::run, "t1", new TripBooking.Trip("Rome", "nothing"));
+    var booked =
+        cluster.client().start(TripBooking::run, "t1", new TripBooking.Trip("Rome", "nothing"));
     assertThat(booked.result().bookings()).hasSize(3);
     assertThat(effects).containsExactly("book", "book", "book");
 
-    var cancelled = cluster.client().start(TripBooking::run, "t2", new TripBooking.Trip("Oslo", "car"));
-    assertThat(cancelled.result()).isEqualTo(new TripBooking.Itinerary(List.of(), "no car in Oslo"));
-    assertThat(effects.subList(3, effects.size())).containsExactly("book", "book", "undo", "undo", "undo");
+    var cancelled =
+        cluster.client().start(TripBooking::run, "t2", new TripBooking.Trip("Oslo", "car"));
+    assertThat(cancelled.result())
+        .isEqualTo(new TripBooking.Itinerary(List.of(), "no car in Oslo"));
+    assertThat(effects.subList(3, effects.size()))
+        .containsExactly("book", "book", "undo", "undo", "undo");
   }
 
   @Test
   void tripSurvivesACrashAtEveryStep() {
-    cluster.assertSurvivesCrashAtEveryStep(TripBooking::run, new TripBooking.Trip("Oslo", "flight"));
+    cluster.assertSurvivesCrashAtEveryStep(
+        TripBooking::run, new TripBooking.Trip("Oslo", "flight"));
   }
 
   @Test
   void approvalGoesToTheNextPersonWhenNobodyAnswers() {
     TypedRun<Approval, Decision> run =
-        cluster.client().start(Approval::run, "a", new Approval.Request("a new desk", List.of("Ann", "Bob"), 24));
+        cluster
+            .client()
+            .start(
+                Approval::run, "a", new Approval.Request("a new desk", List.of("Ann", "Bob"), 24));
     cluster.advance(Duration.ofMinutes(1));
     assertThat(run.query(Approval::waitsFor)).isEqualTo("Ann");
 
@@ -102,7 +113,10 @@ class AnnotatedSamplesTest {
 
   @Test
   void approvalThatNobodyGivesIsRefused() {
-    var run = cluster.client().start(Approval::run, "a", new Approval.Request("a yacht", List.of("Ann", "Bob"), 24));
+    var run =
+        cluster
+            .client()
+            .start(Approval::run, "a", new Approval.Request("a yacht", List.of("Ann", "Bob"), 24));
 
     assertThat(run.result()).isEqualTo(new Decision("nobody", false));
   }
@@ -127,11 +141,29 @@ class AnnotatedSamplesTest {
   }
 
   @Test
+  void subscriptionChargesAnUpgradeAndKeepsThePriceForYears() {
+    TypedRun<Subscription, Integer> run =
+        cluster.client().start(Subscription::run, "s", new Subscription.Plan("Ann", 500, 0));
+    cluster.advance(Duration.ofDays(30 * 13 + 1));
+    cluster.killLeader(EffectMoment.AFTER, "charge");
+    int first = run.update(Subscription::upgrade, 800);
+    cluster.advance(Duration.ofDays(30 * 24));
+    int second = run.update(Subscription::upgrade, 900);
+    run.signal(Subscription::cancel);
+
+    assertThat(List.of(first, second)).containsExactly(300, 100);
+    assertThat(run.result()).isEqualTo(38);
+    assertThat(effects).hasSize(40);
+  }
+
+  @Test
   void reportAsksAllRegionsAtOnce() {
     var run = cluster.client().start(SalesReport::run, "r", List.of("north", "south-east", "west"));
 
     assertThat(run.result().total()).isEqualTo(1900);
-    assertThat(run.result().regions()).extracting(Region::name).containsExactly("south-east", "north", "west");
+    assertThat(run.result().regions())
+        .extracting(Region::name)
+        .containsExactly("south-east", "north", "west");
     assertThat(run.query(SalesReport::state)).isEqualTo("done");
     assertThat(effects).containsExactly("ask", "ask", "ask", "print");
   }

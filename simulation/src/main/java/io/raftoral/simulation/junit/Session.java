@@ -28,6 +28,8 @@ import io.raftoral.workflow.engine.cluster.EngineConfig;
 import io.raftoral.workflow.engine.replica.Suspension;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import io.raftoral.workflow.engine.runtime.EngineRuntime.EffectRun;
+import io.raftoral.workflow.engine.state.codec.RecordCodec;
+import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Holder;
@@ -624,7 +626,7 @@ final class Session {
     @Override
     public void recordWritten(
         int node, StateKey key, byte @Nullable [] before, byte @Nullable [] value) {
-      deaths.written(node, key);
+      deaths.written(node, key, value);
     }
 
     @Override
@@ -718,17 +720,29 @@ final class Session {
     }
 
     /** A node has written a record, which may hold the outcome that is waited for. */
-    void written(int node, StateKey key) {
+    void written(int node, StateKey key, byte @Nullable [] value) {
       Returned waiting = returned;
       if (waiting != null
           && node == waiting.node()
           && key.isJournal()
           && key.run() == waiting.effect().run()
-          && key.label().equals(waiting.effect().branch())
-          && key.position() >= waiting.effect().position()) {
+          && value != null
+          && hasOutcome(key, value, waiting.effect())) {
         returned = null;
         die(waiting.plan(), node);
       }
+    }
+
+    private static boolean hasOutcome(StateKey key, byte[] record, EffectRun effect) {
+      // The branch is in the key or, in a cooperative run, in the entry.
+      return RecordCodec.decodeJournalEntries(
+              key.position(), record, effect.position(), Long.MAX_VALUE, Integer.MAX_VALUE)
+          .stream()
+          .filter(
+              entry ->
+                  entry.outcome() instanceof Outcome.EffectDone
+                      || entry.outcome() instanceof Outcome.Cancelled)
+          .anyMatch(entry -> effect.branch().equals(key.label() + entry.tag().branch().label()));
     }
 
     private void die(Plan plan, int node) {

@@ -14,8 +14,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The reference: carries out one branch of a {@link Program} without an engine, one operation after the other, taking
- * every outcome from the journal. Where the journal does not say what the program does next, the run was wrong.
+ * The reference: carries out one branch of a {@link Program} without an engine, one operation after
+ * the other, taking every outcome from the journal. Where the journal does not say what the program
+ * does next, the run was wrong.
  */
 final class BranchReplay {
   private final JournalWalk walk;
@@ -28,7 +29,6 @@ final class BranchReplay {
   BranchReplay(JournalWalk walk) {
     this.walk = walk;
   }
-
 
   /** What the branch returns; throws what it throws. */
   long run(String program) {
@@ -52,7 +52,10 @@ final class BranchReplay {
           walk.assigned(map.toString().replace(" ", "").replace('=', ':'));
         }
         case 'g' -> walk.see(Program.firstRandom(UUID.fromString(walk.take("uuid").value())));
-        case 'j' -> walk.see(walk.length());
+        case 'j' -> {
+          walk.now();
+          walk.see(walk.length());
+        }
         case 'c' -> walk.see(walk.take("compute").value());
         case 'n' -> walk.see(walk.now().value());
         case 'u' -> walk.see(walk.take("uuid").value());
@@ -88,13 +91,14 @@ final class BranchReplay {
         case 'v' -> walk.see(walk.take("version").value());
         case '!' -> throw new Program.Declined();
         // The rest is a run of its own; what ended here was ended from outside.
-        case '~' -> throw new ProgramCheck.Wrong("a run that goes on as another one ends as \"" + walk.next().kind() + '"');
+        case '~' ->
+            throw new ProgramCheck.Wrong(
+                "a run that goes on as another one ends as \"" + walk.next().kind() + '"');
         default -> i = block(program, i);
       }
     }
     return walk.seen();
   }
-
 
   private String effect(long shown) {
     return effect(shown, true);
@@ -106,7 +110,8 @@ final class BranchReplay {
     walk.commits();
     while (true) {
       walk.goesOn(place);
-      // An effect that is interrupted takes a while to end, and something may be handled until then.
+      // An effect that is interrupted takes a while to end, and something may be handled until
+      // then.
       if (cancellable && List.of("cancel", "effect").contains(walk.next().kind())) {
         walk.cancellable();
       }
@@ -118,9 +123,20 @@ final class BranchReplay {
     }
   }
 
-  /** One that may run at most once. If it was begun, what became of it is to be said before anything else. */
+  /**
+   * One that may run at most once. If it was begun, what became of it is to be said before anything
+   * else.
+   */
   private String effectOnce(long shown) {
-    walk.goesOn(walk.shows(shown));
+    EffectLedger.Place place = walk.shows(shown);
+    while (walk.isShared() && !List.of("cancel", "effect").contains(walk.next().kind())) {
+      if (walk.next().kind().equals("intent")) {
+        walk.take("intent");
+      } else {
+        walk.handled();
+      }
+      walk.goesOn(place);
+    }
     if (walk.next().kind().equals("cancel")) {
       walk.cancellable();
     }
@@ -133,7 +149,9 @@ final class BranchReplay {
       boolean again =
           outcome(value).equals(Program.FAILED)
               && attempt < Program.ATTEMPTS
-              && (!once || value.startsWith(ConnectException.class.getName()) || value.startsWith(Program.RULED_OUT));
+              && (!once
+                  || value.startsWith(ConnectException.class.getName())
+                  || value.startsWith(Program.RULED_OUT));
       if (!again) {
         return outcome(value);
       }
@@ -157,9 +175,12 @@ final class BranchReplay {
     }
   }
 
-  /** An effect that may run at most once, which has a branch of its own where updates may come meanwhile. */
+  /**
+   * An effect that may run at most once, which has a branch of its own where updates may come
+   * meanwhile.
+   */
   private String once(Function<BranchReplay, String> effect) {
-    if (!walk.handles()) {
+    if (!walk.handles() || walk.isShared()) {
       return effect.apply(this);
     }
     walk.cancellable();
@@ -186,10 +207,13 @@ final class BranchReplay {
     return outcome;
   }
 
-  /** What decided the branches. If it was one of them, the others are waited for, and updates taken all the while. */
+  /**
+   * What decided the branches. If it was one of them, the others are waited for, and updates taken
+   * all the while.
+   */
   private String joined() {
     String decidedBy = walk.awaitUndisturbed("join").value();
-    if (walk.handles() && !decidedBy.equals("all")) {
+    if (!walk.isShared() && walk.handles() && !decidedBy.equals("all")) {
       walk.awaitUndisturbed("join");
     }
     return decidedBy;
@@ -198,7 +222,6 @@ final class BranchReplay {
   private static String outcome(String value) {
     return value.equals(Program.UNKNOWN) || ProgramCheck.isNumber(value) ? value : Program.FAILED;
   }
-
 
   private int block(String program, int open) {
     Program.Block block = Program.Block.at(program, open);
@@ -211,7 +234,8 @@ final class BranchReplay {
       case '+' -> {
         started(first);
         String value = awaitChild();
-        walk.see(value.chars().allMatch(c -> c == '-' || Character.isDigit(c)) ? value : Program.FAILED);
+        walk.see(
+            value.chars().allMatch(c -> c == '-' || Character.isDigit(c)) ? value : Program.FAILED);
       }
       case '*' -> walk.see(started(first));
       default -> throw new IllegalStateException("no such operation: " + program.charAt(open));
@@ -222,7 +246,9 @@ final class BranchReplay {
   private String started(String program) {
     walk.cancellable();
     HistoryEntry start = walk.take("child-start");
-    require(start.value().equals('"' + program + '"'), "child " + start.name() + " was given " + start.value());
+    require(
+        start.value().equals('"' + program + '"'),
+        "child " + start.name() + " was given " + start.value());
     return start.name();
   }
 
@@ -261,7 +287,9 @@ final class BranchReplay {
     boolean together = decidedBy.equals("all");
     int decisive = together ? 0 : Integer.parseInt(decidedBy.substring("branch ".length()));
     Ended end = ends.get(decisive);
-    require(!(end.thrown() instanceof JournalWalk.Stopped), "branch " + decisive + " was decisive before its end");
+    require(
+        !(end.thrown() instanceof JournalWalk.Stopped),
+        "branch " + decisive + " was decisive before its end");
     boolean failed = end.thrown() != null;
     if (kind.equals("fork-all") && together) {
       for (Ended each : ends) {

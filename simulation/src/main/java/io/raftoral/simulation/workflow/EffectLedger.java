@@ -17,8 +17,9 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * The outside world: it sees every effect begin and end, remembers all of them, and knows what must be true of them.
- * Judged by what the nodes' disks and elections say, never by what an engine says of itself.
+ * The outside world: it sees every effect begin and end, remembers all of them, and knows what must
+ * be true of them. Judged by what the nodes' disks and elections say, never by what an engine says
+ * of itself.
  */
 final class EffectLedger {
   /**
@@ -31,19 +32,42 @@ final class EffectLedger {
   /**
    * One begin of an effect.
    *
-   * @param known the last position of its branch that any node had applied then; 0 if this one need not have been the
-   *     only active one
+   * @param known the last position of its branch that any node had applied then; 0 if this one need
+   *     not have been the only active one
    */
-  record Call(EffectContext context, int node, long run, Place place, long shown, long beganNanos, long known) {
+  record Call(
+      EffectContext context,
+      int node,
+      long run,
+      Place place,
+      long shown,
+      long beganNanos,
+      long known) {
     @Override
     public String toString() {
-      return "effect " + context.effect() + " of " + context.workflowId() + ", run " + run + " position " + place.branch()
-          + place.position() + ", on node " + node + " for term " + context.fencingToken() + " since "
-          + beganNanos / 1_000_000 + " ms";
+      return "effect "
+          + context.effect()
+          + " of "
+          + context.workflowId()
+          + ", run "
+          + run
+          + " position "
+          + place.branch()
+          + place.position()
+          + ", on node "
+          + node
+          + " for term "
+          + context.fencingToken()
+          + " since "
+          + beganNanos / 1_000_000
+          + " ms";
     }
   }
 
-  /** How long a process that stood still may take to notice that its lease is over, and to interrupt its effects. */
+  /**
+   * How long a process that stood still may take to notice that its lease is over, and to interrupt
+   * its effects.
+   */
   private static final long RESUMED_NANOS = 200_000_000;
 
   /** How long it may take from when an effect gets its token until it reaches the world. */
@@ -58,9 +82,9 @@ final class EffectLedger {
    * @param calls in order
    * @param answers what they returned, as {@code run/place/value}
    */
-  record Seen(List<Call> calls, Set<String> answers) {
-    Seen() {
-      this(new ArrayList<>(), new HashSet<>());
+  record Seen(List<Call> calls, Set<String> answers, Set<Long> cooperativeRuns) {
+    Seen(Set<Long> cooperativeRuns) {
+      this(new ArrayList<>(), new HashSet<>(), cooperativeRuns);
     }
 
     /** Whether the world has answered {@code value} to the effect that began at {@code place}. */
@@ -78,14 +102,20 @@ final class EffectLedger {
   private final JournalChecks journals;
   private final boolean leasesHold;
   private final Set<Call> running = new LinkedHashSet<>();
+
   /** When calls returned or were interrupted. */
   private final Map<Call, Long> endedNanos = new HashMap<>();
 
   private final Set<String> atMostOnce = new HashSet<>();
   private final Map<String, Seen> byWorkflow = new HashMap<>();
+
   /** Effects that the world will not let happen any more. */
   private final Set<String> ruledOut = new HashSet<>();
-  /** How far effects have come that take several steps, by their operation keys: as they said, and as was found later. */
+
+  /**
+   * How far effects have come that take several steps, by their operation keys: as they said, and
+   * as was found later.
+   */
   private final Map<String, Long> reported = new HashMap<>();
 
   private final Map<String, Long> found = new HashMap<>();
@@ -108,7 +138,10 @@ final class EffectLedger {
   /** Which version of the table of owners each node has applied since when. */
   private final Map<Integer, TreeMap<Long, Long>> versions = new HashMap<>();
 
-  /** The newest token that the effects of a workflow have had; of all, as long as workflows have no owners. */
+  /**
+   * The newest token that the effects of a workflow have had; of all, as long as workflows have no
+   * owners.
+   */
   private final Map<String, Long> newestTokens = new HashMap<>();
 
   /** The newest run of workflows that a client knows to be terminated. */
@@ -127,7 +160,11 @@ final class EffectLedger {
    * @param leasesHold whether clocks are as good as a lease needs them to be
    */
   EffectLedger(
-      World world, WorkflowCluster cluster, JournalChecks journals, OwnerHistory owners, boolean leasesHold) {
+      World world,
+      WorkflowCluster cluster,
+      JournalChecks journals,
+      OwnerHistory owners,
+      boolean leasesHold) {
     this.owners = owners;
     this.world = world;
     this.cluster = cluster;
@@ -153,7 +190,9 @@ final class EffectLedger {
 
   /** How many of them run on a node. */
   long limitedOn(int node) {
-    return running.stream().filter(call -> call.node() == node && QueuedWork.isQueued(call.context().workflowId())).count();
+    return running.stream()
+        .filter(call -> call.node() == node && QueuedWork.isQueued(call.context().workflowId()))
+        .count();
   }
 
   /** How many effects have begun. */
@@ -161,14 +200,17 @@ final class EffectLedger {
     return calls;
   }
 
-  /** How many effects were cut short, by the death of their process or because it lost the right to run them. */
+  /**
+   * How many effects were cut short, by the death of their process or because it lost the right to
+   * run them.
+   */
   long cut() {
     return cut;
   }
 
   /** Everything a workflow has done to the world. */
   Seen seen(String workflowId) {
-    return byWorkflow.computeIfAbsent(workflowId, id -> new Seen());
+    return byWorkflow.computeIfAbsent(workflowId, id -> new Seen(journals.cooperativeRuns()));
   }
 
   /**
@@ -188,41 +230,73 @@ final class EffectLedger {
         effect.node().equals("n" + node)
             && effect.operationKey().equals(effect.idempotencyKey()) == (effect.attempt() == 1);
     if (!named) {
-      cluster.violated(Invariant.I9_JOURNAL, node, "an effect to say where it runs, and which attempt it is", "" + effect);
+      cluster.violated(
+          Invariant.I9_JOURNAL,
+          node,
+          "an effect to say where it runs, and which attempt it is",
+          "" + effect);
     }
     Call before = operations.putIfAbsent(effect.operationKey(), call);
     if (before != null && !effect.mayHaveBegun()) {
-      cluster.violated(Invariant.I9_JOURNAL, node, "an effect to know that it may have begun before", call + ", after " + before);
+      cluster.violated(
+          Invariant.I9_JOURNAL,
+          node,
+          "an effect to know that it may have begun before",
+          call + ", after " + before);
     }
     named(effect, node, run);
     world.note(shown + 31L * node + effect.fencingToken());
     long owner = owners.owner(effect.fencingToken(), run);
     long acting = owner == 0 ? cluster.leaderOf(effect.fencingToken()) : owner;
     if (acting != node) {
-      cluster.violated(Invariant.I9_JOURNAL, node,
-          "effects where " + effect.fencingToken() + " lets the workflow act, which is node " + acting, "" + call);
+      cluster.violated(
+          Invariant.I9_JOURNAL,
+          node,
+          "effects where "
+              + effect.fencingToken()
+              + " lets the workflow act, which is node "
+              + acting,
+          "" + call);
     }
-    Map.Entry<Long, Long> version = versions.getOrDefault(node, new TreeMap<>()).floorEntry(world.nowNanos() - TOKEN_NANOS);
+    Map.Entry<Long, Long> version =
+        versions.getOrDefault(node, new TreeMap<>()).floorEntry(world.nowNanos() - TOKEN_NANOS);
     if (version != null && effect.fencingToken() < version.getValue() && !sharesToken(call)) {
-      cluster.violated(Invariant.I9_JOURNAL, node,
-          "an effect's token to be no older than the table of owners that its node has applied, version " + version.getValue(), "" + call);
+      cluster.violated(
+          Invariant.I9_JOURNAL,
+          node,
+          "an effect's token to be no older than the table of owners that its node has applied, version "
+              + version.getValue(),
+          "" + call);
     }
     if (once && !atMostOnce.add(effect.idempotencyKey())) {
-      cluster.violated(Invariant.I9_JOURNAL, node, "an at-most-once effect to run once", "it runs again: " + call);
+      cluster.violated(
+          Invariant.I9_JOURNAL,
+          node,
+          "an at-most-once effect to run once",
+          "it runs again: " + call);
     }
     if (last < place.position() - 1) {
-      cluster.violated(Invariant.I9_JOURNAL, node,
+      cluster.violated(
+          Invariant.I9_JOURNAL,
+          node,
           "everything before an effect to be committed when it begins (output commit)",
           "committed up to position " + last + ", and this begins: " + call);
     }
     if (owner == 0 && handedOver.contains(effect.fencingToken())) {
-      cluster.violated(Invariant.I9_JOURNAL, node,
-          "no effect in a term whose leader has asked another node to take over", "" + call);
+      cluster.violated(
+          Invariant.I9_JOURNAL,
+          node,
+          "no effect in a term whose leader has asked another node to take over",
+          "" + call);
     }
     if (leasesHold) {
       beside(call);
       if (run <= terminated.getOrDefault(effect.workflowId(), 0L)) {
-        cluster.violated(Invariant.I9_JOURNAL, node, "no effect of a run once a client was told that it is terminated", "" + call);
+        cluster.violated(
+            Invariant.I9_JOURNAL,
+            node,
+            "no effect of a run once a client was told that it is terminated",
+            "" + call);
       }
     }
     newestTokens.merge(owner == 0 ? "" : effect.workflowId(), effect.fencingToken(), Math::max);
@@ -234,7 +308,10 @@ final class EffectLedger {
     return call;
   }
 
-  /** Whether it overlaps with an effect of another branch of its run that has the same token: overlapping effects share one. */
+  /**
+   * Whether it overlaps with an effect of another branch of its run that has the same token:
+   * overlapping effects share one.
+   */
   private boolean sharesToken(Call call) {
     return seen(call.context().workflowId()).calls().stream()
         .anyMatch(
@@ -258,8 +335,8 @@ final class EffectLedger {
   }
 
   /**
-   * A run calls its effects by one name, whichever release runs them; the cluster's id, which comes into it once, never
-   * changes.
+   * A run calls its effects by one name, whichever release runs them; the cluster's id, which comes
+   * into it once, never changes.
    */
   private void named(EffectContext effect, int node, long run) {
     String key = effect.operationKey();
@@ -268,29 +345,45 @@ final class EffectLedger {
     // One of them without the id, of runs of the first format.
     boolean another = clusters.add(prefix.substring(0, prefix.indexOf('/'))) && clusters.size() > 2;
     if (known != null && !known.equals(prefix) || another) {
-      cluster.violated(Invariant.I9_JOURNAL, node, "the effects of a run to keep their names, and a cluster its id", known + " became " + prefix + " among " + clusters);
+      cluster.violated(
+          Invariant.I9_JOURNAL,
+          node,
+          "the effects of a run to keep their names, and a cluster its id",
+          known + " became " + prefix + " among " + clusters);
     }
   }
 
   /** What is true of an effect only as long as no other node can lead. */
   private void beside(Call call) {
     String workflow = call.context().workflowId();
-    long newestToken = Math.max(newestTokens.getOrDefault("", 0L), newestTokens.getOrDefault(workflow, 0L));
+    long newestToken =
+        Math.max(newestTokens.getOrDefault("", 0L), newestTokens.getOrDefault(workflow, 0L));
     if (call.context().fencingToken() < newestToken) {
-      cluster.violated(Invariant.I9_JOURNAL, call.node(),
-          "no effect of a term before " + newestToken + ", the newest that has run any", "" + call);
+      cluster.violated(
+          Invariant.I9_JOURNAL,
+          call.node(),
+          "no effect of a term before " + newestToken + ", the newest that has run any",
+          "" + call);
     }
     for (Call other : running) {
       long sinceNanos = Math.max(other.beganNanos(), world.nowNanos() - RESUMED_NANOS);
       boolean related = !owners.inForce() || workflow.equals(other.context().workflowId());
-      if (related && other.node() != call.node() && !cluster.pausedSince(other.node(), sinceNanos)) {
-        cluster.violated(Invariant.I9_JOURNAL, call.node(),
-            "effects of a workflow on one node at a time", call + " begins beside " + other);
+      if (related
+          && other.node() != call.node()
+          && !cluster.pausedSince(other.node(), sinceNanos)) {
+        cluster.violated(
+            Invariant.I9_JOURNAL,
+            call.node(),
+            "effects of a workflow on one node at a time",
+            call + " begins beside " + other);
       }
     }
   }
 
-  /** The leader of a term asks another node to take over: by then its effects are interrupted, and soon they are over. */
+  /**
+   * The leader of a term asks another node to take over: by then its effects are interrupted, and
+   * soon they are over.
+   */
   void handsOver(int node, long term) {
     if (owners.inForce()) {
       return;
@@ -298,14 +391,22 @@ final class EffectLedger {
     handedOver.add(term);
     List<Call> interrupted = running.stream().filter(call -> call.node() == node).toList();
     if (!interrupted.isEmpty()) {
-      world.after(NOTICE_NANOS, World.NOBODY, EventKind.CLIENT, () -> {
-        for (Call call : interrupted) {
-          if (running.contains(call) && !cluster.pausedSince(node, world.nowNanos() - NOTICE_NANOS)) {
-            cluster.violated(Invariant.I9_JOURNAL, node,
-                "effects to stop before leadership is handed over", "it was, and this goes on: " + call);
-          }
-        }
-      });
+      world.after(
+          NOTICE_NANOS,
+          World.NOBODY,
+          EventKind.CLIENT,
+          () -> {
+            for (Call call : interrupted) {
+              if (running.contains(call)
+                  && !cluster.pausedSince(node, world.nowNanos() - NOTICE_NANOS)) {
+                cluster.violated(
+                    Invariant.I9_JOURNAL,
+                    node,
+                    "effects to stop before leadership is handed over",
+                    "it was, and this goes on: " + call);
+              }
+            }
+          });
     }
   }
 
@@ -314,13 +415,22 @@ final class EffectLedger {
     reported.merge(effect.operationKey(), steps, Math::max);
   }
 
-  /** An attempt of such an effect begins, and finds that {@code steps} are done already, which it returns. */
+  /**
+   * An attempt of such an effect begins, and finds that {@code steps} are done already, which it
+   * returns.
+   */
   long goesOn(EffectContext effect, int node, long steps) {
     long known = reported.getOrDefault(effect.operationKey(), 0L);
     long before = leasesHold ? found.getOrDefault(effect.operationKey(), 0L) : 0;
     if (steps > known || steps < before) {
-      cluster.violated(Invariant.I9_JOURNAL, node,
-          "an attempt to find what the ones before it have reported, from " + before + " to " + known, "it finds " + steps);
+      cluster.violated(
+          Invariant.I9_JOURNAL,
+          node,
+          "an attempt to find what the ones before it have reported, from "
+              + before
+              + " to "
+              + known,
+          "it finds " + steps);
     }
     found.merge(effect.operationKey(), steps, Math::max);
     return steps;
@@ -329,7 +439,8 @@ final class EffectLedger {
   /** A replica takes over what an effect has returned elsewhere. */
   void takenOver(int node, long value) {
     if (!values.contains(value)) {
-      cluster.violated(Invariant.I9_JOURNAL, node, "outcomes that the world has answered", "" + value);
+      cluster.violated(
+          Invariant.I9_JOURNAL, node, "outcomes that the world has answered", "" + value);
     }
   }
 
@@ -361,13 +472,16 @@ final class EffectLedger {
 
   private void answered(EffectContext effect, long value) {
     String[] key = effect.idempotencyKey().split("/", -1);
-    seen(effect.workflowId()).answers().add(Seen.answer(Long.parseLong(key[key.length - 2]), key[key.length - 1], value));
+    seen(effect.workflowId())
+        .answers()
+        .add(Seen.answer(Long.parseLong(key[key.length - 2]), key[key.length - 1], value));
     outcomes.put(effect.idempotencyKey(), value);
     values.add(value);
   }
 
   /**
-   * The workflow asks what became of an at-most-once effect. One that was cut short may have happened all the same.
+   * The workflow asks what became of an at-most-once effect. One that was cut short may have
+   * happened all the same.
    *
    * @param luck decides outcomes that are unknown
    */
@@ -416,7 +530,9 @@ final class EffectLedger {
   void died(int node) {
     versions.remove(node);
     int before = running.size();
-    running.stream().filter(call -> call.node() == node).forEach(call -> service.hangsUp(call, world.nowNanos()));
+    running.stream()
+        .filter(call -> call.node() == node)
+        .forEach(call -> service.hangsUp(call, world.nowNanos()));
     running.removeIf(call -> call.node() == node);
     cut += before - running.size();
   }

@@ -16,13 +16,16 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * I9 as far as it concerns journals: the same on every node, without gaps, never written over, and written by those who may.
+ * I9 as far as it concerns journals: the same on every node, without gaps, never written over, and
+ * written by those who may.
  *
- * <p>Who may are the rules Fence and Chain of decision 0006, written down a second time. An outcome stands in an entry of the
- * very term in which it was computed, or under the present epoch of its run where workflows have owners; and it continues what its author knew: either everything before it was read from the
- * journal, or the outcome before it is the author's own.
+ * <p>Who may are the rules Fence and Chain of decision 0006, written down a second time. An outcome
+ * stands in an entry of the very term in which it was computed, or under the present epoch of its
+ * run where workflows have owners; and it continues what its author knew: either everything before
+ * it was read from the journal, or the outcome before it is the author's own.
  *
- * <p>Read from the bytes of the log and of the state store. Each entry is judged once, on the first node that applies it.
+ * <p>Read from the bytes of the log and of the state store. Each entry is judged once, on the first
+ * node that applies it.
  */
 final class JournalChecks {
   private static final int FORK_BYTES = 2 * Integer.BYTES;
@@ -43,6 +46,7 @@ final class JournalChecks {
   /** What was proposed for each place, whether it was accepted or not. */
   private final Set<Proposed> proposed = new HashSet<>();
 
+  private final Set<Long> cooperativeRuns = new HashSet<>();
   private long positions;
 
   /**
@@ -64,15 +68,36 @@ final class JournalChecks {
 
   /** The last position of a run's branch, 0 if there is none. */
   long lastPosition(long run, String branch) {
-    return lastOf.getOrDefault(new Branch(run, branch), 0L);
+    return lastOf.getOrDefault(new Branch(run, cooperativeRuns.contains(run) ? "" : branch), 0L);
   }
 
-  /** A node has written a record: outcomes of one position or of several, whose last one the key names. */
+  /** The runs whose branches share one journal. */
+  Set<Long> cooperativeRuns() {
+    return cooperativeRuns;
+  }
+
+  /** A node has written the record of a run. */
+  void runWritten(long run, byte[] info) {
+    try {
+      if (WorkflowProto.RunInfo.parseFrom(info).getCooperative()) {
+        cooperativeRuns.add(run);
+      }
+    } catch (InvalidProtocolBufferException malformed) {
+      throw new IllegalStateException("the record of a run cannot be read", malformed);
+    }
+  }
+
+  /**
+   * A node has written a record: outcomes of one position or of several, whose last one the key
+   * names.
+   */
   void written(int node, StateKey key, byte @Nullable [] before, byte[] value) {
     long run = key.run();
     long last = key.position();
     if (before != null) {
-      report.violated(Invariant.I9_JOURNAL, node,
+      report.violated(
+          Invariant.I9_JOURNAL,
+          node,
           "a position of a journal to be written once",
           "position " + last + " of run " + run + " is written again");
     }
@@ -80,8 +105,11 @@ final class JournalChecks {
     Long known = records.putIfAbsent(key, hash);
     if (known != null) {
       if (known != hash) {
-        report.violated(Invariant.I9_JOURNAL, node,
-            "position " + last + " of run " + run + " as the first node has written it", "another outcome");
+        report.violated(
+            Invariant.I9_JOURNAL,
+            node,
+            "position " + last + " of run " + run + " as the first node has written it",
+            "another outcome");
       }
       return;
     }
@@ -91,8 +119,11 @@ final class JournalChecks {
     positions += last - first + 1;
     long previous = Objects.requireNonNullElse(lastOf.put(new Branch(run, key.label()), last), 0L);
     if (previous != first - 1) {
-      report.violated(Invariant.I9_JOURNAL, node,
-          "position " + (previous + 1) + " of run " + run + " next", "position " + first);
+      report.violated(
+          Invariant.I9_JOURNAL,
+          node,
+          "position " + (previous + 1) + " of run " + run + " next",
+          "position " + first);
     }
   }
 
@@ -109,34 +140,56 @@ final class JournalChecks {
     if (command.hasStart()) {
       order.started(command.getStart().getWorkflowId(), entry.index());
     } else if (command.hasSignal()) {
-      order.requested(command.getSignal().getWorkflowId(), command.getSignal().getRequestId(), entry.index());
+      order.requested(
+          command.getSignal().getWorkflowId(), command.getSignal().getRequestId(), entry.index());
     } else if (command.hasCancel()) {
-      order.requested(command.getCancel().getWorkflowId(), command.getCancel().getRequestId(), entry.index());
+      order.requested(
+          command.getCancel().getWorkflowId(), command.getCancel().getRequestId(), entry.index());
     }
-    long expected = owners.inForce() ? owners.epoch(command.getCheckpoint().getRun().getRun()) : entry.term();
+    long expected =
+        owners.inForce() ? owners.epoch(command.getCheckpoint().getRun().getRun()) : entry.term();
     WorkflowProto.Checkpoint outcomes = command.getCheckpoint();
     WorkflowProto.By by = outcomes.getBy();
     Place place = new Place(outcomes.getRun().getRun(), outcomes.getBranch(), outcomes.getFirst());
     if (command.hasCheckpoint() && !proposed.add(new Proposed(place, by))) {
       // It would be refused, and its thread built anew for nothing.
-      report.violated(Invariant.PROPOSALS, node,
-          "an outcome to be in the log once", "position " + place.position() + " of run " + place.run() + " is there again, by " + by);
+      report.violated(
+          Invariant.PROPOSALS,
+          node,
+          "an outcome to be in the log once",
+          "position " + place.position() + " of run " + place.run() + " is there again, by " + by);
     }
     if (!command.hasCheckpoint() || !Objects.equals(by, authors.get(place))) {
       // Something else, or it was rejected: no position is written twice.
       return;
     }
     order.filled(
-        place.run(), StateKey.label(place.branch().toByteArray()), place.position(), outcomes.getOutcomesCount(), entry.index());
+        place.run(),
+        StateKey.label(place.branch().toByteArray()),
+        place.position(),
+        outcomes.getOutcomesCount(),
+        entry.index());
     String what =
-        "position " + place.position() + " of run " + place.run() + ", by term " + by.getTerm() + " and thread "
+        "position "
+            + place.position()
+            + " of run "
+            + place.run()
+            + ", by term "
+            + by.getTerm()
+            + " and thread "
             + by.getIncarnation();
     if (by.getTerm() != expected) {
-      report.violated(Invariant.I9_JOURNAL, node,
-          "outcomes to be accepted from those who act for the run at that place of the log, here " + expected, what);
+      report.violated(
+          Invariant.I9_JOURNAL,
+          node,
+          "outcomes to be accepted from those who act for the run at that place of the log, here "
+              + expected,
+          what);
     }
     if (outcomes.getBase() != place.position() - 1 && !Objects.equals(by, authorBefore(place))) {
-      report.violated(Invariant.I9_JOURNAL, node,
+      report.violated(
+          Invariant.I9_JOURNAL,
+          node,
           "outcomes to be accepted from threads that know all before them",
           what + ", who had read up to " + outcomes.getBase());
     }

@@ -10,8 +10,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The way along one branch's journal, as the code has gone that wrote it: it waits, handles what came meanwhile, hears that it
- * is to end. An entry that cannot stand where it stands is a fault of the run.
+ * The way along one branch's journal, as the code has gone that wrote it: it waits, handles what
+ * came meanwhile, hears that it is to end. An entry that cannot stand where it stands is a fault of
+ * the run.
  */
 final class JournalWalk {
   /** The branch learned that it is to end. */
@@ -45,12 +46,16 @@ final class JournalWalk {
   private long latestMs;
   private long updates;
 
-  // The newest of each kind that came, by their numbers: a run before may have taken the first ones.
+  // The newest of each kind that came, by their numbers: a run before may have taken the first
+  // ones.
   private long lastSignal;
   private long lastNote;
   private long lastUpdate;
 
-  /** The last position that was applied when the latest outcome was computed, as far as that is certain. */
+  /**
+   * The last position that was applied when the latest outcome was computed, as far as that is
+   * certain.
+   */
   private long applied;
 
   JournalWalk(Journals journals, String label, long seen, long latestMs) {
@@ -77,7 +82,14 @@ final class JournalWalk {
     HistoryEntry entry = next();
     require(
         entry.kind().equals(kind),
-        "position " + label + entry.position() + " holds \"" + entry.kind() + "\", not \"" + kind + "\"");
+        "position "
+            + label
+            + entry.position()
+            + " holds \""
+            + entry.kind()
+            + "\", not \""
+            + kind
+            + "\"");
     journals.pass(label);
     return entry;
   }
@@ -85,6 +97,11 @@ final class JournalWalk {
   /** Where the journal of a branch begins that was forked at {@code fork}. */
   JournalWalk branch(HistoryEntry fork, int number) {
     return new JournalWalk(journals, label + fork.position() + "." + number + ".", seen, latestMs);
+  }
+
+  /** Whether the run is cooperative. */
+  boolean isShared() {
+    return journals.isShared();
   }
 
   boolean isAtEnd() {
@@ -138,7 +155,7 @@ final class JournalWalk {
 
   /** Whoever waits, or calls an effect, does so when all before it is applied. */
   void commits() {
-    applied = next().position() - 1;
+    applied = length();
   }
 
   /** The branch is about to go on with something else than what has a handler. */
@@ -160,7 +177,10 @@ final class JournalWalk {
     return Objects.requireNonNull(await(Long.MAX_VALUE, ends));
   }
 
-  /** Waits as the code does: updates are taken until one of {@code ends} comes, or {@code enough} have: null then. */
+  /**
+   * Waits as the code does: updates are taken until one of {@code ends} comes, or {@code enough}
+   * have: null then.
+   */
   @Nullable HistoryEntry await(long enough, String... ends) {
     List<String> awaited = List.of(ends);
     while (updates < enough) {
@@ -190,8 +210,10 @@ final class JournalWalk {
     while (!next().kind().equals(end)) {
       handled();
     }
-    commits();
-    nothingToHandle();
+    if (!isShared()) {
+      commits();
+      nothingToHandle();
+    }
     return take(end);
   }
 
@@ -232,7 +254,9 @@ final class JournalWalk {
     lastUpdate = Long.parseLong(update.value());
     if (Program.refuses(lastUpdate)) {
       HistoryEntry refusal = take("answer");
-      require(refusal.value().startsWith(Program.Declined.class.getName()), "an update was not refused: " + refusal.value());
+      require(
+          refusal.value().startsWith(Program.Declined.class.getName()),
+          "an update was not refused: " + refusal.value());
       journals.answered(Long.parseLong(update.value()), Program.REFUSED);
       return;
     }
@@ -240,7 +264,9 @@ final class JournalWalk {
     see(update.value());
     assigned(take("assign"));
     HistoryEntry answer = take("answer");
-    require(answer.value().equals("" + seen), "an update was answered " + answer.value() + ", not " + seen);
+    require(
+        answer.value().equals("" + seen),
+        "an update was answered " + answer.value() + ", not " + seen);
     journals.answered(Long.parseLong(update.value()), answer.value());
   }
 
@@ -257,7 +283,9 @@ final class JournalWalk {
 
   void assigned(String value) {
     HistoryEntry assigned = take("assign");
-    require(assigned.value().equals(value), "position " + label + assigned.position() + " assigns not " + value);
+    require(
+        assigned.value().equals(value),
+        "position " + label + assigned.position() + " assigns not " + value);
   }
 
   void see(Object value) {
@@ -276,7 +304,12 @@ final class JournalWalk {
     long deadlineMs = timeAt(set);
     require(
         deadlineMs >= latestMs + duration.toMillis(),
-        "the timer of " + duration + " at position " + label + set.position() + " is too short: time was "
+        "the timer of "
+            + duration
+            + " at position "
+            + label
+            + set.position()
+            + " is too short: time was "
             + Instant.ofEpochMilli(latestMs));
     return deadlineMs;
   }

@@ -8,12 +8,19 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** The journals of a run's branches, each read from its beginning to its end, and what was learned on the way. */
+/**
+ * The journals of a run's branches, each read from its beginning to its end, and what was learned
+ * on the way.
+ */
 final class Journals {
   /** How journals end that do not end by themselves. */
   static final Set<String> STOPS = Set.of("terminated", "timed-out");
 
   private final Map<String, List<HistoryEntry>> entries = new HashMap<>();
+
+  /** Whether the run is cooperative, so that its branches share one sequence of positions. */
+  private final boolean shared;
+
   private final Map<String, Integer> next = new HashMap<>();
   private final Map<EffectLedger.Place, Long> shown = new HashMap<>();
   private final Map<EffectLedger.Place, EffectLedger.Place> begun = new HashMap<>();
@@ -24,16 +31,26 @@ final class Journals {
   /**
    * A branch went on at a position as if a request had not come.
    *
-   * @param known the last position of the branch that was applied when it did; 0 if that is not known
+   * @param known the last position of the branch that was applied when it did; 0 if that is not
+   *     known
    */
   record PassedOver(String branch, long position, long known, String requestId) {}
 
-  Journals(List<HistoryEntry> all) {
+  Journals(List<HistoryEntry> all, boolean shared) {
+    this.shared = shared;
+    long count = 0;
     for (HistoryEntry entry : all) {
-      List<HistoryEntry> branch = entries.computeIfAbsent(entry.branch(), label -> new ArrayList<>());
+      count++;
+      List<HistoryEntry> branch =
+          entries.computeIfAbsent(entry.branch(), label -> new ArrayList<>());
       ProgramCheck.require(
-          entry.position() == branch.size() + 1L,
-          "position " + entry.position() + " of branch \"" + entry.branch() + "\" follows " + branch.size());
+          entry.position() == (shared ? count : branch.size() + 1L),
+          "position "
+              + entry.position()
+              + " of branch \""
+              + entry.branch()
+              + "\" follows "
+              + branch.size());
       branch.add(entry);
     }
   }
@@ -48,34 +65,64 @@ final class Journals {
   /** Whether the run was ended from outside at this place. */
   boolean isStopAt(EffectLedger.Place place) {
     List<HistoryEntry> journal = entries.getOrDefault(place.branch(), List.of());
-    return place.position() <= journal.size() && STOPS.contains(journal.get((int) place.position() - 1).kind());
+    return journal.stream()
+        .anyMatch(entry -> entry.position() == place.position() && STOPS.contains(entry.kind()));
+  }
+
+  boolean isShared() {
+    return shared;
+  }
+
+  /** The branch under which a branch's entries are stored. */
+  String storedIn(String branch) {
+    return shared ? "" : branch;
+  }
+
+  /**
+   * In a shared journal, the position at which a branch starts depends on the others. It counts as
+   * 1.
+   */
+  EffectLedger.Place normalize(EffectLedger.Place place) {
+    List<HistoryEntry> journal = entries.getOrDefault(place.branch(), List.of());
+    boolean first = journal.isEmpty() || place.position() <= journal.getFirst().position();
+    return shared && first ? new EffectLedger.Place(place.branch(), 1) : place;
   }
 
   void pass(String branch) {
     next.merge(branch, 1, Integer::sum);
   }
 
-  /** How many positions of a branch were passed. */
+  /** The last position of a branch that was passed; 0 if none was. */
   long passed(String branch) {
-    return next.getOrDefault(branch, 0);
+    int count = next.getOrDefault(branch, 0);
+    return count == 0 ? 0 : entries.getOrDefault(branch, List.of()).get(count - 1).position();
   }
 
   boolean atEnd(String branch) {
     return peek(branch) == null;
   }
 
-  /** At the next position of a branch an effect begins, to which the world is shown what was seen before. */
+  /**
+   * At the next position of a branch an effect begins, to which the world is shown what was seen
+   * before.
+   */
   EffectLedger.Place shows(String branch, long seen) {
-    EffectLedger.Place place = next(branch);
+    EffectLedger.Place place = new EffectLedger.Place(branch, passed(branch) + 1);
     shown.put(place, seen);
+    goesOn(place);
     return place;
   }
 
   private EffectLedger.Place next(String branch) {
-    return new EffectLedger.Place(branch, next.getOrDefault(branch, 0) + 1L);
+    HistoryEntry entry = peek(branch);
+    return new EffectLedger.Place(
+        branch, entry != null ? entry.position() : shared ? Long.MAX_VALUE : passed(branch) + 1);
   }
 
-  /** The next position may have the outcome of an effect that began at {@code place}, before what was handled since. */
+  /**
+   * The next position may have the outcome of an effect that began at {@code place}, before what
+   * was handled since.
+   */
   void goesOn(EffectLedger.Place place) {
     EffectLedger.Place here = next(place.branch());
     begun.put(here, place);
@@ -110,7 +157,8 @@ final class Journals {
   }
 
   void answered(long update, String answer) {
-    ProgramCheck.require(answers.put(update, answer) == null, "update " + update + " was taken twice");
+    ProgramCheck.require(
+        answers.put(update, answer) == null, "update " + update + " was taken twice");
   }
 
   /** What the run has answered to updates, by the value that came with them. */

@@ -4,21 +4,23 @@ import io.raftoral.workflow.HistoryEntry;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.RunSummary;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.TreeMap;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether a finished run of a {@link Program} is one that the program can have had: its journal is what the program
- * does, given the values in it; timers were not early; signals came once and in order; the answers of updates are those
- * that clients got; and the world was shown, at each effect, what the journal says was seen before it.
+ * Whether a finished run of a {@link Program} is one that the program can have had: its journal is
+ * what the program does, given the values in it; timers were not early; signals came once and in
+ * order; the answers of updates are those that clients got; and the world was shown, at each
+ * effect, what the journal says was seen before it.
  */
 final class ProgramCheck {
-  /** A run's fault, as a sentence; an exception because there is nothing to be done about it here. */
+  /**
+   * A run's fault, as a sentence; an exception because there is nothing to be done about it here.
+   */
   static final class Wrong extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
@@ -58,7 +60,10 @@ final class ProgramCheck {
       return run != 0;
     }
 
-    /** Whether a position was taken over: one of the main branch, or of those that were forked before it. */
+    /**
+     * Whether a position was taken over: one of the main branch, or of those that were forked
+     * before it.
+     */
     boolean has(String branch, long at) {
       long main = branch.isEmpty() ? at : Long.parseLong(branch.substring(0, branch.indexOf('.')));
       return exists() && main <= position;
@@ -70,11 +75,11 @@ final class ProgramCheck {
   private final Circumstances asked;
   private final Journals journals;
 
-  private ProgramCheck(Finished run, String program, Circumstances asked) {
+  private ProgramCheck(Finished run, String program, Circumstances asked, boolean cooperative) {
     this.run = run;
     this.program = program;
     this.asked = asked;
-    this.journals = new Journals(run.journal());
+    this.journals = new Journals(run.journal(), cooperative);
   }
 
   /**
@@ -86,10 +91,14 @@ final class ProgramCheck {
   record Finished(RunSummary summary, String input, List<HistoryEntry> journal) {}
 
   /** What is wrong with a run that has ended, null if nothing is. */
-  static @Nullable String check(Finished run, String program, Circumstances asked, EffectLedger.Seen seen) {
-    ProgramCheck check = new ProgramCheck(run, program, asked);
+  static @Nullable String check(
+      Finished run, String program, Circumstances asked, EffectLedger.Seen seen) {
+    ProgramCheck check =
+        new ProgramCheck(run, program, asked, seen.cooperativeRuns().contains(run.summary().run()));
     try {
-      require(run.input().equals(program) || program.endsWith("~" + run.input()), "its input is " + run.input());
+      require(
+          run.input().equals(program) || program.endsWith("~" + run.input()),
+          "its input is " + run.input());
       check.replay();
       check.signals();
       check.hearing();
@@ -107,7 +116,8 @@ final class ProgramCheck {
   }
 
   private void replay() {
-    JournalWalk main = new JournalWalk(journals, "", Program.seenAtFirst(run.summary().version()), 0);
+    JournalWalk main =
+        new JournalWalk(journals, "", Program.seenAtFirst(run.summary().version()), 0);
     RunStatus status = run.summary().status();
     String kind;
     try {
@@ -117,14 +127,23 @@ final class ProgramCheck {
       kind = stopped.how();
       require(asked.stopped(), "a run is " + kind + ", and nobody asked for it");
     }
-    require(status.name().equalsIgnoreCase(kind.replace('-', '_')), "the run is " + status + ", its journal " + kind);
+    require(
+        status.name().equalsIgnoreCase(kind.replace('-', '_')),
+        "the run is " + status + ", its journal " + kind);
     require(main.isAtEnd(), "the journal goes on after the end");
     long positions = run.summary().checkpoints();
-    require(positions == run.journal().size(), "its journal is said to have " + positions + " positions");
-    journals.answers().forEach((value, answer) -> {
-      String told = asked.answers().get(value);
-      require(told == null || told.equals(answer), "update " + value + " was answered " + answer + ", not " + told);
-    });
+    require(
+        positions == run.journal().size(),
+        "its journal is said to have " + positions + " positions");
+    journals
+        .answers()
+        .forEach(
+            (value, answer) -> {
+              String told = asked.answers().get(value);
+              require(
+                  told == null || told.equals(answer),
+                  "update " + value + " was answered " + answer + ", not " + told);
+            });
   }
 
   /** Goes through the program and returns how it ended by itself. */
@@ -132,7 +151,9 @@ final class ProgramCheck {
     try {
       long result = new BranchReplay(main).run(run.input());
       HistoryEntry end = main.end("completed");
-      require(end.value().equals("" + result), "the run returns " + end.value() + ", and has seen " + result);
+      require(
+          end.value().equals("" + result),
+          "the run returns " + end.value() + ", and has seen " + result);
       return "completed";
     } catch (Program.Declined declined) {
       main.end("failed");
@@ -158,12 +179,20 @@ final class ProgramCheck {
         received.add(Long.parseLong(entry.value()));
       }
     }
-    require(new HashSet<>(received).size() == received.size(), "a signal was received twice: " + received);
+    require(
+        new HashSet<>(received).size() == received.size(),
+        "a signal was received twice: " + received);
     if (Program.receivesInOrder(run.input())) {
       for (int i = 1; i < received.size(); i++) {
-        require(received.get(i) == received.get(i - 1) + 1, "signals were received out of order, or lost: " + received);
+        require(
+            received.get(i) == received.get(i - 1) + 1,
+            "signals were received out of order, or lost: " + received);
       }
-      boolean first = received.isEmpty() || received.getFirst() == 1 || !run.input().equals(program) || wentToAnotherRun(received.getFirst() - 1);
+      boolean first =
+          received.isEmpty()
+              || received.getFirst() == 1
+              || !run.input().equals(program)
+              || wentToAnotherRun(received.getFirst() - 1);
       require(first, "the first signal was lost: " + received);
     }
   }
@@ -174,12 +203,14 @@ final class ProgramCheck {
     String workflowId = asked.sent().workflowId();
     String requestId = WorkflowRequests.signalId(signal);
     long begun = order.begun(workflowId, order.position(run.summary().run(), "", 1));
-    return order.request(workflowId, requestId, 0) < begun && order.request(workflowId, requestId, begun) == LogOrder.NEVER;
+    return order.request(workflowId, requestId, 0) < begun
+        && order.request(workflowId, requestId, begun) == LogOrder.NEVER;
   }
 
   /**
-   * Whatever was accepted before something else was applied that the run waited for has to be heard there. A run that was
-   * restarted, or goes on as another one, has requests of two; which of them it has heard is not known here.
+   * Whatever was accepted before something else was applied that the run waited for has to be heard
+   * there. A run that was restarted, or goes on as another one, has requests of two; which of them
+   * it has heard is not known here.
    */
   private void hearing() {
     Sent sent = asked.sent();
@@ -199,53 +230,94 @@ final class ProgramCheck {
       if (signal && !inOrder || end && asked.stopped()) {
         continue;
       }
-      long known = order.position(number, passed.branch(), passed.known());
+      long known = order.position(number, journals.storedIn(passed.branch()), passed.known());
       long accepted = order.request(sent.workflowId(), passed.requestId(), begun);
       require(
           known == 0 || accepted >= known,
-          "request " + passed.requestId() + " was accepted at index " + accepted + " and not heard at position " + passed.branch() + passed.position() + ", after index " + known);
+          "request "
+              + passed.requestId()
+              + " was accepted at index "
+              + accepted
+              + " and not heard at position "
+              + passed.branch()
+              + passed.position()
+              + ", after index "
+              + known);
     }
-    long stopped = asked.stopped() && !asked.cancelled() ? order.request(sent.workflowId(), WorkflowRequests.END, begun) : LogOrder.NEVER;
+    long stopped =
+        asked.stopped() && !asked.cancelled()
+            ? order.request(sent.workflowId(), WorkflowRequests.END, begun)
+            : LogOrder.NEVER;
     for (HistoryEntry entry : run.journal()) {
       require(
-          order.position(number, entry.branch(), entry.position()) <= stopped,
-          "position " + entry.branch() + entry.position() + " was filled after the run was terminated at " + stopped);
+          order.position(number, journals.storedIn(entry.branch()), entry.position()) <= stopped,
+          "position "
+              + entry.branch()
+              + entry.position()
+              + " was filled after the run was terminated at "
+              + stopped);
     }
   }
 
-  /** The world's side: what it was shown, that what has an outcome has happened, and that the outcome was its answer. */
+  /**
+   * The world's side: what it was shown, that what has an outcome has happened, and that the
+   * outcome was its answer.
+   */
   private void world(EffectLedger.Seen seen) {
     long number = run.summary().run();
-    Set<EffectLedger.Place> ran = new HashSet<>();
+    Map<EffectLedger.Place, EffectLedger.Place> ran = new HashMap<>();
     for (EffectLedger.Call call : seen.calls()) {
       if (call.run() != number) {
         continue;
       }
-      ran.add(call.place());
-      Long shown = journals.shown().get(call.place());
+      EffectLedger.Place place = journals.normalize(call.place());
+      EffectLedger.Place before = ran.put(place, call.place());
+      require(
+          before == null || before.equals(call.place()), "an effect ran under two keys: " + call);
+      Long shown = journals.shown().get(place);
       require(shown != null, "an effect ran where the program has none: " + call);
-      require(shown == null || call.shown() == shown, "the world was shown what the journal does not say: " + call);
-      // A run that was ended from outside has its end there, of which a leader may learn later than others.
-      EffectLedger.Place done = journals.done(call.place());
-      require(!asked.origin().has(done.branch(), done.position()), "what was taken over ran again: " + call);
+      require(
+          shown == null || call.shown() == shown,
+          "the world was shown what the journal does not say: " + call);
+      // A run that was ended from outside has its end there, of which a leader may learn later than
+      // others.
+      EffectLedger.Place done = journals.done(place);
+      require(
+          !asked.origin().has(journals.storedIn(done.branch()), done.position()),
+          "what was taken over ran again: " + call);
       require(
           call.known() < done.position() || journals.isStopAt(done),
           "an effect began when its outcome was committed: " + call);
     }
     for (HistoryEntry entry : run.journal()) {
       boolean known = entry.kind().equals("effect") && !entry.value().equals(Program.UNKNOWN);
-      EffectLedger.Place begun = journals.begun(new EffectLedger.Place(entry.branch(), entry.position()));
-      boolean takenOver = asked.origin().has(entry.branch(), entry.position());
-      boolean happened = takenOver || ran.contains(begun);
+      EffectLedger.Place begun =
+          journals.begun(new EffectLedger.Place(entry.branch(), entry.position()));
+      boolean takenOver = asked.origin().has(journals.storedIn(entry.branch()), entry.position());
+      boolean happened = takenOver || ran.containsKey(begun);
       require(
           !known || happened || cutBefore(entry),
-          "an effect has an outcome and was never run: position " + entry.branch() + entry.position());
+          "an effect has an outcome and was never run: position "
+              + entry.branch()
+              + entry.position());
       require(
           !entry.kind().equals("effect")
               || !isNumber(entry.value())
-              || seen.answered(takenOver ? asked.origin().run() : number, begun, entry.value()),
-          "the world has not answered what the journal says: position " + entry.branch() + entry.position());
+              || wasAnswered(seen, takenOver ? asked.origin().run() : number, begun, entry.value()),
+          "the world has not answered what the journal says: position "
+              + entry.branch()
+              + entry.position());
     }
+  }
+
+  private boolean wasAnswered(
+      EffectLedger.Seen seen, long number, EffectLedger.Place begun, String value) {
+    return seen.answered(number, begun, value)
+        || seen.calls().stream()
+            .anyMatch(
+                call ->
+                    journals.normalize(call.place()).equals(begun)
+                        && seen.answered(number, call.place(), value));
   }
 
   static boolean isNumber(String value) {
@@ -254,6 +326,7 @@ final class ProgramCheck {
 
   /** A time-out may be over before the effect has come as far as the world, and so may the node. */
   private static boolean cutBefore(HistoryEntry entry) {
-    return entry.value().startsWith(TimeoutException.class.getName()) || entry.value().startsWith(Program.RULED_OUT);
+    return entry.value().startsWith(TimeoutException.class.getName())
+        || entry.value().startsWith(Program.RULED_OUT);
   }
 }

@@ -113,7 +113,11 @@ final class ProgramRun {
         case 'L' -> list.add(seen);
         case 'M' -> map.put("" + i, seen);
         case 'g' -> see(context.random().nextLong());
-        case 'j' -> see(context.journalLength());
+        case 'j' -> {
+          // In a shared journal, the reference knows the length only after an entry of this branch.
+          context.now();
+          see(context.journalLength());
+        }
         case 'c' -> see(context.compute("fresh", Long.class, outside::fresh));
         case 'n' -> {
           see(context.now());

@@ -17,6 +17,7 @@ import io.raftoral.workflow.OverlapPolicy;
 import io.raftoral.workflow.RunLimits;
 import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.Scheduling;
 import io.raftoral.workflow.Verified;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.engine.EngineStatus;
@@ -98,6 +99,7 @@ public final class RandomWorkflows implements EngineSetup {
   private @Nullable FamilyWorkload family;
   private @Nullable InteractionWorkload interaction;
   private @Nullable TaskWorkload tasks;
+  private final SharedStateWorkload sharedState;
   private final SimRandom random;
   private final RollingUpgrade upgrade;
   private final @Nullable DeploymentWorkload deployments;
@@ -180,6 +182,7 @@ public final class RandomWorkflows implements EngineSetup {
     this.timetable = new Timetable(cluster::violated, marks);
     this.scene = new Scene(world, cluster, marks, ledger, chronicle, order, timetable, owned);
     this.random = world.random("outside");
+    this.sharedState = new SharedStateWorkload(scene);
   }
 
   /**
@@ -225,6 +228,9 @@ public final class RandomWorkflows implements EngineSetup {
               threads,
               () -> !owned ? upgrade.version() : upgrade.isKnown() ? skills.version() : -1,
               withinMs);
+    }
+    if (count > 0 && !ofQueues && deployments == null && !chronicle.forgets()) {
+      sharedState.start(withinMs);
     }
     if (deployments != null) {
       deployments.start(withinMs, upgrade::isKnown);
@@ -291,6 +297,7 @@ public final class RandomWorkflows implements EngineSetup {
   public void heal() {
     slow = false;
     poison.fix();
+    sharedState.heal();
     if (deployments != null) {
       deployments.heal();
     }
@@ -343,6 +350,9 @@ public final class RandomWorkflows implements EngineSetup {
     }
     if (waiting == null && interaction != null) {
       waiting = interaction.waitsFor();
+    }
+    if (waiting == null) {
+      waiting = sharedState.waitsFor();
     }
     if (waiting != null) {
       return waiting;
@@ -495,6 +505,23 @@ public final class RandomWorkflows implements EngineSetup {
 
   @Override
   public List<WorkflowType<?, ?>> types(int node, SimRuntime runtime) {
+    // Most clusters agree on one scheduler. In the others it changes as processes restart.
+    double cooperative = world.random("scheduling").pick(0.0, 0.75, 1.0, 1.0);
+    Scheduling scheduling =
+        world.random("scheduling." + lives).chance(cooperative)
+            ? Scheduling.COOPERATIVE
+            : Scheduling.THREADS;
+    List<WorkflowType<?, ?>> types = new ArrayList<>();
+    for (WorkflowType<?, ?> type : programTypes(node, runtime)) {
+      types.add(type.name().equals(Program.TYPE) ? type.withScheduling(scheduling) : type);
+    }
+    if (deployments == null) {
+      types.add(sharedState.type(node, runtime));
+    }
+    return types;
+  }
+
+  private List<WorkflowType<?, ?>> programTypes(int node, SimRuntime runtime) {
     Outside outside = new Outside(node, runtime);
     WorkflowType<?, ?> old = Program.type(1, outside);
     if (deployments != null) {
@@ -677,6 +704,7 @@ public final class RandomWorkflows implements EngineSetup {
     upgrade.written(node, key, value);
     if (value != null && key.isRunInfo()) {
       owners.begins(key.run(), value);
+      journals.runWritten(key.run(), value);
     }
     if (!key.isJournal()) {
       chronicle.written(node, key, before, value);

@@ -329,7 +329,9 @@ final class WorkflowClient {
 
   /** Or one that is over go on from some position of its journal. */
   private boolean isRestarted(Finished run, WorkflowRequests asked) {
-    long last = run.journal().stream().filter(entry -> entry.branch().isEmpty()).count() - 1;
+    boolean cooperative = scene.ledger().seen(id).cooperativeRuns().contains(run.summary().run());
+    long last =
+        run.journal().stream().filter(entry -> cooperative || entry.branch().isEmpty()).count() - 1;
     long position = random.between(0, last);
     String lastOfBranches =
         run.journal().stream()
@@ -337,7 +339,7 @@ final class WorkflowClient {
             .map(HistoryEntry::kind)
             .filter(kind -> kind.startsWith("fork") || kind.equals("join"))
             .reduce("join", (before, after) -> after);
-    if (lastOfBranches.startsWith("fork") || !mayRestart(asked)) {
+    if (!cooperative && lastOfBranches.startsWith("fork") || !mayRestart(asked)) {
       return false;
     }
     lives.restart(run.summary().run(), position);

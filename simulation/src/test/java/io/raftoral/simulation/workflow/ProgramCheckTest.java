@@ -12,16 +12,22 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class ProgramCheckTest {
   private static final Instant TIME = Instant.EPOCH;
 
-  private static @Nullable String check(String program, RunStatus status, boolean stopped, HistoryEntry... journal) {
-    RunSummary summary = new RunSummary("w1", 1, Program.TYPE, 1, status, TIME, TIME, journal.length);
+  private static @Nullable String check(
+      String program, RunStatus status, boolean stopped, HistoryEntry... journal) {
+    RunSummary summary =
+        new RunSummary("w1", 1, Program.TYPE, 1, status, TIME, TIME, journal.length);
     return ProgramCheck.check(
-        new Finished(summary, program, List.of(journal)), program, new Circumstances(stopped, false, Map.of(), Origin.NONE, ProgramCheck.Sent.NOTHING), new EffectLedger.Seen());
+        new Finished(summary, program, List.of(journal)),
+        program,
+        new Circumstances(stopped, false, Map.of(), Origin.NONE, ProgramCheck.Sent.NOTHING),
+        new EffectLedger.Seen(Set.of()));
   }
 
   private static HistoryEntry entry(long position, String kind, String value) {
@@ -30,8 +36,21 @@ class ProgramCheckTest {
 
   @Test
   void aRunReturnsWhatItHasSeen() {
-    assertThat(check("a", RunStatus.COMPLETED, false, entry(1, "assign", "0"), entry(2, "completed", "0"))).isNull();
-    assertThat(check("a", RunStatus.COMPLETED, false, entry(1, "assign", "0"), entry(2, "completed", "1")))
+    assertThat(
+            check(
+                "a",
+                RunStatus.COMPLETED,
+                false,
+                entry(1, "assign", "0"),
+                entry(2, "completed", "0")))
+        .isNull();
+    assertThat(
+            check(
+                "a",
+                RunStatus.COMPLETED,
+                false,
+                entry(1, "assign", "0"),
+                entry(2, "completed", "1")))
         .contains("returns 1, and has seen 0");
   }
 
@@ -39,13 +58,21 @@ class ProgramCheckTest {
   void aRunMayBeTerminatedAfterItHasThrownAndBeforeThatIsCommitted() {
     assertThat(check("!", RunStatus.TERMINATED, true, entry(1, "terminated", ""))).isNull();
     assertThat(check("~a", RunStatus.TERMINATED, true, entry(1, "terminated", ""))).isNull();
-    assertThat(check("!", RunStatus.TERMINATED, false, entry(1, "terminated", ""))).contains("nobody asked for it");
+    assertThat(check("!", RunStatus.TERMINATED, false, entry(1, "terminated", "")))
+        .contains("nobody asked for it");
   }
 
   @Test
   void aRunMayTimeOutWhenABranchHasLearnedThatItIsToEndAndHasNotEnded() {
     HistoryEntry cancel = new HistoryEntry("1.0.", 1, TIME, "cancel", "", "", 1);
-    assertThat(check("m", RunStatus.TIMED_OUT, true, entry(1, "fork-all", "1 branches"), cancel, entry(2, "timed-out", "")))
+    assertThat(
+            check(
+                "m",
+                RunStatus.TIMED_OUT,
+                true,
+                entry(1, "fork-all", "1 branches"),
+                cancel,
+                entry(2, "timed-out", "")))
         .isNull();
   }
 
@@ -57,19 +84,27 @@ class ProgramCheckTest {
     order.filled(1, "", 2, 1, 20);
     order.requested("w1", requestId, requestedAt);
     HistoryEntry[] journal = {
-      entry(1, "timer-set", "1970-01-01T00:00:01Z"), entry(2, "timer-fired", "1970-01-01T00:00:01Z"),
+      entry(1, "timer-set", "1970-01-01T00:00:01Z"),
+          entry(2, "timer-fired", "1970-01-01T00:00:01Z"),
       entry(3, "assign", "0"), entry(4, "completed", "0")
     };
-    RunSummary summary = new RunSummary("w1", 1, Program.TYPE, 1, RunStatus.COMPLETED, TIME, TIME, journal.length);
+    RunSummary summary =
+        new RunSummary("w1", 1, Program.TYPE, 1, RunStatus.COMPLETED, TIME, TIME, journal.length);
     Circumstances asked =
         new Circumstances(false, true, Map.of(), Origin.NONE, new ProgramCheck.Sent(order, "w1"));
-    return ProgramCheck.check(new Finished(summary, "ta", List.of(journal)), "ta", asked, new EffectLedger.Seen());
+    return ProgramCheck.check(
+        new Finished(summary, "ta", List.of(journal)),
+        "ta",
+        asked,
+        new EffectLedger.Seen(Set.of()));
   }
 
   @Test
   void aRequestThatWasAcceptedBeforeTheRunWentToSleepHasToBeHeard() {
-    assertThat(sleeper("end", 7)).contains("request end was accepted at index 7 and not heard at position 2");
-    assertThat(sleeper("u1", 7)).contains("request u1 was accepted at index 7 and not heard at position 2");
+    assertThat(sleeper("end", 7))
+        .contains("request end was accepted at index 7 and not heard at position 2");
+    assertThat(sleeper("u1", 7))
+        .contains("request u1 was accepted at index 7 and not heard at position 2");
     assertThat(sleeper("end", 15)).as("it may have come too late for the thread").isNull();
     assertThat(sleeper("end", 3)).as("it was for the run before").isNull();
   }
@@ -84,20 +119,30 @@ class ProgramCheckTest {
     order.requested("w1", "n2", 9);
     long noted = Program.see(0, "1");
     HistoryEntry[] journal = {
-      new HistoryEntry("", 1, TIME, "signal", Program.NOTE, "1", 1), entry(2, "assign", "" + noted),
+      new HistoryEntry("", 1, TIME, "signal", Program.NOTE, "1", 1),
+      entry(2, "assign", "" + noted),
       entry(3, "effect", "java.util.concurrent.TimeoutException: no outcome"),
       entry(4, "completed", "" + Program.see(noted, Program.FAILED))
     };
-    RunSummary summary = new RunSummary("w1", 1, Program.TYPE, 1, RunStatus.COMPLETED, TIME, TIME, journal.length);
-    Circumstances asked = new Circumstances(false, false, Map.of(), Origin.NONE, new ProgramCheck.Sent(order, "w1"));
-    assertThat(ProgramCheck.check(new Finished(summary, "x", List.of(journal)), "x", asked, new EffectLedger.Seen())).isNull();
+    RunSummary summary =
+        new RunSummary("w1", 1, Program.TYPE, 1, RunStatus.COMPLETED, TIME, TIME, journal.length);
+    Circumstances asked =
+        new Circumstances(false, false, Map.of(), Origin.NONE, new ProgramCheck.Sent(order, "w1"));
+    assertThat(
+            ProgramCheck.check(
+                new Finished(summary, "x", List.of(journal)),
+                "x",
+                asked,
+                new EffectLedger.Seen(Set.of())))
+        .isNull();
   }
 
   /**
-   * A run that hears the second request of a kind, waits once more, and hears nothing. The first one went to a run of its id that was
-   * forgotten since.
+   * A run that hears the second request of a kind, waits once more, and hears nothing. The first
+   * one went to a run of its id that was forgotten since.
    */
-  private static @Nullable String secondAlone(String program, String requestId, HistoryEntry... heard) {
+  private static @Nullable String secondAlone(
+      String program, String requestId, HistoryEntry... heard) {
     LogOrder order = new LogOrder();
     order.requested("w1", requestId + 1, 3);
     order.started("w1", 5);
@@ -115,21 +160,41 @@ class ProgramCheckTest {
       journal.add(entry(heard.length + 1, "timer-fired", "1970-01-01T00:00:01Z"));
     }
     journal.add(entry(journal.size() + 1, "completed", "" + seen));
-    RunSummary summary = new RunSummary("w1", 1, Program.TYPE, 1, RunStatus.COMPLETED, TIME, TIME, journal.size());
-    Circumstances asked = new Circumstances(false, false, Map.of(), Origin.NONE, new ProgramCheck.Sent(order, "w1"));
-    return ProgramCheck.check(new Finished(summary, program, journal), program, asked, new EffectLedger.Seen());
+    RunSummary summary =
+        new RunSummary("w1", 1, Program.TYPE, 1, RunStatus.COMPLETED, TIME, TIME, journal.size());
+    Circumstances asked =
+        new Circumstances(false, false, Map.of(), Origin.NONE, new ProgramCheck.Sent(order, "w1"));
+    return ProgramCheck.check(
+        new Finished(summary, program, journal), program, asked, new EffectLedger.Seen(Set.of()));
   }
 
   @Test
   void whatARunBeforeHasHeardIsNotMissed() {
     HistoryEntry timer = entry(1, "timer-set", "1970-01-01T00:00:01Z");
     String seen = "" + Program.see(0, "2");
-    assertThat(secondAlone("t", "u", timer, entry(2, "update", "2"), entry(3, "assign", seen), entry(4, "answer", seen))).isNull();
-    assertThat(secondAlone("t", "n", timer, new HistoryEntry("", 2, TIME, "signal", Program.NOTE, "2", 1), entry(3, "assign", seen)))
+    assertThat(
+            secondAlone(
+                "t",
+                "u",
+                timer,
+                entry(2, "update", "2"),
+                entry(3, "assign", seen),
+                entry(4, "answer", seen)))
         .isNull();
     assertThat(
             secondAlone(
-                "ss", "s", entry(1, "timer-set", "1970-01-01T00:00:10Z"), new HistoryEntry("", 2, TIME, "signal", Program.SIGNAL, "2", 1)))
+                "t",
+                "n",
+                timer,
+                new HistoryEntry("", 2, TIME, "signal", Program.NOTE, "2", 1),
+                entry(3, "assign", seen)))
+        .isNull();
+    assertThat(
+            secondAlone(
+                "ss",
+                "s",
+                entry(1, "timer-set", "1970-01-01T00:00:10Z"),
+                new HistoryEntry("", 2, TIME, "signal", Program.SIGNAL, "2", 1)))
         .isNull();
   }
 }

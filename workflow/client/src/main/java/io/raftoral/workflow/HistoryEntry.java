@@ -7,27 +7,45 @@ import java.time.temporal.ChronoUnit;
 /**
  * The operation recorded at one position of a run's journal.
  *
- * @param branch the branch path, empty for the main branch; each fork appends {@code position.child.}
- * @param position the position within the branch, starting at 1
+ * @param branch the branch path, empty for the main branch; each fork appends {@code
+ *     position.child.}
+ * @param position the position within the run or, with {@link Scheduling#THREADS}, within the
+ *     branch, starting at 1
  * @param time the cluster time at which the outcome was applied
  * @param kind the kind of operation, such as {@code assign} or {@code effect}
- * @param name the name of the variable, side effect, computation or other target; empty if there is none
+ * @param name the name of the variable, side effect, computation or other target; empty if there is
+ *     none
  * @param value the outcome as JSON, or the stack trace of a failure
- * @param term the Raft term of the leader that computed the outcome, or the owner's epoch if workflows are distributed
- *     (see {@link Owners})
- * @param key the {@link EffectContext#idempotencyKey} of a side effect attempt, which for the first attempt equals
- *     {@link EffectContext#operationKey}. Empty for other operations or if unknown
- * @param input the side effect's {@linkplain Effect#withRecordedInput recorded input} as JSON, on its first attempt;
- *     otherwise empty
+ * @param term the Raft term of the leader that computed the outcome, or the owner's epoch if
+ *     workflows are distributed (see {@link Owners})
+ * @param key the {@link EffectContext#idempotencyKey} of a side effect attempt, which for the first
+ *     attempt equals {@link EffectContext#operationKey}. Empty for other operations or if unknown
+ * @param input the side effect's {@linkplain Effect#withRecordedInput recorded input} as JSON, on
+ *     its first attempt; otherwise empty
  */
 public record HistoryEntry(
-    String branch, long position, Instant time, String kind, String name, String value, long term, String key, String input) {
+    String branch,
+    long position,
+    Instant time,
+    String kind,
+    String name,
+    String value,
+    long term,
+    String key,
+    String input) {
 
   /** The maximum number of characters of a value that {@link #text()} shows. */
   public static final int SHOWN_CHARS = 200;
 
   /** Creates an entry without a key or input. */
-  public HistoryEntry(String branch, long position, Instant time, String kind, String name, String value, long term) {
+  public HistoryEntry(
+      String branch,
+      long position,
+      Instant time,
+      String kind,
+      String name,
+      String value,
+      long term) {
     this(branch, position, time, kind, name, value, term, "", "");
   }
 
@@ -35,7 +53,14 @@ public record HistoryEntry(
   public String text() {
     // Of a failure its causes matter more than its lines.
     String shown = Texts.cut(value.replaceAll("\n\t+at [^\n]*", ""), SHOWN_CHARS);
-    return branch + position + "  " + time.truncatedTo(ChronoUnit.MILLIS) + "  term " + term + "  " + kind
+    return branch
+        + position
+        + "  "
+        + time.truncatedTo(ChronoUnit.MILLIS)
+        + "  term "
+        + term
+        + "  "
+        + kind
         + (name.isEmpty() ? "" : " " + name)
         + (input.isEmpty() ? "" : "(" + Texts.cut(input, SHOWN_CHARS) + ")")
         + (shown.isEmpty() ? "" : " = " + shown.replaceAll("\\s+", " "));

@@ -439,7 +439,8 @@ public interface RaftoralClient extends AutoCloseable {
    * @param position the last position of the main branch to keep, as shown by {@link #history}; 0
    *     restarts from the beginning
    * @throws RefusedException with code {@code UNKNOWN_WORKFLOW}, or {@code BAD_REQUEST} if the
-   *     position does not exist or parallel branches are active at that position
+   *     position does not exist or, with {@link Scheduling#THREADS}, parallel branches are active
+   *     at that position
    */
   void restart(String id, long position);
 
@@ -539,6 +540,17 @@ public interface RaftoralClient extends AutoCloseable {
   default RunDescription describe(String id, long run) {
     throw new UnsupportedOperationException(
         "this client supports only the latest run of " + id + ", not run " + run);
+  }
+
+  /**
+   * Returns the scheduler of a run: {@link Scheduling#COOPERATIVE} or {@link Scheduling#THREADS}.
+   *
+   * @param run the run number; see {@link RunSummary#run}
+   * @throws RefusedException with code {@code UNKNOWN_WORKFLOW} if the run does not exist or is no
+   *     longer retained
+   */
+  default Scheduling scheduling(String id, long run) {
+    throw new UnsupportedOperationException("this client cannot read the scheduler of " + id);
   }
 
   /**

@@ -9,12 +9,13 @@ import java.util.List;
 import java.util.ListIterator;
 
 /**
- * A list for workflow classes that records every modification as a checkpoint. Declare it as a final field without
- * {@code @Replicated}: {@code private final ReplicatedList<Item> items = new ReplicatedList<>("items");}.
+ * A list for workflow classes that records every modification as a checkpoint. Declare it as a
+ * final field without {@code @Replicated}: {@code private final ReplicatedList<Item> items = new
+ * ReplicatedList<>("items");}.
  *
- * <p>Each checkpoint contains the whole list, so it suits tens of elements, not thousands. Elements must not be mutated
- * in place and must survive a JSON round trip. Use the list only on the workflow's own thread. Outside a run it behaves
- * as an ordinary list.
+ * <p>Each checkpoint contains the whole list, so it suits tens of elements, not thousands. Elements
+ * must not be mutated in place and must survive a JSON round trip. Use the list only on the
+ * workflow's own thread. Outside a run it behaves as an ordinary list.
  */
 public final class ReplicatedList<E> extends AbstractList<E> {
   private final String name;
@@ -28,7 +29,7 @@ public final class ReplicatedList<E> extends AbstractList<E> {
   public ReplicatedList(String name) {
     this.name = name;
     if (Workflow.isRunning()) {
-      // Declared where it is made: the branches of a run may read it, and not change it.
+      // Declared here, so that all branches use the same variable.
       Workflow.context().replicated(name, List.class, elements);
     }
   }
@@ -57,7 +58,9 @@ public final class ReplicatedList<E> extends AbstractList<E> {
 
   @Override
   public ListIterator<E> listIterator(int index) {
-    return InheritedVariables.areBound() ? elements().listIterator(index) : super.listIterator(index);
+    return InheritedVariables.areBound()
+        ? elements().listIterator(index)
+        : super.listIterator(index);
   }
 
   @Override
@@ -102,7 +105,10 @@ public final class ReplicatedList<E> extends AbstractList<E> {
     }
   }
 
-  /** Returns the elements visible to the current thread. A branch sees them as they were when it started. */
+  /**
+   * Returns the elements visible to the current thread. A side effect sees them as they were when
+   * it started.
+   */
   private List<E> elements() {
     return InheritedVariables.valueOf(name, elements);
   }

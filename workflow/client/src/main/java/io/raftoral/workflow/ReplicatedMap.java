@@ -11,13 +11,14 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An insertion-ordered map for workflow classes that records every modification as a checkpoint. Declare it as a final
- * field without {@code @Replicated}: {@code private final ReplicatedMap<String, Integer> stock = new
- * ReplicatedMap<>("stock");}.
+ * An insertion-ordered map for workflow classes that records every modification as a checkpoint.
+ * Declare it as a final field without {@code @Replicated}: {@code private final
+ * ReplicatedMap<String, Integer> stock = new ReplicatedMap<>("stock");}.
  *
- * <p>Each checkpoint contains the whole map, so it suits tens of entries, not thousands. Values must not be mutated in
- * place, and keys and values must survive a JSON round trip. Entries and iterators are read-only. Use the map only on
- * the workflow's own thread. Outside a run it behaves as an ordinary map.
+ * <p>Each checkpoint contains the whole map, so it suits tens of entries, not thousands. Values
+ * must not be mutated in place, and keys and values must survive a JSON round trip. Entries and
+ * iterators are read-only. Use the map only on the workflow's own thread. Outside a run it behaves
+ * as an ordinary map.
  */
 public final class ReplicatedMap<K, V> extends AbstractMap<K, V> {
   private final String name;
@@ -31,7 +32,7 @@ public final class ReplicatedMap<K, V> extends AbstractMap<K, V> {
   public ReplicatedMap(String name) {
     this.name = name;
     if (Workflow.isRunning()) {
-      // Declared where it is made: the branches of a run may read it, and not change it.
+      // Declared here, so that all branches use the same variable.
       Workflow.context().replicated(name, Map.class, entries);
     }
   }
@@ -104,7 +105,10 @@ public final class ReplicatedMap<K, V> extends AbstractMap<K, V> {
     };
   }
 
-  /** Returns the entries visible to the current thread. A branch sees them as they were when it started. */
+  /**
+   * Returns the entries visible to the current thread. A side effect sees them as they were when it
+   * started.
+   */
   private Map<K, V> entries() {
     return InheritedVariables.valueOf(name, entries);
   }

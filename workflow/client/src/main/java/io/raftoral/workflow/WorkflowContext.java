@@ -117,9 +117,9 @@ public interface WorkflowContext {
   }
 
   /**
-   * Waits until {@code condition} is true. The condition is re-evaluated after every handled signal
-   * or update, so it should depend on state that handlers modify. It must not modify anything
-   * itself.
+   * Waits until {@code condition} is true. The condition is re-evaluated whenever a handler or
+   * another branch has run, so it should depend on state that they modify. It must not modify
+   * anything itself.
    *
    * @throws WorkflowCancelledException if the run is cancelled
    */
@@ -182,11 +182,11 @@ public interface WorkflowContext {
   }
 
   /**
-   * Registers a handler for signals with the given name, including those already pending. Handler
-   * calls run sequentially on this branch's thread, whenever the branch is waiting for a timer, a
-   * signal, a child, other branches or a side effect. A handler may assign variables and read the
-   * clock, but must not wait or call side effects. Side effects and branches in flight see
-   * variables as they were when they started.
+   * Registers a handler for signals with the given name, including those already pending. Handlers
+   * start in arrival order, whenever this branch is waiting for a timer, a condition, a signal, a
+   * child, other branches or a side effect. A handler may assign variables, call side effects and
+   * wait. No other code of the run executes during its side effects. See {@link Scheduling#THREADS}
+   * for the restrictions of older runs.
    */
   <T extends @Nullable Object> void onSignal(
       String signal, Class<? super T> type, Consumer<T> handler);
@@ -257,9 +257,8 @@ public interface WorkflowContext {
    * a task fails, the others are cancelled and its exception is thrown. A checked exception is
    * wrapped in a {@link BranchFailedException}.
    *
-   * <p>Tasks use this context and should pass results back as return values. A variable belongs to
-   * the branch that declared it: other branches cannot assign it, and see the value it had when
-   * they started. The limit is 10,000 tasks; for more, use {@link #startChild}.
+   * <p>Tasks use this context and should pass results back as return values. Branches take turns
+   * and share variables; see {@link Scheduling}. At most 10,000 tasks run at once.
    */
   <T extends @Nullable Object> List<T> all(List<? extends Callable<? extends T>> tasks);
 
@@ -408,9 +407,9 @@ public interface WorkflowContext {
   <T extends @Nullable Object, E extends Exception> T saga(Saga.Steps<T, E> steps) throws E;
 
   /**
-   * Returns the number of journal positions that this branch has used, which is the same on every
-   * replica. A run should {@linkplain #continueAsNew continue as new} well before it reaches the
-   * journal limit.
+   * Returns the number of journal positions that the run has used (with {@link Scheduling#THREADS},
+   * this branch), which is the same on every replica. A run should {@linkplain #continueAsNew
+   * continue as new} well before it reaches the journal limit.
    */
   long journalLength();
 

@@ -17,6 +17,7 @@ import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.RunReplica;
+import io.raftoral.workflow.Scheduling;
 import io.raftoral.workflow.StartOptions;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -223,7 +224,14 @@ final class ActionRoutes {
     if (call.dryRun()) {
       Stream<HistoryEntry> journal = run == 0 ? client.history(id) : client.history(id, run);
       return Json.ok(
-          new RestartView(false, command, RestartView.Plan.of(journal, position, later)));
+          new RestartView(
+              false,
+              command,
+              RestartView.Plan.of(
+                  journal,
+                  position,
+                  later,
+                  client.scheduling(id, client.describe(id).summary().run()))));
     }
     clientFor(call).restart(id, position, later, call.idempotencyKey());
     return Json.ok(new RestartView(true, command, null));
@@ -395,12 +403,15 @@ final class ActionRoutes {
       private static final int MAX_LISTED = 100;
 
       /** What a restart from a position would mean for a run with this journal. */
-      static Plan of(Stream<HistoryEntry> journal, long position, LaterSignals later) {
+      static Plan of(
+          Stream<HistoryEntry> journal, long position, LaterSignals later, Scheduling scheduling) {
         long[] counts = new long[3];
         List<Again> again = new ArrayList<>();
         journal.forEach(
             entry -> {
-              if (mainPosition(entry) <= position) {
+              long at =
+                  scheduling == Scheduling.COOPERATIVE ? entry.position() : mainPosition(entry);
+              if (at <= position) {
                 counts[0]++;
               } else if (entry.kind().equals("signal") || entry.kind().equals("update")) {
                 counts[2]++;

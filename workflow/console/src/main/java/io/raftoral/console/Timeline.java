@@ -17,10 +17,11 @@ import java.util.PriorityQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes bars of a journal, whose entries say when something ended. A branch does one thing after the other, so what ended began when
- * the entry before it was made.
+ * Makes bars of a journal, whose entries say when something ended. A branch does one thing after
+ * the other, so what ended began when the entry before it was made.
  *
- * <p>Holds a bounded number of bars, however long the journal is: those that failed, are open, or took longest.
+ * <p>Holds a bounded number of bars, however long the journal is: those that failed, are open, or
+ * took longest.
  */
 public final class Timeline {
   private static final int DETAIL_CHARS = 200;
@@ -68,6 +69,9 @@ public final class Timeline {
     /** Pauses since the last of them: part of the effect if another attempt follows. */
     final List<Bar> pauses = new ArrayList<>();
 
+    /** The branches of its latest fork. */
+    final List<String> forks = new ArrayList<>();
+
     BranchState(Instant last) {
       this.last = last;
     }
@@ -93,13 +97,13 @@ public final class Timeline {
 
   /** Takes the next entry, in the order of the journal. */
   public void add(HistoryEntry entry) {
-    BranchState branch = branches.computeIfAbsent(entry.branch(), _ -> new BranchState(begun));
+    BranchState branch = branches.computeIfAbsent(entry.branch(), this::newBranch);
     switch (entry.kind()) {
       case "effect" -> effect(branch, entry);
       case "timer-set" -> branch.timer = entry;
       case "timer-fired" -> timer(branch, entry);
       // Effects with a time-out look at the clock between their attempts.
-      case "now" -> {}
+      case "now", "intent" -> {}
       default -> {
         endEffect(branch);
         branch.timer = null;
@@ -109,25 +113,55 @@ public final class Timeline {
     branch.last = entry.time();
   }
 
-  /** When the branch began what has ended with an entry. What a restart has kept is older than the run, and the time between is nobody's. */
+  /**
+   * A branch that no fork has announced belongs to a handler, whose message precedes it in its
+   * parent.
+   */
+  private BranchState newBranch(String label) {
+    BranchState parent = branches.get(parentOf(label));
+    return new BranchState(parent == null ? begun : parent.last);
+  }
+
+  private static String parentOf(String label) {
+    return label.replaceFirst("[0-9]+[.][0-9]+[.]$", "");
+  }
+
+  /** In a cooperative run, a join follows the ends of all branches that have started. */
+  private void dropUnstarted(HistoryEntry join) {
+    BranchState parent = branches.get(join.branch());
+    if (parent != null && !parent.forks.isEmpty() && !forked.containsKey(parent.forks.getFirst())) {
+      parent.forks.forEach(forked::remove);
+    }
+  }
+
+  /**
+   * When the branch began what has ended with an entry. What a restart has kept is older than the
+   * run, and the time between is nobody's.
+   */
   private Instant since(BranchState branch, HistoryEntry entry) {
-    boolean isFirst = branch.last.isBefore(run.startedAt()) && !entry.time().isBefore(run.startedAt());
+    boolean isFirst =
+        branch.last.isBefore(run.startedAt()) && !entry.time().isBefore(run.startedAt());
     return isFirst ? run.startedAt() : branch.last;
   }
 
   private void other(BranchState branch, HistoryEntry entry) {
     switch (entry.kind()) {
-      case "signal", "update", "no-signal" -> add(bar(Kind.SIGNAL, entry, since(branch, entry), State.DONE));
+      case "signal", "update", "no-signal" ->
+          add(bar(Kind.SIGNAL, entry, since(branch, entry), State.DONE));
       case "compute" -> add(bar(Kind.OTHER, entry, since(branch, entry), state(entry)));
       case "child-start" -> children.put(entry.name(), entry);
       case "child-end" -> child(entry);
-      case "fork-all", "fork-any", "fork-race" -> fork(entry);
+      case "fork-all", "fork-any", "fork-race" -> fork(branch, entry);
       case "branch-end" -> endBranch(entry);
+      case "join" -> dropUnstarted(entry);
       default -> {}
     }
   }
 
-  /** Attempts of one effect follow one another, with pauses between them; only the last one may have succeeded. */
+  /**
+   * Attempts of one effect follow one another, with pauses between them; only the last one may have
+   * succeeded.
+   */
   private void effect(BranchState branch, HistoryEntry entry) {
     if (!branch.attempts.isEmpty() && !branch.attempts.getLast().name().equals(entry.name())) {
       endEffect(branch);
@@ -147,15 +181,35 @@ public final class Timeline {
       Bar last = branch.attempts.getLast();
       add(
           new Bar(
-              Kind.EFFECT, last.name(), last.branch(), last.position(), first.from(), last.to(), last.state(), count, null,
-              last.detail(), first.key(), first.input()));
+              Kind.EFFECT,
+              last.name(),
+              last.branch(),
+              last.position(),
+              first.from(),
+              last.to(),
+              last.state(),
+              count,
+              null,
+              last.detail(),
+              first.key(),
+              first.input()));
     }
     for (int i = 0; count > 1 && i < count; i++) {
       Bar one = branch.attempts.get(i);
       add(
           new Bar(
-              Kind.ATTEMPT, one.name(), one.branch(), one.position(), one.from(), one.to(), one.state(), i + 1, null,
-              one.detail(), one.key(), null));
+              Kind.ATTEMPT,
+              one.name(),
+              one.branch(),
+              one.position(),
+              one.from(),
+              one.to(),
+              one.state(),
+              i + 1,
+              null,
+              one.detail(),
+              one.key(),
+              null));
     }
     branch.attempts.clear();
     branch.pauses.forEach(this::add);
@@ -178,12 +232,23 @@ public final class Timeline {
     Instant from = started == null ? ended.time() : started.time();
     add(
         new Bar(
-            Kind.CHILD, ended.name(), ended.branch(), ended.position(), from, ended.time(), state(ended), null, ended.name(),
-            detail(ended), null, null));
+            Kind.CHILD,
+            ended.name(),
+            ended.branch(),
+            ended.position(),
+            from,
+            ended.time(),
+            state(ended),
+            null,
+            ended.name(),
+            detail(ended),
+            null,
+            null));
   }
 
   /** The branches' own entries come later in the journal, and begin here. */
-  private void fork(HistoryEntry fork) {
+  private void fork(BranchState parent, HistoryEntry fork) {
+    parent.forks.clear();
     int count;
     try {
       count = Integer.parseInt(fork.value().split(" ", 2)[0]);
@@ -194,6 +259,7 @@ public final class Timeline {
       String label = fork.branch() + fork.position() + "." + child + ".";
       branches.put(label, new BranchState(fork.time()));
       forked.put(label, fork.time());
+      parent.forks.add(label);
     }
   }
 
@@ -205,8 +271,18 @@ public final class Timeline {
 
   private static Bar bar(Kind kind, HistoryEntry entry, Instant from, State state) {
     return new Bar(
-        kind, entry.name(), entry.branch(), entry.position(), from, entry.time(), state, null, null, detail(entry),
-        entry.key().isEmpty() ? null : entry.key(), entry.input().isEmpty() ? null : Values.cut(entry.input(), INPUT_CHARS));
+        kind,
+        entry.name(),
+        entry.branch(),
+        entry.position(),
+        from,
+        entry.time(),
+        state,
+        null,
+        null,
+        detail(entry),
+        entry.key().isEmpty() ? null : entry.key(),
+        entry.input().isEmpty() ? null : Values.cut(entry.input(), INPUT_CHARS));
   }
 
   /** A value is JSON, and a failure its trace. */
@@ -220,7 +296,8 @@ public final class Timeline {
   }
 
   private void add(Bar bar) {
-    if (!find.isEmpty() && !(bar.kind().word() + " " + bar.name()).toLowerCase(Locale.ROOT).contains(find)) {
+    if (!find.isEmpty()
+        && !(bar.kind().word() + " " + bar.name()).toLowerCase(Locale.ROOT).contains(find)) {
       return;
     }
     total++;
@@ -245,20 +322,50 @@ public final class Timeline {
             unended(Kind.TIMER, timer, label, timer.time(), over, null);
           }
         });
-    children.forEach((id, started) -> unended(Kind.CHILD, started, started.branch(), started.time(), over, id));
+    children.forEach(
+        (id, started) -> unended(Kind.CHILD, started, started.branch(), started.time(), over, id));
     forked.forEach(
         (label, from) ->
-            add(new Bar(Kind.BRANCH, "", label, null, from, over ? to : null, over ? State.DONE : State.OPEN, null, null, null, null, null)));
+            add(
+                new Bar(
+                    Kind.BRANCH,
+                    "",
+                    label,
+                    null,
+                    from,
+                    over ? to : null,
+                    over ? State.DONE : State.OPEN,
+                    null,
+                    null,
+                    null,
+                    null,
+                    null)));
     List<Bar> shown = new ArrayList<>(bars);
     shown.sort(Comparator.comparing(Bar::from).thenComparing(Bar::branch));
     return new TimelineView(begun, to, shown, total);
   }
 
-  private void unended(Kind kind, HistoryEntry entry, String branch, Instant from, boolean over, @Nullable String child) {
+  private void unended(
+      Kind kind,
+      HistoryEntry entry,
+      String branch,
+      Instant from,
+      boolean over,
+      @Nullable String child) {
     add(
         new Bar(
-            kind, entry.name(), branch, null, from, over ? to : null, over ? State.DONE : State.OPEN, null, child,
-            detail(entry), null, null));
+            kind,
+            entry.name(),
+            branch,
+            null,
+            from,
+            over ? to : null,
+            over ? State.DONE : State.OPEN,
+            null,
+            child,
+            detail(entry),
+            null,
+            null));
   }
 
   /**

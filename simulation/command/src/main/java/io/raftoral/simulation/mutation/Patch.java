@@ -111,6 +111,14 @@ sealed interface Patch {
   record CallsOnThrow(String className, String method, String exception, String callee)
       implements Patch {}
 
+  /**
+   * Inside the method, each access to a field or call of a method named {@code member} is
+   * rewritten.
+   */
+  record Rewrites(
+      String className, String method, String member, BiConsumer<CodeBuilder, Instruction> instead)
+      implements Patch {}
+
   /** The method, which returns nothing, does nothing. */
   record Skips(String className, String method) implements Patch {}
 
@@ -160,6 +168,17 @@ sealed interface Patch {
               builder.with(element);
             }
           };
+      case Rewrites p ->
+          replacing(
+              p.method(),
+              ALL,
+              changes,
+              Instruction.class,
+              use ->
+                  use instanceof InvokeInstruction call && call.name().equalsString(p.member())
+                      || use instanceof FieldInstruction field
+                          && field.name().equalsString(p.member()),
+              p.instead());
       case ComparesEqual p ->
           replacing(
               p.method(),

@@ -7,12 +7,13 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * Marks a void method as a signal handler, which clients invoke as in {@code run.signal(Approval::decide, decision)}.
+ * Marks a void method as a signal handler, which clients invoke as in {@code
+ * run.signal(Approval::decide, decision)}.
  *
- * <p>Handlers run sequentially on the workflow's own thread, whenever the workflow is waiting for a timer, a signal, a
- * child, its branches or a side effect. A handler may therefore assign fields without locking, but it must not wait or
- * call side effects. Branches and side effects see replicated fields as they were when the branch or side effect
- * started.
+ * <p>Handlers start in arrival order, whenever the workflow is waiting for a timer, a condition, a
+ * signal, a child, its branches or a side effect. A handler may assign fields without locking, call
+ * side effects and wait. No other code of the run executes during its side effects. See {@link
+ * io.raftoral.workflow.Scheduling#THREADS} for the restrictions of older runs.
  *
  * <p>An acknowledged signal is never lost and is delivered once.
  */

@@ -438,7 +438,9 @@ public final class ClientCodec {
       case Answer.StillRunning running ->
           out.setStillRunning(ClientProto.StillRunning.getDefaultInstance());
       case Answer.Described described ->
-          out.setDescription(RunCodec.encode(described.description()));
+          out.setDescription(
+              RunCodec.encode(described.description()).toBuilder()
+                  .setCooperative(described.cooperative()));
       case Answer.Listed listed -> out.setPage(RunCodec.encode(listed));
       case Answer.Told told -> out.setHistory(RunCodec.encode(told.page()));
       case Answer.Replicas replicas -> out.setReplicas(RunCodec.encode(replicas.replicas()));
@@ -493,7 +495,9 @@ public final class ClientCodec {
           case ACCEPTED -> new Answer.Accepted();
           case ANSWERED -> new Answer.Answered(in.getAnswered().getValueJson().toByteArray());
           case STILL_RUNNING -> new Answer.StillRunning();
-          case DESCRIPTION -> new Answer.Described(RunCodec.decode(in.getDescription()));
+          case DESCRIPTION ->
+              new Answer.Described(
+                  RunCodec.decode(in.getDescription()), in.getDescription().getCooperative());
           case PAGE -> RunCodec.decode(in.getPage());
           case HISTORY -> new Answer.Told(RunCodec.decode(in.getHistory()));
           case REPLICAS -> new Answer.Replicas(RunCodec.decode(in.getReplicas()));

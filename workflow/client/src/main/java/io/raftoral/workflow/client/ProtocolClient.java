@@ -25,6 +25,7 @@ import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.RunSummary;
 import io.raftoral.workflow.RunThread;
 import io.raftoral.workflow.Schedules;
+import io.raftoral.workflow.Scheduling;
 import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.StartSignal;
 import io.raftoral.workflow.Tasks;
@@ -565,6 +566,13 @@ public final class ProtocolClient implements RaftoralClient {
       throw older("describes only the newest run of an id");
     }
     return found;
+  }
+
+  @Override
+  public Scheduling scheduling(String id, long run) {
+    return ask(new Request.Describe(id, run), Answer.Described.class).cooperative()
+        ? Scheduling.COOPERATIVE
+        : Scheduling.THREADS;
   }
 
   @Override

@@ -117,7 +117,7 @@ public record SealingRequester(Requester next, Envelopes envelopes) implements R
             failure);
       }
       case Answer.Described described ->
-          new Answer.Described(shown(envelopes, described.description()));
+          new Answer.Described(shown(envelopes, described.description()), described.cooperative());
       case Answer.Told told -> new Answer.Told(shown(told.page()));
       case Answer.Listed listed ->
           new Answer.Listed(

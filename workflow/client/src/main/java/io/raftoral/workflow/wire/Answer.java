@@ -204,7 +204,12 @@ public sealed interface Answer {
   record StillRunning() implements Answer {}
 
   /** Answers {@link Request.Describe}. */
-  record Described(RunDescription description) implements Answer {}
+  record Described(RunDescription description, boolean cooperative) implements Answer {
+    /** Describes a run whose branches do not take turns. */
+    public Described(RunDescription description) {
+      this(description, false);
+    }
+  }
 
   /**
    * Answers {@link Request.ListRuns}.

@@ -10,6 +10,7 @@ import io.raftoral.workflow.RunFilter;
 import io.raftoral.workflow.RunPage;
 import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.RunReplica;
+import io.raftoral.workflow.RunSummary;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.base.Texts;
 import io.raftoral.workflow.engine.cluster.ClusterCapabilities;
@@ -123,7 +124,7 @@ public final class EngineViews {
         RunDescription run = describe(describe.workflowId(), describe.run());
         yield run == null
             ? unknownRun(describe.workflowId(), describe.run())
-            : new Answer.Described(run);
+            : new Answer.Described(run, isCooperative(run.summary()));
       }
       case Request.History history -> {
         HistoryPage page = history(history.workflowId(), history.pageToken(), history.limit());
@@ -137,6 +138,11 @@ public final class EngineViews {
       case Request.AskStatistics ask ->
           new Answer.Statistics(index.statistics(ask.seconds(), clock.nowMs()));
     };
+  }
+
+  private boolean isCooperative(RunSummary run) {
+    RunInfo info = reader.info(run.workflowId(), run.run());
+    return info != null && info.cooperative();
   }
 
   private Answer unknownRun(String id, long run) {

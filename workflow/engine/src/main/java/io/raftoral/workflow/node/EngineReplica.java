@@ -293,7 +293,8 @@ final class EngineReplica implements Replica {
         ? new Answer.Described(
             described
                 .description()
-                .withOwner(members.nameOf(owner(described.description().summary().workflowId()))))
+                .withOwner(members.nameOf(owner(described.description().summary().workflowId()))),
+            described.cooperative())
         : answer;
   }
 

@@ -15,7 +15,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** Parallel branches of a run, whatever happens to its nodes. */
-class BranchesTest extends Scenarios {
+class BranchesTest extends SchedulerScenarios {
   @Test
   void allJoinsItsBranchesInTheirOrderWhicheverEndsFirst() {
     everywhere(
@@ -117,13 +117,14 @@ class BranchesTest extends Scenarios {
               return String.join(" ", context.all(tasks));
             });
     long run = three.describe(1, "w").summary().run();
-    String prefix = "test/w/" + run + "/";
+    String prefix = (cooperative ? "test-\\w+/w/" : "test/w/") + run + "/";
+    String keys = cooperative ? "1.0.2 1.1.2 1.2.2" : "1.0.1 1.1.1 1.2.1";
     assertThat(three.describe(3, "w").result())
-        .isEqualTo("\"" + prefix + "1.0.1 " + prefix + "1.1.1 " + prefix + "1.2.1\"");
+        .matches("\"" + prefix + keys.replace(" ", " " + prefix) + "\"");
   }
 
   @Test
-  void aVariableOfAnotherBranchCannotBeAssigned() {
+  void onlyCooperativeBranchesCanAssignAVariableOfAnotherBranch() {
     TestCluster three =
         started(
             (context, input) -> {
@@ -138,7 +139,11 @@ class BranchesTest extends Scenarios {
                             return "assigned";
                           })));
             });
-    assertThat(three.describe(2, "w").failureMessage()).contains("belongs to another branch");
+    if (cooperative) {
+      assertThat(three.describe(2, "w").variables()).containsEntry("mine", "\"x\"");
+    } else {
+      assertThat(three.describe(2, "w").failureMessage()).contains("belongs to another branch");
+    }
   }
 
   @Test

@@ -31,7 +31,7 @@ import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
 /** Handlers of signals and updates run wherever the workflow waits, whatever it waits for. */
-class HandlersTest extends Scenarios {
+class HandlersTest extends SchedulerScenarios {
 
   /** A variable to which an update adds; the answer is what it holds then. */
   private static ReplicatedVar<String> notes(WorkflowContext context) {
@@ -127,7 +127,7 @@ class HandlersTest extends Scenarios {
   }
 
   @Test
-  void whileItWaitsForBranchesWhichSeeVariablesAsTheyWereWhenTheyBegan() {
+  void branchesSeeAssignmentsOfHandlersOnlyIfCooperative() {
     everywhere(
         (context, input) -> {
           ReplicatedVar<String> notes = notes(context);
@@ -141,7 +141,7 @@ class HandlersTest extends Scenarios {
                               + context.replicated("notes", String.class, "").get()));
           return String.join("", seen) + notes.get();
         },
-        "1020" + "0ab",
+        (cooperative ? "10a20ab" : "1020") + "0ab",
         note("a", "0a"),
         signal("x", "r1", "1"),
         note("b", "0ab"),
@@ -175,7 +175,7 @@ class HandlersTest extends Scenarios {
   }
 
   @Test
-  void branchesOfAClassSeeItsFieldsAsTheyWereWhenTheyBegan() {
+  void branchesOfAClassSeeCurrentFieldsOnlyIfCooperative() {
     TestCluster three = three(Registration.of(Notebook.class, true, LintPolicy.DEFAULT));
     three.submit("w", "w", "\"in\"");
     note("a", "0a").accept(three);
@@ -185,7 +185,9 @@ class HandlersTest extends Scenarios {
     signal("y", "r2", "2").accept(three);
     for (int node = 1; node <= 3; node++) {
       assertThat(three.describe(node, "w").result())
-          .isEqualTo("\"1000false" + "2000false" + "0ab22\"");
+          .isEqualTo(
+              (cooperative ? "\"10a11true" + "20ab22true" : "\"1000false" + "2000false")
+                  + "0ab22\"");
     }
   }
 
@@ -311,7 +313,10 @@ class HandlersTest extends Scenarios {
       RunDescription run = three.describe(node, "w");
       assertThat(run.failureMessage()).isEqualTo("broken");
       assertThat(run.journal().stream().map(RunDescription.Checkpoint::kind))
-          .containsExactly("signal", "effect", "failed");
+          .isEqualTo(
+              cooperative
+                  ? List.of("signal", "branch-end", "effect", "failed")
+                  : List.of("signal", "effect", "failed"));
       assertThat(three.node(node).blocked).isEmpty();
     }
   }

@@ -14,8 +14,9 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 
 /**
- * Scenarios of the programming model. Most run undisturbed, with a leader that crashes after each of their steps, with a
- * cold restart of all nodes there, and with a snapshot instead of the log: the result has to be the same.
+ * Scenarios of the programming model. Most run undisturbed, with a leader that crashes after each
+ * of their steps, with a cold restart of all nodes there, and with a snapshot instead of the log:
+ * the result has to be the same.
  */
 abstract class Scenarios {
   static final WorkflowType<String, String> CHILD =
@@ -38,7 +39,7 @@ abstract class Scenarios {
     return WorkflowType.of("w", 1, String.class, String.class, code);
   }
 
-  final TestCluster three(WorkflowType<?, ?>... types) {
+  TestCluster three(WorkflowType<?, ?>... types) {
     TestCluster three = TestCluster.of(3, types);
     cluster.set(three);
     three.elect(1);
@@ -46,7 +47,10 @@ abstract class Scenarios {
     return three;
   }
 
-  /** Three nodes that have said what they can do, so that there may be queues and, if it is {@code shared}, owners. */
+  /**
+   * Three nodes that have said what they can do, so that there may be queues and, if it is {@code
+   * shared}, owners.
+   */
   final TestCluster announced(boolean shared, WorkflowType<?, ?> type) {
     TestCluster three = shared ? TestCluster.shared(3, type) : TestCluster.of(3, type);
     cluster.set(three);
@@ -101,9 +105,13 @@ abstract class Scenarios {
     three.advance(50);
   }
 
-  /** Runs the steps with each kind of trouble in each gap between them; the result is always the same. */
+  /**
+   * Runs the steps with each kind of trouble in each gap between them; the result is always the
+   * same.
+   */
   @SafeVarargs
-  final void everywhere(WorkflowCode<String, String> code, String result, Consumer<TestCluster>... steps) {
+  final void everywhere(
+      WorkflowCode<String, String> code, String result, Consumer<TestCluster>... steps) {
     for (Trouble trouble : Trouble.values()) {
       for (int at = 0; at <= steps.length; at++) {
         TestCluster three = started(code);
@@ -121,7 +129,9 @@ abstract class Scenarios {
           assertThat(three.describe(node, "w").result())
               .as("%s before step %s, on n%s: %s", trouble, at, node, three.describe(node, "w"))
               .isEqualTo("\"" + result + "\"");
-          assertThat(three.node(node).blocked).as("%s before step %s, on n%s", trouble, at, node).isEmpty();
+          assertThat(three.node(node).blocked)
+              .as("%s before step %s, on n%s", trouble, at, node)
+              .isEmpty();
         }
         assertThat(three.digests()).hasSize(3).containsOnly(three.digests().getFirst());
       }
@@ -142,7 +152,10 @@ abstract class Scenarios {
   static CompletableFuture<?> sent(
       TestCluster three, String name, String requestId, String value, boolean update) {
     CompletableFuture<?> sent =
-        three.engine(three.leader()).requests().execute(new Request.Signal("w", requestId, name, json("\"" + value + "\""), update));
+        three
+            .engine(three.leader())
+            .requests()
+            .execute(new Request.Signal("w", requestId, name, json("\"" + value + "\""), update));
     three.settle();
     return sent;
   }

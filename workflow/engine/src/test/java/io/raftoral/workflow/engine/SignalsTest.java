@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.ReplicatedVar;
+import io.raftoral.workflow.RunActivity;
 import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.wire.Request;
@@ -15,7 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 /** Signals, updates and queries of a run, whatever happens to its nodes. */
-class SignalsTest extends Scenarios {
+class SignalsTest extends SchedulerScenarios {
   // ---------------------------------------------------------------------------------------------
   // signals
 
@@ -116,7 +117,7 @@ class SignalsTest extends Scenarios {
   }
 
   @Test
-  void aSignalForNobodyAndAWaitInAHandlerAreRefused() {
+  void signalForNobodyIsRefusedAndOnlyCooperativeHandlersMayWait() {
     TestCluster three =
         started(
             (context, input) -> {
@@ -135,6 +136,12 @@ class SignalsTest extends Scenarios {
         .hasMessageContaining("no workflow");
 
     send(three, "bad", "r", "x", false);
+    if (cooperative) {
+      assertThat(three.describe(2, "w").activities())
+          .extracting(RunActivity::kind)
+          .containsExactly("condition", "timer");
+      return;
+    }
     assertThat(three.describe(2, "w").failureMessage()).contains("handler of \"bad\"");
     CompletableFuture<?> late = sent(three, "bad", "r2", "x", false);
     assertThat(((RefusedException) late.exceptionNow()).code())

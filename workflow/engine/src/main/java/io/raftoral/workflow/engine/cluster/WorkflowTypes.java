@@ -6,6 +6,7 @@ import io.raftoral.workflow.SignalTypes;
 import io.raftoral.workflow.TypeDescription;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.engine.state.model.RunInfo;
+import io.raftoral.workflow.lint.scan.CodeAnalysis;
 import io.raftoral.workflow.payload.Payloads;
 import io.raftoral.workflow.payload.Shapes;
 import io.raftoral.workflow.wire.CompletionToken;
@@ -193,7 +194,9 @@ public final class WorkflowTypes {
   }
 
   private static boolean isCooperative(WorkflowType<?, ?> type) {
-    return type.scheduling() == Scheduling.COOPERATIVE;
+    return type.scheduling() == Scheduling.AUTOMATIC
+        ? CodeAnalysis.of(type).threadsReason() == null
+        : type.scheduling() == Scheduling.COOPERATIVE;
   }
 
   /** Returns the registered definitions, sorted by name and version. */

@@ -2,36 +2,25 @@ package io.raftoral.workflow.engine.operation;
 
 import io.raftoral.workflow.BranchFailedException;
 import io.raftoral.workflow.WorkflowCancelledException;
-import io.raftoral.workflow.base.InheritedVariables;
 import io.raftoral.workflow.engine.replica.Branch;
 import io.raftoral.workflow.engine.replica.Incarnation;
 import io.raftoral.workflow.engine.replica.Operation;
-import io.raftoral.workflow.engine.replica.RunHost;
-import io.raftoral.workflow.engine.replica.YieldPoint;
-import io.raftoral.workflow.engine.runtime.ShortLock;
-import io.raftoral.workflow.engine.state.model.BranchPath;
+import io.raftoral.workflow.engine.replica.ThreadFork;
 import io.raftoral.workflow.engine.state.model.Outcome;
-import io.raftoral.workflow.engine.state.model.RunHead;
-import io.raftoral.workflow.engine.state.model.RunHead.BranchHead;
 import io.raftoral.workflow.wire.Result;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.Callable;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Forks and joins structured parallel branches.
  *
- * <p>Each branch has its own thread and journal, so an operation's position depends only on its
- * branch and never on thread scheduling. Which branch decides the join does depend on scheduling,
- * so it is recorded as an outcome of the parent branch.
- *
- * <p>The parent continues only after all its branches have ended, including the losers. It
- * considers only branches whose outcomes are all committed; otherwise its decision could survive a
- * failover that loses those outcomes.
+ * <p>A cooperative run uses {@link CooperativeFork}. Otherwise each branch has its own thread and
+ * journal ({@link ThreadFork}), so an operation's position never depends on thread scheduling.
+ * Which branch decides the join does, so that is an outcome of the parent branch. The parent
+ * continues only after all its branches have ended, including the losers.
  */
 final class ForkJoin {
   /** The maximum number of branches in one fork. */
@@ -39,77 +28,13 @@ final class ForkJoin {
 
   static final String LOST_RACE_REASON = "another branch was decisive";
   static final String HANDLER_FAILED_REASON = "a signal's handler has failed in the branch above";
-  static final int NO_DECIDING_BRANCH = -1;
+  static final int NO_DECIDING_BRANCH = ThreadFork.NO_DECIDING_BRANCH;
   static final Result DONE = new Result.Value("null".getBytes(StandardCharsets.UTF_8));
 
   private final RunContext context;
-  private final Incarnation incarnation;
 
-  /** Provides the run's lock, which guards the branches. */
-  private final RunHost host;
-
-  ForkJoin(RunContext context, Incarnation incarnation, RunHost host) {
+  ForkJoin(RunContext context) {
     this.context = context;
-    this.incarnation = incarnation;
-    this.host = host;
-  }
-
-  /**
-   * Limits concurrency by starting branches in index order, each once enough others have succeeded.
-   * A branch that has started on one node can therefore start on every node that has its journal,
-   * and nothing needs to be recorded.
-   */
-  private final class ConcurrencyLimiter {
-    private final List<? extends Task<?>> tasks;
-    private final int maxConcurrency;
-
-    // Guarded by the run's lock.
-
-    private int succeeded;
-
-    /**
-     * Whether all branches are being cancelled. Those that have not started see the cancellation
-     * when they do.
-     */
-    private boolean limitLifted;
-
-    ConcurrencyLimiter(List<? extends Task<?>> tasks, int atOnce) {
-      this.tasks = tasks;
-      this.maxConcurrency = atOnce;
-    }
-
-    /** Blocks the branch's thread until the branch may start. */
-    void awaitStart(Branch branch, int index) {
-      if (index >= maxConcurrency) {
-        branch.parkUntil(
-            () -> limitLifted || index - succeeded < maxConcurrency, RunHead.NEVER, true);
-        branch.markProgress();
-      }
-    }
-
-    /**
-     * Lets the next branch start, unless the finished one failed, which is about to cancel them
-     * all.
-     */
-    void onBranchEnded(Task<?> task) {
-      try (ShortLock _ = host.hold()) {
-        int next = maxConcurrency + succeeded;
-        if (!task.failed()) {
-          succeeded++;
-          if (next < tasks.size()) {
-            Task<?> waiting = tasks.get(next);
-            waiting.branch.wakeUp();
-          }
-        }
-      }
-    }
-
-    /** Lifts the limit for all waiting branches. The caller wakes their threads. */
-    void liftLimit() {
-      try (ShortLock _ = host.hold()) {
-        limitLifted = true;
-      }
-    }
   }
 
   /**
@@ -117,12 +42,13 @@ final class ForkJoin {
    * has finished.
    */
   private static final class Task<T extends @Nullable Object> {
-    private final Branch branch;
+    private final Callable<? extends T> code;
+    private boolean cancelled;
     private @Nullable T value;
     private @Nullable Throwable thrown;
 
-    Task(Branch branch) {
-      this.branch = branch;
+    Task(Callable<? extends T> code) {
+      this.code = code;
     }
 
     boolean failed() {
@@ -203,32 +129,31 @@ final class ForkJoin {
     // If the fork is not in the journal yet, a branch's first outcome continues the parent's
     // outcomes.
     long emptyBase = forkedHere[0] ? -1 : 0;
-    ConcurrencyLimiter limiter = new ConcurrencyLimiter(tasks, atOnce);
-    startBranches(parent, emptyBase, callables, tasks, limiter);
+    callables.forEach(code -> tasks.add(new Task<>(code)));
+    ThreadFork fork = new ThreadFork(parent, atOnce);
+    fork.start(count, emptyBase, index -> runBranch(tasks.get(index)));
     int decidedBy;
     try {
-      decidedBy = awaitDecision(() -> decide(join, tasks));
+      decidedBy = awaitDecision(() -> fork.decide(join));
       if (decidedBy != NO_DECIDING_BRANCH) {
-        limiter.liftLimit();
-        cancelOthers(tasks, tasks.get(decidedBy), LOST_RACE_REASON);
+        fork.cancelOthers(decidedBy, LOST_RACE_REASON);
         if (context.signals().canRunHandlers()) {
-          awaitDecision(() -> outcomeIfAllFinished(tasks));
+          awaitDecision(
+              () -> fork.areAllFinished() ? new Outcome.Joined(NO_DECIDING_BRANCH) : null);
         }
       }
     } catch (Incarnation.ThreadDiscarded discarded) {
       throw discarded;
     } catch (Throwable thrown) {
       // A signal handler has failed. Rethrow only after all branches have ended.
-      limiter.liftLimit();
-      cancelOthers(tasks, null, HANDLER_FAILED_REASON);
-      awaitEnd(parent, tasks);
+      fork.cancelOthers(NO_DECIDING_BRANCH, HANDLER_FAILED_REASON);
+      fork.awaitEnd();
       throw thrown;
     }
-    awaitEnd(parent, tasks);
+    fork.awaitEnd();
     // If one branch had to succeed and all failed, the parent receives the failure of the first.
     int reportedIndex = join == Outcome.Join.ALL ? decidedBy : Math.max(0, decidedBy);
-    if (reportedIndex != NO_DECIDING_BRANCH
-        && tasks.get(reportedIndex).branch.scope().wasCancelled()) {
+    if (reportedIndex != NO_DECIDING_BRANCH && tasks.get(reportedIndex).cancelled) {
       parent.scope().markCancelDelivered();
     }
     return decidedBy;
@@ -239,99 +164,21 @@ final class ForkJoin {
     return ((Outcome.Joined) context.waits().await(Operation.AwaitJoin::new, decision)).decidedBy();
   }
 
-  private <T extends @Nullable Object> void startBranches(
-      Branch parent,
-      long emptyBase,
-      List<? extends Callable<? extends T>> callables,
-      List<Task<T>> tasks,
-      ConcurrencyLimiter limiter) {
-    long position = parent.journal().position();
-    InheritedVariables inherited = parent.scope().captureInheritedVariables();
-    List<BranchPath> paths =
-        IntStream.range(0, callables.size())
-            .mapToObj(i -> parent.path().child(position, i))
-            .toList();
-    List<BranchHead> heads = incarnation.prepareForks(paths);
-    try (ShortLock _ = host.hold()) {
-      for (int i = 0; i < callables.size(); i++) {
-        BranchPath path = paths.get(i);
-        Task<T> task = new Task<>(incarnation.fork(path, heads.get(i), parent, emptyBase));
-        Callable<? extends T> code = callables.get(i);
-        int index = i;
-        tasks.add(task);
-        task.branch.start(
-            context.workflowId() + "/" + path.label(),
-            () -> {
-              limiter.awaitStart(task.branch, index);
-              inherited.run(() -> runBranch(task, code));
-              limiter.onBranchEnded(task);
-            });
-      }
-    }
-  }
-
-  private <T extends @Nullable Object> void runBranch(Task<T> task, Callable<? extends T> code) {
+  private <T extends @Nullable Object> boolean runBranch(Task<T> task) {
+    Branch branch = context.branch();
     Result result = DONE;
     try {
-      task.value = Interception.runBranch(context, code);
+      task.value = Interception.runBranch(context, task.code);
     } catch (Incarnation.ThreadDiscarded discarded) {
       throw discarded;
     } catch (Throwable thrown) {
-      host.code().suspension().check(task.branch, thrown);
+      context.suspension().check(branch, thrown);
       task.thrown = thrown;
       result = context.toFailure(thrown);
     }
-    recordEnd(task.branch, result);
-    task.branch.markFinished();
-  }
-
-  private <T extends @Nullable Object> @Nullable Outcome decide(
-      Outcome.Join join, List<Task<T>> tasks) {
-    boolean all = true;
-    try (ShortLock _ = host.hold()) {
-      for (int i = 0; i < tasks.size(); i++) {
-        Task<T> task = tasks.get(i);
-        if (!task.branch.isFinished() || !task.branch.journal().allConfirmed()) {
-          all = false;
-        } else if (join == Outcome.Join.RACE || task.failed() == (join == Outcome.Join.ALL)) {
-          return new Outcome.Joined(i);
-        }
-      }
-    }
-    return all ? new Outcome.Joined(NO_DECIDING_BRANCH) : null;
-  }
-
-  /** Cancels all unfinished branches except {@code decisive}. */
-  private <T extends @Nullable Object> void cancelOthers(
-      List<Task<T>> tasks, @Nullable Task<T> decisive, String reason) {
-    try (ShortLock _ = host.hold()) {
-      for (Task<T> task : tasks) {
-        if (!task.branch.isFinished() && task != decisive) {
-          task.branch.scope().cancel(reason);
-        }
-      }
-      // Propagate the cancellation to the branches that they have forked.
-      incarnation.onCancelRequested();
-    }
-  }
-
-  private <T extends @Nullable Object> @Nullable Outcome outcomeIfAllFinished(List<Task<T>> tasks) {
-    try (ShortLock _ = host.hold()) {
-      return areAllFinished(tasks) ? new Outcome.Joined(NO_DECIDING_BRANCH) : null;
-    }
-  }
-
-  /** The caller must hold the run's lock. */
-  private static <T extends @Nullable Object> boolean areAllFinished(List<Task<T>> tasks) {
-    return tasks.stream().allMatch(task -> task.branch.isFinished());
-  }
-
-  private <T extends @Nullable Object> void awaitEnd(Branch parent, List<Task<T>> tasks) {
-    parent.markYield(YieldPoint.Kind.JOIN_END, Set.of());
-    parent.parkUntil(() -> areAllFinished(tasks));
-    try (ShortLock _ = host.hold()) {
-      tasks.forEach(task -> incarnation.removeIfFinished(task.branch));
-    }
+    recordEnd(branch, result);
+    task.cancelled = branch.scope().wasCancelled();
+    return !task.failed();
   }
 
   /** Replays or records the end of a branch. */

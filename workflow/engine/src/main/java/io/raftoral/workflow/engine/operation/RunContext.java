@@ -28,7 +28,6 @@ import io.raftoral.workflow.engine.replica.RunServices;
 import io.raftoral.workflow.engine.replica.Suspension;
 import io.raftoral.workflow.engine.replica.WorkflowLog;
 import io.raftoral.workflow.engine.replica.YieldPoint;
-import io.raftoral.workflow.engine.runtime.ShortLock;
 import io.raftoral.workflow.engine.state.model.ChildPolicy;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.RunInfo;
@@ -43,9 +42,11 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -72,8 +73,8 @@ public final class RunContext implements RunOfFormat {
   private volatile @Nullable Logger logger;
   private volatile @Nullable Object workflowObject;
 
-  /** Created on first use. Guarded by the run's lock. */
-  private @Nullable Children children;
+  /** Created on first use. */
+  private final AtomicReference<@Nullable Children> children = new AtomicReference<>();
 
   public RunContext(Incarnation incarnation, RunHost host, RunServices services) {
     this.incarnation = incarnation;
@@ -542,16 +543,12 @@ public final class RunContext implements RunOfFormat {
   // internal
 
   private ForkJoin newForkJoin() {
-    return new ForkJoin(this, incarnation, incarnation.host());
+    return new ForkJoin(this);
   }
 
   private Children children() {
-    try (ShortLock _ = incarnation.host().hold()) {
-      if (children == null) {
-        children = new Children(this);
-      }
-      return children;
-    }
+    return Objects.requireNonNull(
+        children.updateAndGet(known -> known == null ? new Children(this) : known));
   }
 
   HandlerBranches handlers() {

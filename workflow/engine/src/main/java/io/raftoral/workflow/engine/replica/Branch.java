@@ -83,9 +83,8 @@ public final class Branch implements LingerBuffer.Sender {
   /** When the branch's effect last reported progress, on the group's clock; 0 if it never has. */
   @GuardedByRun private long progressReportedMs;
 
-  
-/** Written under the lock; variables read it without. */
-private volatile boolean finished;
+  /** Written under the lock; variables read it without. */
+  private volatile boolean finished;
 
   @GuardedByRun private boolean abandoned;
 
