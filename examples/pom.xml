@@ -35,6 +35,12 @@
             <path><groupId>io.raftoral</groupId><artifactId>raftoral-client</artifactId><version>${project.version}</version></path>
           </annotationProcessorPaths>
         </configuration>
+        <executions>
+          <execution>
+            <id>default-compile</id>
+            <configuration><compilerArgs combine.children="append"><arg>-Araftoral.lint=error</arg></compilerArgs></configuration>
+          </execution>
+        </executions>
       </plugin>
     </plugins>
   </build>

@@ -13,16 +13,24 @@ import io.raftoral.workflow.engine.WorkflowEngine;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Request;
 import java.util.Comparator;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.SequencedSet;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * What the author of a workflow or of its test has done wrong: what, where, and what to write in
  * its place, in that order.
  */
 final class Mistakes {
+  private static final Logger LOG = LoggerFactory.getLogger(Mistakes.class);
+
   private final ClusterControl control;
+  private final SequencedSet<String> mutations = new LinkedHashSet<>();
+  private boolean forbidsMutations;
   private List<WorkflowType<?, ?>> types;
   private boolean deployed;
 
@@ -191,5 +199,28 @@ final class Mistakes {
     return engine.views().answer(new Request.ListRuns(RunFilter.ALL)) instanceof Answer.Listed runs
         ? runs.page().runs()
         : List.of();
+  }
+
+  /** Warns once for each variable that is changed in place. */
+  void changedInPlace(String workflowType, String variable) {
+    String message =
+        "workflow type "
+            + workflowType
+            + " changed the value of replicated variable "
+            + variable
+            + " in place. Only assignments are recorded, so search and describe miss the change, and so do queries"
+            + " unless the lint reports it; assign the changed value, or use ReplicatedList or ReplicatedMap";
+    if (mutations.add(message)) {
+      LOG.warn("{}", message);
+    }
+  }
+
+  void forbidMutations() {
+    forbidsMutations = true;
+  }
+
+  /** Describes the first in-place change if the test forbids them; otherwise null. */
+  @Nullable String forbiddenMutation() {
+    return forbidsMutations && !mutations.isEmpty() ? mutations.getFirst() : null;
   }
 }

@@ -25,6 +25,7 @@ import io.raftoral.workflow.WorkflowInterceptor;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.engine.WorkflowEngine;
 import io.raftoral.workflow.engine.cluster.EngineConfig;
+import io.raftoral.workflow.engine.operation.MutationListener;
 import io.raftoral.workflow.engine.replica.Suspension;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import io.raftoral.workflow.engine.runtime.EngineRuntime.EffectRun;
@@ -506,6 +507,7 @@ final class Session {
    */
   void check() {
     String wrong = callers.mistake() == null ? mistakes.divergence() : callers.mistake();
+    wrong = wrong == null ? mistakes.forbiddenMutation() : wrong;
     if (wrong != null) {
       throw new AssertionError(envelopes.showText(wrong));
     }
@@ -513,6 +515,10 @@ final class Session {
     if (violation != null) {
       throw new AssertionError("Raftoral itself has failed (please report this): " + violation);
     }
+  }
+
+  Mistakes mistakes() {
+    return mistakes;
   }
 
   /** The user's workflows on every node. */
@@ -631,7 +637,12 @@ final class Session {
 
     @Override
     public NodeListener listener(int node) {
-      return new NodeListener() {
+      return new MutationListener() {
+        @Override
+        public void changedInPlace(String workflowType, String variable) {
+          mistakes.changedInPlace(workflowType, variable);
+        }
+
         @Override
         public void activated(String name, long term) {
           listener.activated(name, term);

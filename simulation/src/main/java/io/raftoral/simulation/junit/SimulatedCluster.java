@@ -77,6 +77,7 @@ public final class SimulatedCluster extends VirtualCluster
     final List<Consumer<Worker.Builder>> workers = new ArrayList<>();
     @Nullable ValueCodec valueCodec;
     Runnable reset = () -> {};
+    boolean failOnInPlaceMutation;
 
     Builder(int nodes) {
       this.nodes = nodes;
@@ -184,6 +185,15 @@ public final class SimulatedCluster extends VirtualCluster
      */
     public Builder effectsMayBlock() {
       threads = EngineThreads.Kind.HANDED_OVER;
+      return this;
+    }
+
+    /**
+     * Fails the test if workflow code waits while a replicated value differs from its last
+     * assignment. By default, that only logs a warning.
+     */
+    public Builder failOnInPlaceMutation() {
+      failOnInPlaceMutation = true;
       return this;
     }
 

@@ -125,6 +125,9 @@ public class VirtualCluster implements AutoCloseable {
             settings.threads,
             settings.owners,
             envelopes());
+    if (settings.failOnInPlaceMutation) {
+      open.mistakes().forbidMutations();
+    }
     settings.workers.forEach(open.workers()::supervise);
   }
 

@@ -49,9 +49,10 @@ final class InteractionWorkload {
   /** An intermediate value, which no query may see. */
   private static final long TORN = -1;
 
-  private static final int CLIENTS = 3;
-  private static final int CALLS_PER_CLIENT = 25;
+  private static final int CLIENTS = 6;
+  private static final int CALLS_PER_CLIENT = 20;
   private static final long ATTEMPT_NANOS = 500_000_000;
+  private static final long BURST_NANOS = 1_500_000_000;
   private static final double POLL_NANOS = 1_000_000;
 
   private final World world;
@@ -155,7 +156,7 @@ final class InteractionWorkload {
                 return ms;
               });
     }
-    context.await(() -> ended[0] || writes[0] > 1 + initial % 3);
+    context.await(() -> ended[0] || writes[0] > 1 + initial % 3 * 5);
     return ended[0] ? Long.valueOf(0) : context.<Long>continueAsNew(PROGRAM + replayed.get()[0]);
   }
 
@@ -182,13 +183,16 @@ final class InteractionWorkload {
       }
       return;
     }
-    Call call = new Call(random.pick(Kind.values()), ++lastValue);
+    Call call =
+        new Call(random.chance(0.35) ? Kind.WRITE : random.pick(Kind.values()), ++lastValue);
     long calledNanos = world.nowNanos();
     retry(
         done -> attempt(call, done),
         output -> {
           history.add(new Model.Operation<>(client, call, output, calledNanos, world.nowNanos()));
-          after(random.pick(1e4, 1e4, 1e7, 1e9), () -> call(client, left - 1));
+          // Clients resume together, so that messages queue up in the inbox.
+          long pauseNanos = random.chance(0.2) ? BURST_NANOS - world.nowNanos() % BURST_NANOS : 1;
+          world.after(pauseNanos, World.NOBODY, EventKind.CLIENT, () -> call(client, left - 1));
         });
   }
 

@@ -20,6 +20,9 @@ import io.raftoral.workflow.annotation.Retry;
 import io.raftoral.workflow.annotation.SideEffect;
 import io.raftoral.workflow.annotation.Signal;
 import io.raftoral.workflow.annotation.Update;
+import io.raftoral.workflow.engine.QueryTask;
+import io.raftoral.workflow.wire.Answer;
+import io.raftoral.workflow.wire.Request;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -413,5 +416,32 @@ class QueryFreshnessTest {
     assertThat(billing.query(Billing::charges)).isEqualTo(1);
     billing.signal(Billing::bill);
     assertThat(billing.query(Billing::charges)).isEqualTo(2);
+  }
+
+  @Test
+  void aQueryIgnoresWhatIsAppliedAfterItHasSettled() {
+    var account = cluster.start(Account::run, "a", 7);
+    QueryTask task = beginQuery(cluster.actsFor("a"));
+    cluster.session().await("the run to settle", () -> task.advance() == QueryTask.Step.READY);
+    assertThat(account.update(Account::payNow)).isEqualTo(8);
+    assertThat(((Answer.Answered) task.execute()).json()).asString().isEqualTo("7");
+  }
+
+  @Test
+  void aNodeReadsItsOwnStateOnlyIfTheOwnerDoesNotKnowTheRequest() {
+    assertThat(cluster.start(Account::run, "a", 7).update(Account::payNow)).isEqualTo(8);
+    cluster.session().awaitCatchUp();
+    QueryTask task = beginQuery(cluster.actsFor("a") % 3 + 1);
+    task.onOwnerResponse(new Answer.Refused(Answer.Refusal.OVERLOADED, "try again"));
+    assertThat(task.advance()).isEqualTo(QueryTask.Step.ASK_OWNER);
+    assertThat(task.timeoutResponse().refusal()).isEqualTo(Answer.Refusal.UNAVAILABLE);
+
+    task.onOwnerResponse(new Answer.Refused(Answer.Refusal.BAD_REQUEST, "no such query"));
+    assertThat(task.advance()).isEqualTo(QueryTask.Step.READY);
+    assertThat(((Answer.Answered) task.execute()).json()).asString().isEqualTo("8");
+  }
+
+  private QueryTask beginQuery(int node) {
+    return cluster.engine(node).views().beginQuery(new Request.Query("a", "credit", new byte[0]));
   }
 }

@@ -38,7 +38,10 @@ public enum PlantedBug {
       new CallAnswers(Names.REPLICA + "BranchEffects", "tryResolveRight", "hasIntent", 0)),
   QUERY_INSIDE_HANDLER(
       "a query answers between the receipt of a message and its handler's assignments",
-      new CallAnswers(Names.ENGINE + "QueryTask", "evaluate", "position", Integer.MAX_VALUE)),
+      new CallsOther(
+          Names.REPLICA + "Settlement", "poll", "committedPosition", "positionWithoutProgress"),
+      new CallAnswers(
+          Names.REPLICA + "Settlement", "positionWithoutProgress", "isReportedAsBlocked", 1)),
   QUERY_OF_UNSETTLED_RUN(
       "a query sees whatever the owner has applied",
       new CallAnswers(Names.REPLICA + "Settlement", "poll", "isReportedAsBlocked", 1),

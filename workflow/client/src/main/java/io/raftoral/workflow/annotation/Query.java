@@ -7,13 +7,14 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * Marks a read-only method that clients can call to inspect a run, as in {@code run.query(Checkout::status)}.
+ * Marks a read-only method that clients can call to inspect a run, as in {@code
+ * run.query(Checkout::status)}.
  *
- * <p>Any node can serve a query, even for a suspended or finished run. The node creates a new instance through the
- * constructor and loads committed state into its replicated fields. That state includes everything acknowledged before
- * the query. A query therefore sees the current values of {@link Replicated} fields,
- * {@link io.raftoral.workflow.ReplicatedList} and {@link io.raftoral.workflow.ReplicatedMap}; all other fields hold
- * what the constructor assigned.
+ * <p>Any node can serve a query, even for a suspended or finished run. The query sees the committed
+ * state that follows all starts, signals and updates acknowledged before it.
+ *
+ * <p>{@link Replicated} fields and replicated collections are read from storage. A query of other
+ * fields that the workflow changes replays the run, and fails if the deployed code cannot do that.
  */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)

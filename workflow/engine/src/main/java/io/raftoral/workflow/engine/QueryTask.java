@@ -272,7 +272,7 @@ public final class QueryTask implements AutoCloseable {
 
   private byte[] evaluate(Point settled) {
     if (!replays) {
-      return queries.execute(query, settled.run(), settled.position(), null);
+      return queries.execute(query, settled.run, settled.position, null);
     }
     QueryReplica acquired = replica.getAndSet(null);
     if (acquired == null) {

@@ -6,6 +6,7 @@ import java.lang.constant.MethodTypeDesc;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -21,6 +22,9 @@ final class AliasFrame {
 
   /** Whether the current handler may have changed the run's state. */
   boolean hasAssigned;
+
+  /** The mutations of replicated values that no assignment has recorded on some path. */
+  final Set<StateEvent> unrecorded = new HashSet<>();
 
   AliasFrame copy() {
     AliasFrame copy = withEmptyStack();
@@ -42,6 +46,7 @@ final class AliasFrame {
     other.locals.forEach((slot, value) -> locals.merge(slot, value, Aliases::or));
     locks = Math.max(locks, other.locks);
     hasAssigned |= other.hasAssigned;
+    unrecorded.addAll(other.unrecorded);
     return this;
   }
 

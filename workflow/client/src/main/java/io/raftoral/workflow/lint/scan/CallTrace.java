@@ -154,6 +154,7 @@ record CallTrace(
                 ? new Target(Storage.VARIABLE, names.getFirst().text())
                 : Target.UNNAMED;
         at.emit(Kind.DECLARE, target, shown());
+        at.store(target, operands.getLast());
         return Aliases.of(new Aliases.Handle(target));
       }
       case "ReplicatedVar.get" -> {

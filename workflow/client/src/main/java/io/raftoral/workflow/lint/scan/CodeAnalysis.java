@@ -1,5 +1,6 @@
 package io.raftoral.workflow.lint.scan;
 
+import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.base.LambdaSites;
 import io.raftoral.workflow.bytecode.ClassIndex;
@@ -17,7 +18,6 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * What the engine and the lint need to know about a workflow's use of its state: which queries need
@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
  * Immutable.
  */
 public final class CodeAnalysis {
-  private static final Logger LOG = LoggerFactory.getLogger(CodeAnalysis.class);
+  private static final Logger LOG = QueuedLog.of(CodeAnalysis.class);
 
   private static final ClassValue<CodeAnalysis> KNOWN =
       new ClassValue<>() {

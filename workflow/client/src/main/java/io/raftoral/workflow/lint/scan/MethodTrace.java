@@ -91,12 +91,15 @@ final class MethodTrace {
     int monitor = method.method().flags().has(AccessFlag.SYNCHRONIZED) ? 1 : 0;
     frame.locks = caller.locks + monitor;
     frame.hasAssigned = caller.hasAssigned;
+    frame.unrecorded.addAll(caller.unrecorded);
     for (CodeElement element : method.method().code().orElseThrow()) {
       instruction++;
       step(element);
     }
     caller.locks = Math.max(0, exit.locks - monitor);
     caller.hasAssigned |= exit.hasAssigned;
+    caller.unrecorded.clear();
+    caller.unrecorded.addAll(exit.unrecorded);
     return result;
   }
 
@@ -370,9 +373,20 @@ final class MethodTrace {
       // Locals that hold the previous value no longer refer to the state.
       frame.locals.replaceAll((_, each) -> each.map(alias -> alias.equals(stored) ? null : alias));
     }
-    frame.addToSame(
-        value.map(alias -> alias instanceof Aliases.Wrapper each ? each.wrapped() : alias),
-        Aliases.of(stored));
+    store(target, value);
+  }
+
+  /** Records that the locals and plain fields that refer to a value now refer to the target too. */
+  void store(Target target, Aliases value) {
+    Aliases objects =
+        value.map(alias -> alias instanceof Aliases.Wrapper each ? each.wrapped() : alias);
+    Aliases stored = Aliases.of(new Aliases.Part(target));
+    frame.addToSame(objects, stored);
+    for (Aliases.Part part : objects.only(Aliases.Part.class)) {
+      if (part.target().storage() == Storage.PLAIN_FIELD) {
+        trace.fields.merge(trace.workflow + "." + part.target().name(), stored, Aliases::or);
+      }
+    }
   }
 
   void mutate(Aliases object, String what) {
@@ -387,6 +401,13 @@ final class MethodTrace {
     StateEvent event = new StateEvent(kind, target, context, method, line, what);
     trace.events.add(event);
     frame.hasAssigned |= event.assigns();
+    if (kind == Kind.MUTATE && target.isReplicated()) {
+      frame.unrecorded.add(event);
+    } else if (event.assigns()) {
+      frame.unrecorded.removeIf(each -> each.target().equals(target));
+    } else if (event.yields()) {
+      trace.unrecordedOnSomePath.addAll(frame.unrecorded);
+    }
     if (event.yields() && frame.locks > 0) {
       emit(Kind.YIELD_WITH_LOCK, target, what);
     }

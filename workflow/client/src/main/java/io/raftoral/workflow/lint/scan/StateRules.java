@@ -44,7 +44,7 @@ final class StateRules {
         assigned.add(event.target());
       } else if (event.kind() == Kind.MUTATE
           && event.target().isReplicated()
-          && !assigned.contains(event.target())) {
+          && (!assigned.contains(event.target()) || trace.unrecordedOnSomePath.contains(event))) {
         unrecorded.add(event);
       }
     }

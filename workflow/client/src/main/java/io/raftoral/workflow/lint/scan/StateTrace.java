@@ -52,6 +52,9 @@ final class StateTrace {
   /** The objects that are stored in a field of another object. */
   final Set<Aliases.Alias> storedObjects = new HashSet<>();
 
+  /** Mutations after which a conditional assignment can be skipped. */
+  final Set<StateEvent> unrecordedOnSomePath = new HashSet<>();
+
   boolean hasHandlers;
 
   /** What ended the trace early, or null. */
@@ -162,7 +165,9 @@ final class StateTrace {
     }
     visits = 0;
     entryClasses.add(ClassIndex.name(method.owner()));
-    visit(method, arguments, new Context(role, entry, false), new AliasFrame());
+    AliasFrame frame = new AliasFrame();
+    visit(method, arguments, new Context(role, entry, false), frame);
+    unrecordedOnSomePath.addAll(frame.unrecorded);
   }
 
   /** Traces a call, and returns its result. The receiver is the first argument. */

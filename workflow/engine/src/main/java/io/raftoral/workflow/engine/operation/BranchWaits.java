@@ -1,5 +1,6 @@
 package io.raftoral.workflow.engine.operation;
 
+import io.raftoral.workflow.ReplicatedVar;
 import io.raftoral.workflow.engine.replica.Branch;
 import io.raftoral.workflow.engine.replica.BranchTurn;
 import io.raftoral.workflow.engine.replica.Operation;
@@ -137,6 +138,7 @@ final class BranchWaits {
       boolean evaluated = true;
       while (true) {
         HandlerBranches.throwHandlerFailure(branch);
+        reportMutations(branch);
         Set<String> signals = branch.scope().handledNames();
         if (!signal.isEmpty()) {
           signals = new TreeSet<>(signals);
@@ -167,6 +169,16 @@ final class BranchWaits {
       if (turn != null) {
         turn.unwatch();
         turn.resume();
+      }
+    }
+  }
+
+  private void reportMutations(Branch branch) {
+    if (context.services().listener() instanceof MutationListener listener) {
+      for (ReplicatedVar<?> variable : branch.scope().declaredVariables()) {
+        if (((Variable<?>) variable).wasChangedInPlace()) {
+          listener.changedInPlace(context.workflowType(), variable.name());
+        }
       }
     }
   }

@@ -9,6 +9,7 @@ import io.raftoral.workflow.payload.TypedValue;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Result;
 import java.lang.reflect.Type;
+import java.util.Arrays;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -28,6 +29,9 @@ public final class Variable<T extends @Nullable Object> implements ReplicatedVar
   /** The JSON size of the last assigned value. */
   private int valueBytes;
 
+  /** The value when it was assigned; null unless a {@link MutationListener} watches it. */
+  private byte @Nullable [] watchedJson;
+
   Variable(RunContext context, Branch owner, String name, Type type, Class<?> raw, T initial) {
     this.context = context;
     this.owner = owner;
@@ -36,6 +40,7 @@ public final class Variable<T extends @Nullable Object> implements ReplicatedVar
     this.rawClass = raw;
     this.initial = initial;
     value = initial;
+    watchedJson = encodeIfWatched();
   }
 
   /** The initial value as JSON. Any thread. */
@@ -67,7 +72,10 @@ public final class Variable<T extends @Nullable Object> implements ReplicatedVar
 
   /** Replaces the type with one that includes its type arguments. */
   void refineType(Type known) {
-    type = known;
+    if (!known.equals(type)) {
+      type = known;
+      watchedJson = encodeIfWatched();
+    }
   }
 
   @Override
@@ -109,6 +117,7 @@ public final class Variable<T extends @Nullable Object> implements ReplicatedVar
       throw RunContext.toException(what, refused);
     }
     value = changed;
+    watchedJson = isWatched() ? json : null;
     if (json.length != valueBytes) {
       owner.incarnation().chargeJsonBytes(json.length - valueBytes);
       valueBytes = json.length;
@@ -132,5 +141,23 @@ public final class Variable<T extends @Nullable Object> implements ReplicatedVar
     T changed = change.apply(value);
     set(changed);
     return changed;
+  }
+
+  /** Whether the value differs from the one that was assigned or declared. */
+  boolean wasChangedInPlace() {
+    return watchedJson != null && !Arrays.equals(watchedJson, encodeIfWatched());
+  }
+
+  private boolean isWatched() {
+    return context.services().listener() instanceof MutationListener;
+  }
+
+  private byte @Nullable [] encodeIfWatched() {
+    try {
+      return isWatched() ? currentJson() : null;
+    } catch (RuntimeException _) {
+      // Production does not encode the value here, so the workflow must not see the failure.
+      return null;
+    }
   }
 }

@@ -107,7 +107,7 @@ public final class Settlement {
         reached.values().forEach(point -> unchecked.addAll(point.messages()));
         unchecked.removeAll(drained);
         if (unchecked.isEmpty() || requests.pending() == 0) {
-          return committedPosition(current);
+          return committedPosition();
         }
       }
       // A message leaves the inbox before its handler has run, so the branches must yield again.
@@ -253,7 +253,8 @@ public final class Settlement {
     };
   }
 
-  private long committedPosition(Incarnation current) {
+  private long committedPosition() {
+    Incarnation current = Objects.requireNonNull(incarnation);
     boolean committed =
         reached.entrySet().stream()
             .allMatch(each -> each.getValue().position() <= applied(each.getKey()));

@@ -1,0 +1,12 @@
+package io.raftoral.workflow.engine.operation;
+
+import io.raftoral.workflow.NodeListener;
+
+/**
+ * A node listener that is told of replicated values that were changed in place. Every variable is
+ * then encoded again at each wait, so only simulated clusters use it.
+ */
+public interface MutationListener extends NodeListener {
+  /** Called on a workflow thread if a variable differs from its last assigned value. */
+  void changedInPlace(String workflowType, String variable);
+}
