@@ -9,6 +9,8 @@ import io.raftoral.workflow.HistoryPage;
 import io.raftoral.workflow.RunDescription;
 import io.raftoral.workflow.engine.RunEnd;
 import io.raftoral.workflow.engine.WorkflowEngine;
+import io.raftoral.workflow.engine.state.codec.RecordCodec;
+import io.raftoral.workflow.engine.state.model.RunHead;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -82,14 +84,15 @@ final class Chronicle {
           && endedMs.getOrDefault(run(before), Long.MAX_VALUE) > clockMs - retentionMs) {
         early(node, "the id " + key.workflowId() + " of run " + run(before));
       }
-    } else if (key.isEnded()) {
+    } else if (key.isRunHead()) {
       if (value != null) {
-        if (endedMs.putIfAbsent(key.endedRun(), key.endedMs()) == null) {
-          fresh.add(key.endedRun());
+        RunHead head = RecordCodec.head(value);
+        if (head.status().ended() && endedMs.putIfAbsent(key.run(), head.endedMs()) == null) {
+          fresh.add(key.run());
         }
-      } else if (removed.putIfAbsent(key.endedRun(), true) == null
-          && key.endedMs() > clockMs - retentionMs) {
-        early(node, "run " + key.endedRun() + ", which ended at " + key.endedMs());
+      } else if (removed.putIfAbsent(key.run(), true) == null
+          && endedMs.getOrDefault(key.run(), Long.MAX_VALUE) > clockMs - retentionMs) {
+        early(node, "run " + key.run() + ", which ended at " + endedMs.get(key.run()));
       }
     }
   }

@@ -104,7 +104,7 @@ final class ObservedState extends ForwardingTable {
         StateKey.END,
         (bytes, value) -> {
           StateKey key = new StateKey(bytes);
-          if (key.isOfRun() || key.isOfSchedule()) {
+          if (key.isOfRun() || key.isOfSchedule() || key.isExpiryEntry()) {
             keys.add(key);
           }
           return true;

@@ -489,7 +489,14 @@ final class RunRules {
             && (run.head.status() == RunStatus.CONTINUED_AS_NEW || openParent(run) == null),
         "a run to be kept while it or its parent is open",
         run);
-    if (step.command() instanceof Command.RemoveFinished expired) {
+    if (step.command() instanceof Command.ExpireFinished due) {
+      rule.require(
+          run.head.endedMs() < due.endedBeforeMs()
+              && run.head.status() == due.partition().status()
+              && run.info.type().equals(due.partition().type()),
+          "a run to be kept for the retention period of its type and status",
+          run);
+    } else if (step.command() instanceof Command.RemoveFinished expired) {
       rule.require(
           run.head.endedMs() < expired.endedBeforeMs(),
           "a run to be kept for its retention period",

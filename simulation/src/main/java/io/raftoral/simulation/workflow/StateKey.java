@@ -9,13 +9,14 @@ import java.util.HexFormat;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A key of the state store, for maps. Knows which keys stand for runs, told from the documented layout ({@code KeyLayout})
- * without asking the code that is under test:
+ * A key of the state store, for maps. Knows which keys stand for runs, told from the documented
+ * layout ({@code KeyLayout}) without asking the code that is under test:
  *
  * <pre>
  * group:8 slot:2 'R' run:8 3 depth:1 (fork:4 child:4)* last position:8   a record of a journal
  * group:8 slot:2 'I' workflow id                                          the newest run of the id
- * group:8 slot:2 'E' ended:8 run:8                                        a run that is over
+ * group:8 slot:2 'R' run:8 1                                              the head of a run
+ * group:8 0xFFFF 'F' 2 or 3                                               an entry of the expiry index
  * </pre>
  */
 public final class StateKey {
@@ -28,8 +29,7 @@ public final class StateKey {
   private static final int DEPTH_AT = 20;
   private static final int JOURNAL = 3;
   private static final int INBOX = 5;
-  private static final int ENDED_MS_AT = 11;
-  private static final int ENDED_RUN_AT = 19;
+  private static final int EXPIRY_ENTRY = 2;
   private static final int GROUP_BYTES = 8;
 
   /** The slot of what belongs to no run. */
@@ -73,33 +73,33 @@ public final class StateKey {
     return new String(bytes, KIND_AT + 1, bytes.length - KIND_AT - 1, StandardCharsets.UTF_8);
   }
 
-  /** Whether it says that a run is over. */
-  boolean isEnded() {
-    return bytes.length > KIND_AT && bytes[KIND_AT] == 'E' && isOfRun();
+  boolean isRunHead() {
+    return bytes.length == PART_AT + 1 && bytes[KIND_AT] == 'R' && bytes[PART_AT] == 1 && isOfRun();
   }
 
-  /** When the run was over that it stands for, on the group's clock. */
-  long endedMs() {
-    return ByteBuffer.wrap(bytes).getLong(ENDED_MS_AT);
+  /** Whether it lists a finished run in the expiry index. */
+  boolean isExpiryEntry() {
+    return isOfGroup(bytes) && bytes[KIND_AT] == 'F' && bytes[KIND_AT + 1] >= EXPIRY_ENTRY;
   }
 
-  /** The run that is over. */
-  long endedRun() {
-    return ByteBuffer.wrap(bytes).getLong(ENDED_RUN_AT);
-  }
-
-  /** Whether it stands for a timer: one that is pending, or one that the first format has forgotten to remove. */
+  /**
+   * Whether it stands for a timer: one that is pending, or one that the first format has forgotten
+   * to remove.
+   */
   boolean isTimer() {
     return bytes[KIND_AT] == 'T';
   }
 
   /**
-   * Whether the engine's threads read the record while they hold no lock. Heads of runs and branches they read under the
-   * run's, when a branch begins.
+   * Whether the engine's threads read the record while they hold no lock. Heads of runs and
+   * branches they read under the run's, when a branch begins.
    */
   static boolean isReadWithoutLock(byte[] key) {
     return key.length > KIND_AT
-        && (key[KIND_AT] == 'I' || key.length > PART_AT && key[KIND_AT] == 'R' && (key[PART_AT] == JOURNAL || key[PART_AT] == INBOX));
+        && (key[KIND_AT] == 'I'
+            || key.length > PART_AT
+                && key[KIND_AT] == 'R'
+                && (key[PART_AT] == JOURNAL || key[PART_AT] == INBOX));
   }
 
   /** Whether it belongs to a run, of whichever kind it is. */
@@ -109,7 +109,8 @@ public final class StateKey {
 
   /** Whether it belongs to the group, and not to one of the slots. */
   static boolean isOfGroup(byte[] key) {
-    return key.length > KIND_AT && ByteBuffer.wrap(key).getShort(GROUP_BYTES) == (short) NO_RUN_SLOT;
+    return key.length > KIND_AT
+        && ByteBuffer.wrap(key).getShort(GROUP_BYTES) == (short) NO_RUN_SLOT;
   }
 
   /** Whether it belongs to a schedule, or says when one is due. */
@@ -152,7 +153,10 @@ public final class StateKey {
     return Arrays.copyOfRange(bytes, DEPTH_AT + 1, bytes.length - Long.BYTES);
   }
 
-  /** The branch of a journal's record as people see it: {@code position.child.} for each fork, empty for the main one. */
+  /**
+   * The branch of a journal's record as people see it: {@code position.child.} for each fork, empty
+   * for the main one.
+   */
   public String label() {
     return bytes[DEPTH_AT] == 0 ? "" : label(path());
   }

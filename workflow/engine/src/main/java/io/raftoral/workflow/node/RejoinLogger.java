@@ -63,8 +63,8 @@ final class RejoinLogger {
             name);
       } else if (status.lastIndex() == 0) {
         log.warn(
-            "Node {} is still waiting to be readmitted by leader {}. A leader of release 0.1.0 cannot do that: restart that node"
-                + " so that another one leads. A newer leader needs a majority without this node",
+            "Node {} is still waiting for data from leader {}. If that node logs that it is sending a snapshot, let it finish."
+                + " Otherwise it needs a majority without this node or, if it runs release 0.1.0, a restart so that another node leads",
             name,
             members.nameOf(status.leader()));
       }

@@ -95,7 +95,7 @@ class CatchUpIT {
     ask(wiped, "write");
     eventually()
         .untilAsserted(
-            () -> assertThat(ask(wiped, "digest")).isNotEmpty().isEqualTo(ask(leader, "digest")));
+            () -> assertThat(ask(wiped, "digest")).isEqualTo(ask(leader, "digest")).isNotEmpty());
     assertThat(eventually().until(() -> number(wiped, "installed"), count -> count > 0))
         .isEqualTo(1);
   }

@@ -6,13 +6,18 @@ import io.raftoral.raft.driver.Group.ProposalListener;
 import io.raftoral.workflow.engine.cluster.RetentionPolicy;
 import io.raftoral.workflow.engine.replica.RunServices;
 import io.raftoral.workflow.engine.state.model.Command;
+import io.raftoral.workflow.engine.state.store.ExpiryReader;
 import io.raftoral.workflow.engine.state.store.ExpiryScan;
+import io.raftoral.workflow.wire.Format;
 import java.util.List;
 import org.slf4j.Logger;
 
 /**
- * Deletes finished runs whose retention period has passed. The leader scans for them and proposes
- * their deletion in batches, so every node deletes the same runs at the same position of the log.
+ * Deletes finished runs whose retention period has passed. From format 5 on, {@link
+ * ExpiryScheduler} does this.
+ *
+ * <p>In older formats, the leader scans all slots for them and proposes their deletion in batches,
+ * so every node deletes the same runs at the same position of the log.
  *
  * <p><b>Pacing.</b> A fixed rate either delays workflows or falls behind them. So the scan has a
  * low base rate, and earns credit on top of it: for every run that finishes, it may examine two
@@ -61,15 +66,28 @@ final class Retention {
 
   /** Starts deleting, for as long as this node leads in {@code term}. */
   void activate(long term) {
-    for (long periodMs : policy.periodsMs()) {
+    List<Long> periodsMs = policy.periodsMs();
+    if (!periodsMs.isEmpty()) {
+      new ExpiryScheduler(services, term, passPauseMs(periodsMs.getFirst()))
+          .schedule(MIN_PASS_PAUSE_MS);
+    }
+    for (long periodMs : periodsMs) {
       new Sweeper(term, periodMs).schedule(MIN_PASS_PAUSE_MS);
     }
   }
 
+  private static long passPauseMs(long periodMs) {
+    return Math.clamp(periodMs / 10, MIN_PASS_PAUSE_MS, MAX_PASS_PAUSE_MS);
+  }
+
+  private boolean isTimeOrdered() {
+    return services.capabilities().format() >= Format.FIFTH;
+  }
+
   /** Prefetches the runs that the leader will probably delete next. */
   void prefetchExpiring(List<Command.RunRef> runs) {
-    // The leader read them when it found them.
-    if (!services.proposer().isLeader()) {
+    // A leader that scans the slots has already read them.
+    if (isTimeOrdered() || !services.proposer().isLeader()) {
       services.runtime().runInBackground(() -> prefetch(runs));
     }
   }
@@ -84,8 +102,8 @@ final class Retention {
   }
 
   /**
-   * Deletes the runs with one retention period during one term. Its steps run serially on the
-   * background thread.
+   * Deletes the runs with one retention period during one term, until the format is raised to 5.
+   * Its steps run serially on the background thread.
    */
   private final class Sweeper implements ProposalListener {
     private final long term;
@@ -132,7 +150,7 @@ final class Retention {
     }
 
     private void step() {
-      if (!services.proposer().isLeader(term)) {
+      if (isTimeOrdered() || !services.proposer().isLeader(term)) {
         return;
       }
       try {
@@ -157,9 +175,7 @@ final class Retention {
               credit > 0 ? 1 : Math.max(BATCH_PAUSE_MS, services.runtime().nowMs() - startedMs));
         } else {
           credit = 0;
-          nextPassMs =
-              services.clock().nowMs()
-                  + Math.clamp(periodMs / 10, MIN_PASS_PAUSE_MS, MAX_PASS_PAUSE_MS);
+          nextPassMs = services.clock().nowMs() + passPauseMs(periodMs);
           scheduleIdle();
         }
       } catch (RuntimeException failed) {
@@ -174,7 +190,7 @@ final class Retention {
     }
 
     private void grantCredit() {
-      long finished = scan.finishedRuns();
+      long finished = new ExpiryReader(services.reader()).finishedRuns();
       credit += finishedRuns < 0 ? 0 : CREDIT_PER_RUN * (finished - finishedRuns);
       finishedRuns = finished;
     }
@@ -188,10 +204,7 @@ final class Retention {
      * the next regular pass.
      */
     private void scheduleIdle() {
-      schedule(
-          passFoundRuns
-              ? MIN_PASS_PAUSE_MS
-              : Math.clamp(periodMs / 10, MIN_PASS_PAUSE_MS, MAX_PASS_PAUSE_MS));
+      schedule(passFoundRuns ? MIN_PASS_PAUSE_MS : passPauseMs(periodMs));
     }
 
     private void proposeBatch() {

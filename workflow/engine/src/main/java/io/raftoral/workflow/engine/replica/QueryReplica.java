@@ -46,7 +46,8 @@ public final class QueryReplica {
         RunHead.Requests.NONE,
         List.of(),
         "",
-        List.of());
+        List.of(),
+        false);
   }
 
   public RunInfo info() {

@@ -250,6 +250,8 @@ public final class Applier {
           writer.events.add(new Applied.Expiring(forget.next()));
         }
       }
+      case Command.ExpireFinished expire -> writer.expiry.expire(expire);
+      case Command.MigrateFinished migrate -> writer.expiry.migrate(migrate);
       case Command.Delete delete -> RunDeletion.apply(writer, delete);
       case Command.Signal signal -> signals.signal(signal);
       case Command.Cancel cancel -> signals.cancel(cancel);
@@ -509,7 +511,7 @@ public final class Applier {
   private void recordProgress(Command.Progress p) {
     OpenRun run = writer.openRun(p.slot(), p.run());
     if (run != null && p.epoch().equals(epoch(run)) && isCurrent(run, p)) {
-      writer.batch.put(
+      writer.put(
           keys.progress(p.slot(), p.run(), p.branch()),
           RecordCodec.encodeProgress(p.first(), p.json()));
       writer.events.add(new Applied.ProgressReported(p.run(), p.branch(), writer.clockMs()));

@@ -8,6 +8,7 @@ import io.raftoral.proto.v1.WorkflowProto;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.engine.state.model.Command;
 import io.raftoral.workflow.engine.state.model.Epoch;
+import io.raftoral.workflow.engine.state.model.ExpiryPartition;
 import io.raftoral.workflow.engine.state.model.Outcome.InboxEntry;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.wire.Holder;
@@ -124,6 +125,17 @@ public final class CommandCodec {
         f.next().forEach(run -> forget.addNext(ref(run.run(), run.slot())));
         builder.setForget(forget);
       }
+      case Command.ExpireFinished e ->
+          builder.setExpireFinished(
+              WorkflowProto.ExpireFinished.newBuilder()
+                  .setType(e.partition().type())
+                  .setStatus(RecordCodec.status(e.partition().status()))
+                  .setEndedBeforeMs(e.endedBeforeMs())
+                  .setMaxRuns(e.maxRuns())
+                  .setMaxLookups(e.maxLookups()));
+      case Command.MigrateFinished m ->
+          builder.setMigrateFinished(
+              WorkflowProto.MigrateFinished.newBuilder().setMaxRuns(m.maxRuns()));
       case Command.Delete d ->
           builder.setDeleteRun(
               WorkflowProto.DeleteRun.newBuilder()
@@ -257,6 +269,7 @@ public final class CommandCodec {
           Command.ScheduleDue _,
           Command.UpdateRoster _ ->
           2;
+      case Command.ExpireFinished _, Command.MigrateFinished _ -> 6;
       case Command.Delete _ -> 5;
       case Command.AssignSlots a when a.marked() != null -> 5;
       case Command.AssignSlots _,
@@ -418,6 +431,17 @@ public final class CommandCodec {
             refs(f.getRunsList()),
             refs(f.getNextList()));
       }
+      case EXPIRE_FINISHED -> {
+        WorkflowProto.ExpireFinished e = command.getExpireFinished();
+        yield new Command.ExpireFinished(
+            timeMs,
+            new ExpiryPartition(e.getType(), RecordCodec.status(e.getStatus())),
+            e.getEndedBeforeMs(),
+            e.getMaxRuns(),
+            e.getMaxLookups());
+      }
+      case MIGRATE_FINISHED ->
+          new Command.MigrateFinished(timeMs, command.getMigrateFinished().getMaxRuns());
       case DELETE_RUN -> {
         WorkflowProto.DeleteRun d = command.getDeleteRun();
         yield new Command.Delete(timeMs, d.getWorkflowId(), d.getRun(), d.getRequestId());

@@ -13,7 +13,7 @@ import java.util.Arrays;
  *
  * <pre>
  * group:8 slot:2 'I' workflow id                               the run's number:8
- * group:8 slot:2 'E' ended:8 run:8                             empty: index of finished runs
+ * group:8 slot:2 'E' ended:8 run:8                             empty: index of runs that finished before format 5
  * group:8 slot:2 'O' run:8                                     empty: index of open runs that are awake
  * group:8 slot:2 'R' run:8 0                                   RunInfo
  * group:8 slot:2 'R' run:8 1                                   RunHead, excluding later plain steps
@@ -31,6 +31,7 @@ import java.util.Arrays;
  * group:8 0xFFFF 'B'                                           Rollouts: since when all members have had their code
  * group:8 0xFFFF 'C' schedule's id                             Schedule
  * group:8 0xFFFF 'D' due:8 schedule's id                       empty: index of schedules by due time
+ * group:8 0xFFFF 'F'                                           the expiry index: see {@link ExpiryKeys}
  * group:8 0xFFFF 'H' node:8 generation:8                       PlaceHolder: a process that has requested permits
  * group:8 0xFFFF 'J' node:8 generation:8 number:8              AskedPlace: a permit request, in {@link RecordPage}s
  * group:8 0xFFFF 'L' workflow type                             SchemaHistory
@@ -59,6 +60,7 @@ public final class KeyLayout {
   private static final byte SCHEDULE = 'C';
   private static final byte DUE = 'D';
   private static final byte ENDED = 'E';
+  private static final byte EXPIRY = 'F';
   private static final byte ID = 'I';
   private static final byte PERMIT_HOLDER = 'H';
   private static final byte PERMIT_REQUEST = 'J';
@@ -163,6 +165,10 @@ public final class KeyLayout {
 
   public Range queues() {
     return all(GROUP_SLOT, QUEUE);
+  }
+
+  public ExpiryKeys expiryKeys() {
+    return new ExpiryKeys(allocateKey(GROUP_SLOT, EXPIRY, 0));
   }
 
   public QueueKeys queueKeys(String name) {
@@ -336,6 +342,16 @@ public final class KeyLayout {
    */
   public static long runNumber(byte[] key) {
     return ByteBuffer.wrap(key).getLong(SLOT_PREFIX_BYTES + 1);
+  }
+
+  /**
+   * Whether the key belongs to a run, but is not that of its info, head, variables, journal or
+   * branches.
+   */
+  public static boolean isAuxiliaryRunRecord(byte[] key) {
+    return key.length > RUN_PREFIX_BYTES
+        && key[SLOT_PREFIX_BYTES] == RUN
+        && key[RUN_PREFIX_BYTES] > BRANCH;
   }
 
   public byte[] info(int slot, long run) {

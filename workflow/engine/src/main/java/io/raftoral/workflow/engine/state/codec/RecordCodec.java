@@ -276,6 +276,7 @@ public final class RecordCodec {
             .setTimedOut(asks.timedOut())
             .setChildrenCancelledMs(asks.childrenCancelledMs())
             .setEndedMs(head.endedMs())
+            .setNeedsLookup(head.needsLookup())
             .setRelease(head.release())
             .setCheckpoints(head.checkpoints())
             .setMain(encode(BranchPath.MAIN, head.main()))
@@ -309,7 +310,8 @@ public final class RecordCodec {
             head.getChildrenCancelledMs()),
         head.getActivitiesList().stream().map(WireCodec::decode).toList(),
         head.getRelease(),
-        List.copyOf(head.getTurnsList()));
+        List.copyOf(head.getTurnsList()),
+        head.getNeedsLookup());
   }
 
   /**
@@ -332,7 +334,8 @@ public final class RecordCodec {
             head.requests(),
             head.activities(),
             head.release(),
-            head.parkedWaiters());
+            head.parkedWaiters(),
+            head.needsLookup());
   }
 
   public static byte[] encodeBranchHead(BranchPath branch, BranchHead head) {

@@ -296,6 +296,18 @@ public sealed interface Command {
       long timeMs, long endedBeforeMs, boolean keepAwaited, List<RunRef> runs, List<RunRef> next)
       implements Command {}
 
+  /**
+   * Deletes the oldest runs of a partition that ended before {@code endedBeforeMs}. Needs format 5.
+   *
+   * @param maxLookups how many of the {@code maxRuns} may be runs that have to be read first
+   */
+  record ExpireFinished(
+      long timeMs, ExpiryPartition partition, long endedBeforeMs, int maxRuns, int maxLookups)
+      implements Command {}
+
+  /** Moves runs that finished before format 5 into the expiry index. Needs format 5. */
+  record MigrateFinished(long timeMs, int maxRuns) implements Command {}
+
   /** Deletes one finished run, if it still exists and no other run needs it. Needs format 4. */
   record Delete(long timeMs, String workflowId, long run, String requestId) implements Command {}
 

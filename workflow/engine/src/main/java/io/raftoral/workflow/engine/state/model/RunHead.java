@@ -21,6 +21,8 @@ import org.jspecify.annotations.Nullable;
  *     code ended it, and before format 3
  * @param parkedWaiters the numbers of the queue positions that its side effects have kept since it
  *     went to sleep
+ * @param needsLookup whether it got records while it was open that only a scan can find when it is
+ *     deleted; false before format 5
  */
 public record RunHead(
     RunStatus status,
@@ -32,7 +34,8 @@ public record RunHead(
     Requests requests,
     List<RunActivity> activities,
     String release,
-    List<Long> parkedWaiters) {
+    List<Long> parkedWaiters,
+    boolean needsLookup) {
   /** The {@code wakeMs} of a run that is not sleeping. */
   public static final long AWAKE = -1;
 
@@ -51,7 +54,8 @@ public record RunHead(
           Requests.NONE,
           List.of(),
           "",
-          List.of());
+          List.of(),
+          false);
 
   /**
    * The state of the external requests to a run: signals, cancellation and timeout.

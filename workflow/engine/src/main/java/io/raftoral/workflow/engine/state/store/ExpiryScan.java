@@ -3,7 +3,6 @@ package io.raftoral.workflow.engine.state.store;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
 import io.raftoral.workflow.engine.state.model.Command;
-import io.raftoral.workflow.engine.state.model.GroupMetadata;
 import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import java.util.ArrayList;
@@ -13,8 +12,8 @@ import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the finished runs whose retention period has passed, in passes over all slots. One thread
- * at a time may use it.
+ * Finds the finished runs whose retention period has passed, in passes over all slots. Used below
+ * format 5. One thread at a time may use it.
  *
  * <p>Each slot lists its finished runs by end time. A pass resumes where the previous one found the
  * slot's first expired run. It therefore finds again what was not deleted after all, but does not
@@ -76,15 +75,6 @@ public final class ExpiryScan {
     boolean endsPass = slot == KeyLayout.SLOTS;
     slot %= KeyLayout.SLOTS;
     return new Batch(expired, examined, endsPass);
-  }
-
-  /**
-   * A counter that grows by one for each run that finishes, and does not shrink when runs are
-   * deleted.
-   */
-  public long finishedRuns() {
-    GroupMetadata meta = reader.storedMeta();
-    return meta.nextRun() - meta.openRuns();
   }
 
   private List<byte[]> keys(long beforeMs, int limit) {

@@ -70,6 +70,8 @@ public final class OpenRun implements StepCodec.RunCounters {
 
   private List<Long> parkedWaiters = List.of();
 
+  private boolean needsLookup;
+
   /** Whether something other than a step has changed the head, so that it must be written. */
   private boolean headChanged;
 
@@ -131,6 +133,7 @@ public final class OpenRun implements StepCodec.RunCounters {
     asks = head.requests();
     activities = head.activities();
     parkedWaiters = head.parkedWaiters();
+    needsLookup = head.needsLookup();
     mayHaveChildren = checkpoints > 0;
   }
 
@@ -242,6 +245,24 @@ public final class OpenRun implements StepCodec.RunCounters {
     return estimatedBytes - before;
   }
 
+  /** Sets {@link RunHead#needsLookup}, and returns whether that changed the head. */
+  boolean requireLookup() {
+    if (needsLookup) {
+      return false;
+    }
+    needsLookup = true;
+    markHeadChanged();
+    return true;
+  }
+
+  boolean hasForkedBranches() {
+    return !branches.isEmpty();
+  }
+
+  List<String> sortedVariables() {
+    return firstAssigned.isEmpty() ? List.of() : firstAssigned.keySet().stream().sorted().toList();
+  }
+
   public boolean mayHaveChildren() {
     return mayHaveChildren;
   }
@@ -314,7 +335,8 @@ public final class OpenRun implements StepCodec.RunCounters {
         asks,
         activities,
         release,
-        parkedWaiters);
+        parkedWaiters,
+        needsLookup);
   }
 
   /**

@@ -1,5 +1,6 @@
 package io.raftoral.workflow.engine.state.store;
 
+import io.raftoral.proto.v1.WorkflowProto.FinishedRun;
 import io.raftoral.storage.StateStore;
 import io.raftoral.workflow.RunActivity;
 import io.raftoral.workflow.RunStatus;
@@ -61,6 +62,8 @@ public final class StateWriter extends StateReader {
   private static final long MAX_BATCH_BYTES = 1 << 20;
 
   public final StateStore.Batch batch;
+
+  public final ExpiryIndex expiry;
 
   private final IdFilter ids;
 
@@ -140,6 +143,7 @@ public final class StateWriter extends StateReader {
     this.ids = ids;
     batch = store.newBatch();
     pages = new RecordPageCache(store);
+    expiry = new ExpiryIndex(this, keys.expiryKeys());
   }
 
   /** Reloads the in-memory state from the store and clears the caches. */
@@ -155,6 +159,7 @@ public final class StateWriter extends StateReader {
     pages.clear();
     cached.clear();
     cachedBytes = 0;
+    expiry.load();
   }
 
   // ----------------------------------------------------------------------------------- reads and
@@ -204,7 +209,64 @@ public final class StateWriter extends StateReader {
     }
   }
 
+  /**
+   * Returns the first {@code limit} records of an unpaged range in key order, however they are
+   * split between the store and the batch.
+   */
+  NavigableMap<byte[], byte[]> firstInRange(KeyLayout.Range range, int limit) {
+    NavigableMap<byte[], byte[]> first = new TreeMap<>(Arrays::compareUnsigned);
+    super.scan(
+        range,
+        (key, value) -> {
+          if (written.get(key) == null && !isDeleted(key)) {
+            first.put(key, value);
+          }
+          return first.size() < limit;
+        });
+    written
+        .inRange(range)
+        .forEach(
+            (key, last) -> {
+              byte[] value = last.value();
+              if (value != null) {
+                first.put(key, value);
+              }
+            });
+    while (first.size() > limit) {
+      first.pollLastEntry();
+    }
+    return first;
+  }
+
+  /** Checked on every put, so that no kind of record can outlive its run. */
+  private void noteAuxiliaryRecord(byte[] key) {
+    if (expiry.isTimeOrdered() && KeyLayout.isAuxiliaryRunRecord(key)) {
+      requireLookup(KeyLayout.slotOf(key), KeyLayout.runNumber(key));
+    }
+  }
+
+  /**
+   * Keeps the current run of an ID from deleting the ID's record, which a new run is about to take.
+   */
+  private void noteIdReused(int slot, String workflowId) {
+    long replaced = expiry.isTimeOrdered() ? newestRun(workflowId) : RunInfo.Origin.NO_RUN;
+    if (replaced != RunInfo.Origin.NO_RUN) {
+      requireLookup(slot, replaced);
+    }
+  }
+
+  /** Ensures that a run is read when it expires, instead of being deleted by its manifest. */
+  private void requireLookup(int slot, long number) {
+    OpenRun run = openRun(slot, number);
+    if (run == null) {
+      expiry.dropManifest(slot, number);
+    } else if (run.requireLookup()) {
+      markDirty(run);
+    }
+  }
+
   public void put(byte[] key, byte[] value) {
+    noteAuxiliaryRecord(key);
     if (KeyLayout.isPaged(key)) {
       pages.set(key, value);
     } else {
@@ -218,6 +280,7 @@ public final class StateWriter extends StateReader {
    * reuses its predecessor's keys.
    */
   public void putNew(byte[] key, byte[] value) {
+    noteAuxiliaryRecord(key);
     if (KeyLayout.isPaged(key) || written.put(key, new Write(value, true)) != null) {
       put(key, value);
     }
@@ -382,6 +445,9 @@ public final class StateWriter extends StateReader {
         }
       }
     }
+    if (!expiry.isTimeOrdered() && format >= Format.FIFTH && meta.endedRuns() > 0) {
+      expiry.setMigrationCursor(0, 0);
+    }
     meta = meta.withFormat(format, clusterId);
   }
 
@@ -502,6 +568,7 @@ public final class StateWriter extends StateReader {
       RunInfo.Origin origin,
       boolean cooperative) {
     int slot = KeyLayout.slot(workflowId);
+    noteIdReused(slot, workflowId);
     RunInfo info =
         new RunInfo(
             meta.nextRun(),
@@ -646,11 +713,12 @@ public final class StateWriter extends StateReader {
       meta = meta.plusRuns(0, 0, -1);
     }
     abandonParkedWaiters(run);
-    put(keys.head(info.slot(), info.run()), RecordCodec.head(run.end(status, clockMs(), release)));
+    RunHead head = run.end(status, clockMs(), release);
+    put(keys.head(info.slot(), info.run()), RecordCodec.head(head));
     uncache(run);
     meta = meta.plusRuns(-1, 1, 0);
     run.removeFromIndex(keys, batch);
-    batch.put(keys.ended(info.slot(), clockMs(), info.run()), new byte[0]);
+    expiry.add(run, head);
     RunInfo.Origin origin = info.origin();
     events.add(
         new Applied.Ended(
@@ -712,18 +780,38 @@ public final class StateWriter extends StateReader {
         continue;
       }
       if (newest) {
-        byte[] id = keys.id(info.workflowId());
-        delete(id);
-        ids.remove(id);
+        deleteId(info.workflowId());
       }
       removed.add(ref.run());
       // If this batch changed the run, it may have pending writes that a scan does not see.
       boolean unwritten = changed.remove(ref.run()) != null;
-      batch.delete(keys.ended(ref.slot(), head.endedMs(), ref.run()));
+      expiry.remove(info, head);
       deleteRange(keys.runs(ref.slot(), ref.run(), ref.run() + 1), unwritten);
       meta = meta.plusRuns(0, -1, 0);
     }
     return removed;
+  }
+
+  /** Deletes a finished run without reading it. */
+  void deleteByManifest(Command.RunRef ref, FinishedRun.Manifest manifest) {
+    changed.remove(ref.run());
+    deleteId(manifest.getWorkflowId());
+    delete(keys.info(ref.slot(), ref.run()));
+    delete(keys.head(ref.slot(), ref.run()));
+    // A record may span several positions, so some of these keys may not exist.
+    for (long position = 1; position <= manifest.getPositions(); position++) {
+      batch.delete(keys.journal(ref.slot(), ref.run(), BranchPath.MAIN, position));
+    }
+    for (String variable : manifest.getVariablesList()) {
+      batch.delete(keys.variable(ref.slot(), ref.run(), variable));
+    }
+    meta = meta.plusRuns(0, -1, 0);
+  }
+
+  private void deleteId(String workflowId) {
+    byte[] id = keys.id(workflowId);
+    delete(id);
+    ids.remove(id);
   }
 
   /**

@@ -20,12 +20,14 @@ import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.ChildPolicy;
 import io.raftoral.workflow.engine.state.model.Command;
 import io.raftoral.workflow.engine.state.model.Epoch;
+import io.raftoral.workflow.engine.state.model.ExpiryPartition;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.Outcome.Author;
 import io.raftoral.workflow.engine.state.model.Outcome.ChildStart;
 import io.raftoral.workflow.engine.state.model.Outcome.InboxEntry;
 import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
+import io.raftoral.workflow.engine.state.store.ExpiryReader;
 import io.raftoral.workflow.engine.state.store.StateImage;
 import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.wire.Format;
@@ -261,6 +263,19 @@ class BatchCutsTest {
   }
 
   private Command forget(Random random) {
+    ExpiryReader expiry = new ExpiryReader(reader);
+    List<ExpiryPartition> partitions = List.copyOf(expiry.watermarks().keySet());
+    if (expiry.needsMigration() && random.nextBoolean()) {
+      return new Command.MigrateFinished(nowMs, 1 + random.nextInt(3));
+    }
+    if (!partitions.isEmpty() && random.nextInt(3) > 0) {
+      return new Command.ExpireFinished(
+          nowMs,
+          partitions.get(random.nextInt(partitions.size())),
+          nowMs - random.nextInt(100),
+          1 + random.nextInt(6),
+          1 + random.nextInt(4));
+    }
     List<Command.RunRef> runs = new ArrayList<>();
     reader.scanRuns(
         0,

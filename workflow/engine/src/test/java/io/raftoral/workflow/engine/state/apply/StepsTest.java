@@ -99,7 +99,8 @@ class StepsTest {
             RunHead.Requests.NONE,
             List.of(),
             "",
-            List.of());
+            List.of(),
+            false);
     assertThat(store.get(keys.head(RUN.slot(), RUN.run()))).isEqualTo(stored);
     assertThat(reader.head(RUN)).isEqualTo(expected);
     assertThat(reader.awakeRuns()).containsEntry(RUN, expected);

@@ -1,0 +1,218 @@
+package io.raftoral.workflow.engine;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftoral.storage.StateStore.Visitor;
+import io.raftoral.storage.memory.MemoryDisk;
+import io.raftoral.storage.table.ForwardingTable;
+import io.raftoral.storage.table.RawBatch.Family;
+import io.raftoral.storage.table.Table;
+import io.raftoral.storage.table.TableStateStore;
+import io.raftoral.workflow.ChildWorkflow;
+import io.raftoral.workflow.NodeSettings.RetentionRule;
+import io.raftoral.workflow.RunFilter;
+import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.RunSummary;
+import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.engine.cluster.EngineConfig;
+import io.raftoral.workflow.engine.cluster.RetentionPolicy;
+import io.raftoral.workflow.wire.Format;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+/** Retention from format 5 on. */
+class TimeOrderedExpiryTest {
+  private static final long RETENTION_MS = 10_000;
+  private static final RetentionPolicy POLICY = new RetentionPolicy(RETENTION_MS, List.of());
+
+  /** Takes the given number of steps, or fails if that is negative. */
+  private static final WorkflowType<Integer, Integer> STEPS =
+      WorkflowType.of(
+          "steps",
+          1,
+          Integer.class,
+          Integer.class,
+          (context, steps) -> {
+            if (steps < 0) {
+              throw new IllegalArgumentException("as requested");
+            }
+            var done = context.replicated("done", Integer.class, 0);
+            for (int step = 0; step < steps; step++) {
+              done.set(done.get() + context.sideEffect("step", Integer.class, _ -> 1).call());
+            }
+            return done.get();
+          });
+
+  private static final WorkflowType<Integer, Integer> PARENT =
+      WorkflowType.of(
+          "parent",
+          1,
+          Integer.class,
+          Integer.class,
+          (context, count) -> {
+            List<ChildWorkflow<Integer>> children = new ArrayList<>();
+            for (int i = 0; i < count; i++) {
+              children.add(context.startChild(STEPS, "child-" + i, 1));
+            }
+            context.sleep(Duration.ofMillis(5 * RETENTION_MS));
+            return children.stream().mapToInt(ChildWorkflow::result).sum();
+          });
+
+  @Test
+  void deletingARunTakesLessThanATenthOfAStoreRead() {
+    int runs = 1_000;
+    TestCluster three = unopened(3, POLICY);
+    List<CountingTable> tables = new ArrayList<>();
+    for (int node = 1; node <= 3; node++) {
+      tables.add(new CountingTable(new MemoryDisk().attach()));
+      three.node(node).store = new TableStateStore(tables.getLast(), "counted");
+    }
+    start(three);
+    for (int second = 0; second < 4; second++) {
+      finish(three, "run-" + second, runs / 4, 5);
+      three.advance(1_000);
+    }
+    three.advance(RETENTION_MS - 4_001);
+    assertFinishedRuns(three, runs);
+
+    tables.forEach(table -> table.reads = 0);
+    three.advance(4_500);
+    List<Long> reads = tables.stream().map(table -> table.reads).toList();
+
+    assertFinishedRuns(three, 0);
+    System.out.println("Gets and iterators per node for " + runs + " deleted runs: " + reads);
+    assertThat(reads).allMatch(count -> count > 0 && count < runs / 10);
+  }
+
+  @Test
+  void runsThatFinishedBeforeTheUpgradeAreMigratedAndExpireOnTime() {
+    TestCluster three = unopened(3, POLICY);
+    three.node(3).format = Format.FOURTH;
+    start(three);
+    finish(three, "expired", 20, 0);
+    three.advance(2 * RETENTION_MS);
+    assertThat(three.engine(1).views().format()).isEqualTo(Format.FOURTH);
+    assertFinishedRuns(three, 0);
+    finish(three, "old", 200, 0);
+
+    three.crash(3);
+    three.node(3).format = Format.NEWEST;
+    three.restart(3);
+    three.settle();
+    three.announceAll();
+    three.advance(RETENTION_MS / 2);
+    assertThat(three.engine(1).views().format()).isEqualTo(Format.NEWEST);
+    finish(three, "new", 1, 0);
+    assertFinishedRuns(three, 201);
+    three.advance(RETENTION_MS * 3 / 4);
+    assertFinishedRuns(three, 1);
+    three.advance(RETENTION_MS);
+    assertFinishedRuns(three, 0);
+  }
+
+  @Test
+  void childrenOfAnOpenParentAreKeptWithoutDelayingLaterRuns() {
+    TestCluster three = start(unopened(3, POLICY));
+    three.submit("parent", "parent", "40");
+    three.advance(1_000);
+    finish(three, "later", 1, 0);
+    three.advance(3 * RETENTION_MS);
+    assertFinishedRuns(three, 40);
+
+    three.elect(2);
+    three.advance(5 * RETENTION_MS / 2);
+    assertThat(three.describe(3, "parent").summary().status()).isEqualTo(RunStatus.COMPLETED);
+    assertFinishedRuns(three, 1);
+  }
+
+  @Test
+  void eachTypeAndStatusHasItsOwnPeriod() {
+    List<RetentionRule> rules =
+        List.of(
+            new RetentionRule("steps", null, Duration.ofMillis(RETENTION_MS)),
+            new RetentionRule("steps", RunStatus.FAILED, Duration.ofMillis(8 * RETENTION_MS)));
+    TestCluster one = start(unopened(1, new RetentionPolicy(EngineConfig.KEEP_FOREVER, rules)));
+    one.submit("steps", "failed", "-1");
+    one.submit("steps", "long journal", "100");
+    one.submit("parent", "no rule", "0");
+
+    one.advance(7 * RETENTION_MS);
+    assertThat(one.engine(1).views().list(RunFilter.ALL).runs())
+        .extracting(RunSummary::workflowId)
+        .containsExactlyInAnyOrder("failed", "no rule");
+    one.advance(10 * RETENTION_MS);
+    assertThat(one.engine(1).views().list(RunFilter.ALL).runs())
+        .extracting(RunSummary::workflowId)
+        .containsExactly("no rule");
+  }
+
+  @Test
+  void batchesWaitForTheApplierAndGrowWithTheLoad() {
+    TestCluster one = start(unopened(1, POLICY));
+    finish(one, "old", 1_000, 0);
+    one.advance(RETENTION_MS - 1);
+    for (int i = 0; i < 400; i++) {
+      one.runtime.pass(5);
+      one.runtime.runUntilIdle();
+    }
+    one.settle();
+    assertFinishedRuns(one, 1_000 - 128);
+
+    finish(one, "new", 200, 0);
+    one.advance(5);
+    assertFinishedRuns(one, 1_000 - 128 + 200 - (128 + 2 * 200));
+  }
+
+  private static TestCluster unopened(int size, RetentionPolicy policy) {
+    return TestCluster.unopened(size, config -> config.withRetention(policy), STEPS, PARENT);
+  }
+
+  private static TestCluster start(TestCluster cluster) {
+    cluster.open().elect(1);
+    cluster.settle();
+    cluster.announceAll();
+    cluster.settle();
+    return cluster;
+  }
+
+  private static void finish(TestCluster cluster, String prefix, int runs, int steps) {
+    for (int run = 0; run < runs; run++) {
+      cluster.submit("steps", prefix + "-" + run, Integer.toString(steps));
+    }
+    cluster.settle();
+  }
+
+  private static void assertFinishedRuns(TestCluster cluster, int expected) {
+    assertThat(cluster.engine(1).status().endedRuns()).isEqualTo(expected);
+    assertThat(cluster.digests()).containsOnly(cluster.digests().getFirst());
+  }
+
+  private static final class CountingTable extends ForwardingTable {
+    long reads;
+
+    CountingTable(Table table) {
+      super(table);
+    }
+
+    @Override
+    public byte @Nullable [] get(Family family, byte[] key) {
+      reads++;
+      return super.get(family, key);
+    }
+
+    @Override
+    public void scan(Family family, byte[] from, byte[] to, Visitor visitor) {
+      reads++;
+      super.scan(family, from, to, visitor);
+    }
+
+    @Override
+    public void scanBackwards(Family family, byte[] from, byte[] to, Visitor visitor) {
+      reads++;
+      super.scanBackwards(family, from, to, visitor);
+    }
+  }
+}
