@@ -8,7 +8,10 @@ import io.raftoral.simulation.check.Marks.Mark;
 import io.raftoral.simulation.disk.LogImage;
 import org.jspecify.annotations.Nullable;
 
-/** What is committed, and that nodes act on that alone: I3, I5 and the half of I7 that is about commitment. */
+/**
+ * What is committed, and that nodes act on that alone: I3, I5 and the half of I7 that is about
+ * commitment.
+ */
 final class Commitment {
   private final GroupScope scope;
   private final CommittedLog committed;
@@ -18,34 +21,52 @@ final class Commitment {
     this.committed = scope.committed();
   }
 
-  /** A leader decides that everything up to its commit index is committed: this is where commitment comes from. */
+  /**
+   * A leader decides that everything up to its commit index is committed: this is where commitment
+   * comes from.
+   */
   void leaderCommits(int node, TraceEvent event) {
     long index = event.commit();
     LogImage log = scope.issued(node);
     if (log == null || index <= committed.last()) {
       return;
     }
-    // A leader's own disk may be behind: what it has not even asked to be written can be durable on a quorum of others.
+    // A leader's own disk may be behind: what it has not even asked to be written can be durable on
+    // a quorum of others.
     int holder = holder(index, log.hashAt(index), event.term());
     if (holder == 0) {
-      scope.violated(Invariant.I7_DURABLE_FIRST, node,
+      scope.violated(
+          Invariant.I7_DURABLE_FIRST,
+          node,
           "entry " + index + " durable somewhere before node " + node + " takes it for committed",
           "it holds term " + log.termAt(index) + " there; durable are " + describeMedia(index));
       return;
     }
     LogImage media = scope.media(holder);
     if (media.termAt(index) != event.term()) {
-      scope.violated(Invariant.I3_COMMITTED_STAYS, node,
-          "the leader of term " + event.term() + " to commit entries of that term, and older ones along with them only",
+      scope.violated(
+          Invariant.I3_COMMITTED_STAYS,
+          node,
+          "the leader of term "
+              + event.term()
+              + " to commit entries of that term, and older ones along with them only",
           "entry " + index + " of term " + media.termAt(index) + " is committed by counting");
     }
     ConfState configuration = scope.inForce(node);
     if (!configuration.votersOutgoing().isEmpty()) {
       scope.mark(Mark.COMMITTED_BY_JOINT_CONFIGURATION);
     }
-    if (!ClusterChecks.quorum(configuration, voter -> scope.acknowledges((int) voter, index, media.hashAt(index)))) {
-      scope.violated(Invariant.I7_DURABLE_FIRST, node,
-          "entry " + index + " durable on a quorum of " + configuration + " before node " + node
+    if (!ClusterChecks.quorum(
+        configuration, voter -> scope.acknowledges((int) voter, index, media.hashAt(index)))) {
+      scope.violated(
+          Invariant.I7_DURABLE_FIRST,
+          node,
+          "entry "
+              + index
+              + " durable on a quorum of "
+              + configuration
+              + " before node "
+              + node
               + " takes it for committed",
           "durable are " + describeMedia(index));
     }
@@ -59,6 +80,7 @@ final class Commitment {
         configurationChanged(committed.newest());
       }
     }
+    committed.committedIn(event.term());
   }
 
   /** A node says that everything up to {@code index} is committed. */
@@ -70,9 +92,14 @@ final class Commitment {
     if (!knowsCommitted(node, index, how)) {
       return;
     }
-    if (index > log.startIndex() && index <= log.lastIndex() && log.hashAt(index) != committed.hash(index)) {
-      scope.violated(Invariant.I3_COMMITTED_STAYS, node,
-          "the committed log up to " + index, "node " + node + " takes another log for committed (" + how + ")");
+    if (index > log.startIndex()
+        && index <= log.lastIndex()
+        && log.hashAt(index) != committed.hash(index)) {
+      scope.violated(
+          Invariant.I3_COMMITTED_STAYS,
+          node,
+          "the committed log up to " + index,
+          "node " + node + " takes another log for committed (" + how + ")");
     }
   }
 
@@ -80,8 +107,15 @@ final class Commitment {
     if (index <= committed.last()) {
       return true;
     }
-    scope.violated(Invariant.I7_DURABLE_FIRST, node,
-        "node " + node + " to take for committed (" + how + ") what a leader has committed, up to " + committed.last(),
+    scope.violated(
+        Invariant.I7_DURABLE_FIRST,
+        node,
+        "node "
+            + node
+            + " to take for committed ("
+            + how
+            + ") what a leader has committed, up to "
+            + committed.last(),
         "it takes entry " + index + " for committed");
     return false;
   }
@@ -89,13 +123,16 @@ final class Commitment {
   /**
    * A node on whose disk the log up to {@code index} is; 0 if there is none.
    *
-   * @param wanted the hash that the log must have there; {@link LogImage#NO_HASH} if the leader has not written it yet,
-   *     when it must be one of the leader's term
+   * @param wanted the hash that the log must have there; {@link LogImage#NO_HASH} if the leader has
+   *     not written it yet, when it must be one of the leader's term
    */
   private int holder(long index, long wanted, long leaderTerm) {
     for (int holder = 1; holder <= scope.nodes(); holder++) {
       LogImage media = scope.media(holder);
-      boolean fits = wanted == LogImage.NO_HASH ? media.termAt(index) == leaderTerm : media.hashAt(index) == wanted;
+      boolean fits =
+          wanted == LogImage.NO_HASH
+              ? media.termAt(index) == leaderTerm
+              : media.hashAt(index) == wanted;
       if (fits && media.startIndex() <= committed.last() && index > media.startIndex()) {
         return holder;
       }
@@ -124,13 +161,20 @@ final class Commitment {
       return;
     }
     if (committed.term(index) != term) {
-      scope.violated(Invariant.I5_SAME_STATE, node,
-          "entry " + index + " of term " + committed.term(index), "an entry of term " + term + " is applied");
+      scope.violated(
+          Invariant.I5_SAME_STATE,
+          node,
+          "entry " + index + " of term " + committed.term(index),
+          "an entry of term " + term + " is applied");
     }
     if (configuration != null) {
       ConfState expected = committed.configuration(committed.configurationAt(index));
       if (!expected.equals(configuration)) {
-        scope.violated(Invariant.I5_SAME_STATE, node, "configuration " + expected + " at " + index, "" + configuration);
+        scope.violated(
+            Invariant.I5_SAME_STATE,
+            node,
+            "configuration " + expected + " at " + index,
+            "" + configuration);
       }
     }
     sameDigest(node, index, digest);
@@ -138,17 +182,21 @@ final class Commitment {
 
   private void configurationChanged(ConfState configuration) {
     scope.mark(Mark.CONFIGURATION_CHANGED);
-    scope.mark(configuration.votersOutgoing().isEmpty()
-        ? Mark.JOINT_CONFIGURATION_LEFT
-        : Mark.JOINT_CONFIGURATION_ENTERED);
+    scope.mark(
+        configuration.votersOutgoing().isEmpty()
+            ? Mark.JOINT_CONFIGURATION_LEFT
+            : Mark.JOINT_CONFIGURATION_ENTERED);
   }
 
   /** A node has put a snapshot in place of its state. */
   void restored(int node, SnapshotMetadata snapshot, long digest) {
     ConfState inForce = committed.configuration(committed.configurationAt(snapshot.index()));
     if (!inForce.equals(snapshot.confState())) {
-      scope.violated(Invariant.I5_SAME_STATE, node,
-          "configuration " + inForce + " in a snapshot at " + snapshot.index(), "" + snapshot.confState());
+      scope.violated(
+          Invariant.I5_SAME_STATE,
+          node,
+          "configuration " + inForce + " in a snapshot at " + snapshot.index(),
+          "" + snapshot.confState());
     }
     sameDigest(node, snapshot.index(), digest);
   }
@@ -156,7 +204,10 @@ final class Commitment {
   /** A node's state after {@code index}, however it got there. */
   private void sameDigest(int node, long index, long digest) {
     if (index > committed.last()) {
-      scope.violated(Invariant.I5_SAME_STATE, node, "a state of committed entries, up to " + committed.last(),
+      scope.violated(
+          Invariant.I5_SAME_STATE,
+          node,
+          "a state of committed entries, up to " + committed.last(),
           "a state at " + index);
       return;
     }
@@ -167,8 +218,11 @@ final class Commitment {
     if (known == 0) {
       committed.setDigest(index, digest);
     } else if (known != digest) {
-      scope.violated(Invariant.I5_SAME_STATE, node,
-          "state " + Long.toHexString(known) + " after entry " + index, "state " + Long.toHexString(digest));
+      scope.violated(
+          Invariant.I5_SAME_STATE,
+          node,
+          "state " + Long.toHexString(known) + " after entry " + index,
+          "state " + Long.toHexString(digest));
     }
   }
 }

@@ -6,17 +6,20 @@ import io.raftoral.raft.message.Entry;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * The one true log of a group: what was ever committed, as hashes, terms and digests by index, with the
- * configurations that its membership changes lead to.
+ * The one true log of a group: what was ever committed, as hashes, terms and digests by index, with
+ * the configurations that its membership changes lead to.
  */
 final class CommittedLog {
   private long[] hash = new long[1024];
   private long[] term = new long[1024];
   private long[] digest = new long[1024];
   private long last;
+  private final TreeMap<Long, Long> lastByTerm = new TreeMap<>();
   private final List<Long> configurationIndex = new ArrayList<>();
   private final List<ConfState> configurations = new ArrayList<>();
 
@@ -63,26 +66,28 @@ final class CommittedLog {
     term[(int) last] = entry.term();
   }
 
-  /** The last index whose term is below {@code bound}; terms never decrease along a log. */
-  long lastBefore(long bound) {
-    long low = 0;
-    long high = last;
-    while (low < high) {
-      long middle = (low + high + 1) >>> 1;
-      if (term[(int) middle] < bound) {
-        low = middle;
-      } else {
-        high = middle - 1;
-      }
-    }
-    return low;
+  /** Records that the leader of a term has committed the log up to its current end. */
+  void committedIn(long leaderTerm) {
+    lastByTerm.put(leaderTerm, last);
+  }
+
+  /**
+   * Returns the last index that a leader of an earlier term has committed. An entry's own term does
+   * not tell: it may have been committed much later.
+   */
+  long lastBefore(long leaderTerm) {
+    Map.Entry<Long, Long> earlier = lastByTerm.lowerEntry(leaderTerm);
+    return earlier == null ? 0 : earlier.getValue();
   }
 
   ConfState newest() {
     return configurations.getLast();
   }
 
-  /** The number of the configuration that is in force once everything up to {@code index} is applied. */
+  /**
+   * The number of the configuration that is in force once everything up to {@code index} is
+   * applied.
+   */
   int configurationAt(long index) {
     int at = configurationIndex.size() - 1;
     while (configurationIndex.get(at) > index) {
@@ -102,8 +107,9 @@ final class CommittedLog {
   }
 
   /**
-   * What a membership change leads to (Raft paper, section 6; thesis, chapter 4), written down a second time and as plainly
-   * as can be, so that a bug in the core's own is found: all nodes would make the same mistake.
+   * What a membership change leads to (Raft paper, section 6; thesis, chapter 4), written down a
+   * second time and as plainly as can be, so that a bug in the core's own is found: all nodes would
+   * make the same mistake.
    */
   private static ConfState changed(ConfState from, ConfChange change) {
     boolean auto = change.transition() == ConfChange.Transition.AUTO;

@@ -223,6 +223,12 @@ final class DensePlans {
         faults.add(new Fault.Rush(atMs + 10L * burst, Target.LEADER, random.pick(1, 3, 12)));
       }
       if (random.chance(0.3)) {
+        // The tail reaches beyond the successor's snapshot, and the node dies while it installs
+        // that.
+        faults.add(new Fault.Rush(atMs + 1, Target.LEADER, 60));
+        faults.add(
+            new Fault.CrashAtDisk(atMs, Target.LEADER, 1, Fault.DiskPoint.AFTER_SNAPSHOT, 1));
+      } else if (random.chance(0.3)) {
         faults.add(new Fault.DiskSlow(atMs, Target.LEADER, timeouts(2, 4), timeouts(0, 3)));
       }
     }

@@ -83,8 +83,8 @@ public final class PlanJson {
   }
 
   /**
-   * Plans that have once shown something wrong, in the code or in a check, and that run before any
-   * seed; by the names of their files. They are resources of this module, {@code
+   * Plans that have once shown something wrong, in the code or in a check, and that run after the
+   * seeds; by the names of their files. They are resources of this module, {@code
    * regressions/*.json}, named in {@code regressions/index.txt}.
    */
   public static Map<String, SimPlan> regressions() {

@@ -12,6 +12,7 @@ import io.raftoral.simulation.plan.SimPlan;
 import io.raftoral.simulation.plan.SimPlan.OwnerPolicy;
 import io.raftoral.simulation.plan.SimPlan.Profile;
 import io.raftoral.simulation.run.FailureReport;
+import io.raftoral.simulation.run.RequiredMarks;
 import io.raftoral.simulation.run.RunResult;
 import io.raftoral.simulation.run.Simulation;
 import io.raftoral.simulation.trace.Trace;
@@ -51,8 +52,6 @@ import picocli.CommandLine.Option;
       "3 crash or assertion failure, 4 nondeterminism (one seed gave two different runs), 5 invalid usage."
     })
 public final class SimulateCommand implements Callable<Integer> {
-  /** Seeds after which a run counts as long: then every mark must have been hit. */
-  private static final int LONG_RUN_SEEDS = 2_000;
 
   @Option(
       names = "--seeds",
@@ -385,8 +384,9 @@ public final class SimulateCommand implements Callable<Integer> {
   }
 
   private int summary(SeedRange range, Profile drawn, SeedRunner runner, Duration elapsed) {
-    if (drawn == Profile.SWARM && runner.counts().runs() >= LONG_RUN_SEEDS) {
-      List<Mark> missing = runner.marks().missing(List.of(Mark.values()));
+    // A fixed cluster size or ownership mode makes some paths unreachable.
+    if (nodes == 0 && policy == null) {
+      List<Mark> missing = RequiredMarks.of(drawn).missing(runner.counts().runs(), runner.marks());
       if (!missing.isEmpty()) {
         console.println("simulate: rare paths that no seed took: " + missing);
         return ExitCodes.LIVENESS;

@@ -1,0 +1,29 @@
+package io.raftoral.simulation.run;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftoral.simulation.check.Marks;
+import io.raftoral.simulation.check.Marks.Mark;
+import io.raftoral.simulation.plan.SimPlan.Profile;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+class RequiredMarksTest {
+  @Test
+  void everyMarkIsRequiredBySomeProfile() {
+    assertThat(
+            Stream.of(Profile.values())
+                .flatMap(profile -> RequiredMarks.of(profile).marks().stream()))
+        .contains(Mark.values());
+  }
+
+  @Test
+  void onlyALongSearchMustReachTheMarks() {
+    RequiredMarks required = RequiredMarks.of(Profile.OPERATIONS);
+    Marks reached = new Marks();
+    required.marks().stream().filter(mark -> mark != Mark.RUN_DELETED).forEach(reached::hit);
+
+    assertThat(required.missing(required.seeds() - 1, reached)).isEmpty();
+    assertThat(required.missing(required.seeds(), reached)).containsExactly(Mark.RUN_DELETED);
+  }
+}
