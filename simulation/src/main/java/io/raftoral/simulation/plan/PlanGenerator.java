@@ -88,6 +88,20 @@ public final class PlanGenerator {
    * @param nodes how many nodes vote, 0 to draw that too
    */
   public static SimPlan generate(long seed, Profile profile, int nodes) {
+    if (profile == Profile.BOOTSTRAP) {
+      // Each scenario chooses its own hosts and faults.
+      return new SimPlan(
+          SimPlan.FORMAT,
+          seed,
+          profile,
+          3,
+          3,
+          Knobs.DEFAULT,
+          Workload.DEFAULT,
+          List.of(),
+          1_000,
+          0);
+    }
     if (profile == Profile.SERVER) {
       return ServerPlans.from(generate(seed, Profile.SWARM, nodes));
     }
@@ -120,7 +134,16 @@ public final class PlanGenerator {
           case UPGRADE -> (int) random.between(6, 12);
           case DEPLOY -> 1;
           case SWARM -> random.chance(SWARM_WORKFLOW_CHANCE) ? (int) random.between(1, 6) : 0;
-          case ELECTION, PARTITION, CRASH, DISK, MEMBERSHIP, OWNERS, QUEUES, OPERATIONS, SERVER ->
+          case ELECTION,
+              PARTITION,
+              CRASH,
+              DISK,
+              MEMBERSHIP,
+              BOOTSTRAP,
+              OWNERS,
+              QUEUES,
+              OPERATIONS,
+              SERVER ->
               0;
         };
     int schedules = workflows > 0 && random.chance(0.2) ? 1 : 0;
@@ -332,7 +355,7 @@ public final class PlanGenerator {
           kinds.addAll(
               List.of(Kind.CRASH, Kind.PARTITION, Kind.TRANSFER, Kind.PAUSE, Kind.SLOW_APPLY));
       case UPGRADE -> kinds.addAll(List.of(Kind.CRASH, Kind.TRANSFER, Kind.RECONFIGURE));
-      case OWNERS, QUEUES, OPERATIONS, SERVER ->
+      case BOOTSTRAP, OWNERS, QUEUES, OPERATIONS, SERVER ->
           throw new IllegalArgumentException("these plans have scenarios alone");
     }
     return kinds;
@@ -344,7 +367,17 @@ public final class PlanGenerator {
       case WORKFLOW, UPGRADE -> (int) random.between(4, 30);
       case DEPLOY -> (int) random.between(1, 4);
       case SWARM -> random.chance(SWARM_WORKFLOW_CHANCE) ? (int) random.between(2, 20) : 0;
-      case ELECTION, PARTITION, CRASH, DISK, MEMBERSHIP, OWNERS, QUEUES, OPERATIONS, SERVER -> 0;
+      case ELECTION,
+          PARTITION,
+          CRASH,
+          DISK,
+          MEMBERSHIP,
+          BOOTSTRAP,
+          OWNERS,
+          QUEUES,
+          OPERATIONS,
+          SERVER ->
+          0;
     };
   }
 

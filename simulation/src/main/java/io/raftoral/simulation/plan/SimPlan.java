@@ -414,6 +414,10 @@ public record SimPlan(
     DISK,
     /** Members come and go. */
     MEMBERSHIP,
+    /**
+     * Lost disks, reused names and restores, with handshakes. The seed alone determines the run.
+     */
+    BOOTSTRAP,
     /** The standalone Raft server, under all faults of the swarm. */
     SERVER,
     /** Workflows, with leaders that fail in the middle of a step. */

@@ -1,5 +1,6 @@
 package io.raftoral.simulation.run;
 
+import io.raftoral.simulation.bootstrap.BootstrapRun;
 import io.raftoral.simulation.check.Invariant;
 import io.raftoral.simulation.check.Invariant.Violation;
 import io.raftoral.simulation.check.Marks;
@@ -99,7 +100,32 @@ public final class Simulation {
     return new Simulation(plan, Trace.recent(), threads, null).run();
   }
 
+  private RunResult runBootstrapScenario() {
+    BootstrapRun run = BootstrapRun.in(world, trace);
+    RunResult.Counts counts =
+        new RunResult.Counts(
+            1,
+            world.executed(),
+            world.nowNanos(),
+            run.faults(),
+            run.elections(),
+            run.messages(),
+            0,
+            run.committed(),
+            0,
+            run.committed(),
+            0,
+            0,
+            0,
+            0,
+            0);
+    return new RunResult(plan, world.hash(), counts, marks, run.violation(), trace.lines());
+  }
+
   private RunResult run() {
+    if (plan.profile() == SimPlan.Profile.BOOTSTRAP) {
+      return runBootstrapScenario();
+    }
     cluster.start();
     boolean ok = runUntil(plan.faultMs() * 1_000_000);
     if (ok && plan.healMs() > 0) {

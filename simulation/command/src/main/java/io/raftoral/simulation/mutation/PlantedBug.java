@@ -582,6 +582,47 @@ public enum PlantedBug {
   ANOTHER_FOUNDING_FOLLOWED(
       "a node with data follows a group that was founded anew without them",
       new Returns(Names.RAFT + "Founding", "isForeign", 0)),
+  BOOTSTRAP_WITHOUT_WAITING(
+      "an empty node campaigns before members can dial it",
+      Profile.BOOTSTRAP,
+      new CallAnswers(Names.NODE + "BootstrapGuard", "policy", "getCount", 0)),
+  UNKNOWN_MEMBER_IGNORED(
+      "an unknown member's Hello does not prevent a bootstrap",
+      Profile.BOOTSTRAP,
+      new CallAnswers(Names.NODE + "BootstrapGuard", "helloReceived", "noteEvidence", 0)),
+  PEER_LOG_IGNORED(
+      "a peer's log does not prevent a bootstrap",
+      Profile.BOOTSTRAP,
+      new CallAnswers(Names.NODE + "BootstrapGuard", "helloReceived", "hasLog", 0)),
+  EMPTY_NODE_SILENCES_MEMBERS(
+      "an empty node refuses members as unknown, so they miss its next start",
+      Profile.BOOTSTRAP,
+      new CallAnswers("io.raftoral.transport.Handshake", "receiveHello", "isEmpty", 0)),
+  ONLY_PRE_VOTES_UNANIMOUS(
+      "the policy ALL accepts a majority of the votes",
+      Profile.BOOTSTRAP,
+      new OneCallAnswers(Names.RAFT + "Candidate", "count", "satisfiesBootstrapPolicy", 1, 1)),
+  UNCONFIRMED_ROSTER_STOPS_CLUSTER(
+      "an unknown node without a quorum stops a healthy cluster",
+      Profile.BOOTSTRAP,
+      new CallAnswers(Names.NODE + "ClusterLocator$Lookup", "failed", "getAsBoolean", 1),
+      new BranchForced(Names.NODE + "ClusterLocator$Lookup", "fetched", 1, false)),
+  ORIGINAL_CLUSTER_STOPS(
+      "a member of a grown cluster stops for a mistaken bootstrap",
+      Profile.BOOTSTRAP,
+      new Returns(Names.NODE + "BootstrapGuard", "membersChanged", 0)),
+  SECOND_CLUSTER_CONTINUES(
+      "a mistaken bootstrap ignores the original cluster",
+      Profile.BOOTSTRAP,
+      new Skips(Names.NODE + "ClusterLocator", "compare")),
+  REMOVAL_HITS_SUCCESSOR(
+      "a repeated removal removes the member that reused the name",
+      Profile.BOOTSTRAP,
+      new Returns(Names.NODE + "MemberChanges", "wasReplaced", 0)),
+  RESTORE_KEEPS_ORIGIN(
+      "a restored cluster admits members of the old one",
+      Profile.BOOTSTRAP,
+      new ReadsOtherField(Names.NODE + "BackupSource", "newClusterIdentity", "id", "origin")),
   STALE_LOG_BELIEVED(
       "a log that another history has left goes on after a snapshot that its state has installed",
       new ComparesEqual(Names.DRIVER + "Persistence", "<init>", 3)),
@@ -732,6 +773,7 @@ public enum PlantedBug {
       new Skips(Names.SERVER + "CommandQueue", "retryFrom"));
 
   private static final class Names {
+    static final String NODE = "io.raftoral.node.";
     static final String RAFT = "io.raftoral.raft.";
     static final String LOG = RAFT + "log.RaftLog";
     static final String MEMBERSHIP = RAFT + "membership.Membership";
