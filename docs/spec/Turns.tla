@@ -24,7 +24,8 @@ vars == <<journal, local, state, calls>>
 Op(s, b) == IF s.pc[b] <= Len(Code[b]) THEN Code[b][s.pc[b]] ELSE "end"
 MayResume(s, b) == On("exclusive") /\ s.exclusive => b = Handler
 
-(* Runs until the holder needs an entry, or the turn is free.                *)
+(* Runs until the holder needs an entry, or the turn is free. Branches are   *)
+(* ready only at the start, so that queue also holds the deferred ones.      *)
 RECURSIVE Run(_)
 Run(s) ==
   LET b == s.holder
@@ -36,8 +37,8 @@ Run(s) ==
      THEN IF Op(s, b) = "set" THEN s
           ELSE Run([s EXCEPT !.holder = 0, !.key[b] = s.position + 1,
                              !.exclusive = IF b = Handler THEN Op(s, b) \in Effects ELSE @])
-     ELSE IF next # <<>> THEN Run([s EXCEPT !.holder = Head(next), !.ready = SelectSeq(@, Other)])
      ELSE IF met # {} THEN LET x == CHOOSE y \in met : TRUE IN Run([s EXCEPT !.holder = x, !.pc[x] = @ + 1])
+     ELSE IF next # <<>> THEN Run([s EXCEPT !.holder = Head(next), !.ready = SelectSeq(@, Other)])
      ELSE s
 
 Start == Run([pc |-> [b \in Branch |-> 1], holder |-> 0, ready |-> <<1, 2, 3>>, exclusive |-> FALSE, count |-> 0,

@@ -14,7 +14,7 @@ import io.raftoral.workflow.engine.WorkflowEngine;
 import io.raftoral.workflow.engine.cluster.EngineConfig;
 import io.raftoral.workflow.engine.deploy.DefinitionCheck;
 import io.raftoral.workflow.engine.lifecycle.JournalReplays;
-import io.raftoral.workflow.engine.lifecycle.ReplayResult;
+import io.raftoral.workflow.engine.replica.ReplayResult;
 import io.raftoral.workflow.engine.replica.ReplayGuard;
 import io.raftoral.workflow.engine.runtime.VirtualThreadRuntime;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;

@@ -1,7 +1,7 @@
 package io.raftoral.workflow.engine.deploy;
 
 import io.raftoral.workflow.base.Futures;
-import io.raftoral.workflow.engine.lifecycle.ReplayResult;
+import io.raftoral.workflow.engine.replica.ReplayResult;
 import io.raftoral.workflow.engine.replica.ReplayGuard;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import io.raftoral.workflow.wire.Answer;

@@ -1,5 +1,6 @@
 package io.raftoral.workflow.engine.lifecycle;
 
+import io.raftoral.workflow.engine.replica.ReplayResult;
 import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.engine.operation.RunCode;
 import io.raftoral.workflow.engine.replica.Incarnation;
@@ -162,7 +163,7 @@ public final class JournalReplays {
       if (stopped) {
         return;
       }
-      ReplayResult found = resultOf(host);
+      ReplayResult found = ReplayResult.of(host);
       Incarnation incarnation = host.incarnation();
       long positions = incarnation == null ? 0 : incarnation.positionCount();
       // Summing the delays leaves out pauses of the whole process.
@@ -193,31 +194,6 @@ public final class JournalReplays {
       capacity.release();
       result.complete(found);
       startQueued();
-    }
-  }
-
-  /** Returns null while the replica is still replaying. */
-  private static @Nullable ReplayResult resultOf(RunHost host) {
-    try (ShortLock _ = host.hold()) {
-      Boolean complete = host.isReplayComplete();
-      if (complete == null) {
-        return null;
-      }
-      if (complete) {
-        ReplayGuard guard = Objects.requireNonNull(host.incarnation()).guard();
-        RunProblem next = guard.checkNextSteps();
-        return next == null
-            ? new ReplayResult.Replayed(guard.frontier())
-            : new ReplayResult.Blocked(next);
-      }
-      RunProblem problem = host.blockage().problem();
-      if (problem != null) {
-        return new ReplayResult.Blocked(problem);
-      }
-      return host.isClosed()
-          ? new ReplayResult.Skipped()
-          : new ReplayResult.Inconclusive(
-              "the node is in safe mode, or suspects the run of crashing it");
     }
   }
 

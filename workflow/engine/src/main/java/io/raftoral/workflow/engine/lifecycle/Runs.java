@@ -1,5 +1,6 @@
 package io.raftoral.workflow.engine.lifecycle;
 
+import io.raftoral.workflow.engine.replica.LiveRun;
 import io.raftoral.storage.StorageException;
 import io.raftoral.workflow.NodeListener;
 import io.raftoral.workflow.RefusedException;
@@ -210,7 +211,7 @@ public final class Runs {
    */
   public byte @Nullable [] initialValue(long run, String variable) {
     RunHost host = hosts.get(run);
-    if (host != null && isQueued(host)) {
+    if (host != null && liveView(host).isWaitingForMemory()) {
       throw new RefusedException(
           RefusedException.Code.UNAVAILABLE,
           "workflow \""
@@ -233,12 +234,6 @@ public final class Runs {
 
   private boolean isWithheld(RunHost host) {
     return services.crashGuard().withholds(host.info().run()) && host.incarnation() == null;
-  }
-
-  private static boolean isQueued(RunHost host) {
-    try (ShortLock _ = host.hold()) {
-      return host.residency().isQueued();
-    }
   }
 
   /** Whether this process owns a run. Any thread. */
@@ -635,12 +630,7 @@ public final class Runs {
     if (host == null) {
       return List.of();
     }
-    try (ShortLock _ = host.hold()) {
-      List<RunActivity> unloaded = host.residency().activities();
-      return unloaded.isEmpty() || host.blockage().isBlocked()
-          ? liveView(host).activities(limit)
-          : unloaded.stream().limit(limit).toList();
-    }
+    return liveView(host).activities(limit);
   }
 
   /**

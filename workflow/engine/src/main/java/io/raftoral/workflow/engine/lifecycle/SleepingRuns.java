@@ -1,5 +1,7 @@
 package io.raftoral.workflow.engine.lifecycle;
 
+import io.raftoral.workflow.engine.replica.IdleState;
+import io.raftoral.workflow.engine.replica.LiveRun;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.workflow.RunActivity;
@@ -61,12 +63,6 @@ public final class SleepingRuns implements SleepScheduler {
 
   /** The maximum number of branches whose activities are stored while their run sleeps. */
   static final int MAX_STORED_ACTIVITIES = 10;
-
-  /**
-   * The maximum number of effects of a sleeping run that may wait for permits. Each grant wakes all
-   * branches and rewrites the list of queue positions.
-   */
-  private static final int MAX_AWAITED_PERMITS = 100;
 
   /**
    * The minimum delay between sweeps for idle runs, and the delay between the batches of one sweep.
@@ -146,7 +142,7 @@ public final class SleepingRuns implements SleepScheduler {
     int resting = 0;
     while (remaining.hasNext() && resting < SLEEP_BATCH_SIZE) {
       RunHost host = remaining.next();
-      IdleState idle = prepareToSleep(host, settings.minSleepMs());
+      IdleState idle = IdleState.prepareToSleep(host, services, settings.minSleepMs());
       if (idle == null) {
         continue;
       }
@@ -166,7 +162,7 @@ public final class SleepingRuns implements SleepScheduler {
 
   @Override
   public boolean tryProposeEarlySleep(RunHost host) {
-    IdleState idle = prepareToSleep(host, Math.min(settings.minSleepMs(), 2 * MAX_WAKE_AHEAD_MS));
+    IdleState idle = IdleState.prepareToSleep(host, services, Math.min(settings.minSleepMs(), 2 * MAX_WAKE_AHEAD_MS));
     if (idle != null) {
       proposeSleep(host, idle, services.clock().nowMs());
     }
@@ -192,85 +188,6 @@ public final class SleepingRuns implements SleepScheduler {
   }
 
   /**
-   * The wait state of an idle run.
-   *
-   * @param nanos how long the run has been idle
-   * @param untilMs when its first timer is due; {@code RunHead.NEVER} if it has none
-   * @param revision the run's revision; if it changes, the run's threads have something to process
-   * @param epoch the epoch under which this process owns the run
-   * @param awaitedPermits the permits that its effects are waiting for
-   */
-  private record IdleState(
-      long nanos, long untilMs, long revision, Epoch epoch, List<Long> awaitedPermits) {}
-
-  /**
-   * Sends the deferred permit requests of a waiting run, and returns its wait state.
-   *
-   * @return null unless all its threads are waiting and no timer is due too soon.
-   */
-  private @Nullable IdleState prepareToSleep(RunHost host, long minSleepMs) {
-    try (ShortLock _ = host.hold()) {
-      if (host.residency().hasEvictedTasks()) {
-        return null;
-      }
-      Residency.Suspension suspension = host.residency().suspension();
-      if (suspension != null) {
-        long wakeMs = Math.min(suspension.untilMs(), host.info().origin().deadlineMs());
-        return idleState(
-            host,
-            minSleepMs,
-            services.runtime().nanoTime() - suspension.sinceNanos(),
-            wakeMs,
-            List.of());
-      }
-      Incarnation incarnation = host.incarnation();
-      if (!host.isActive()
-          || incarnation == null
-          || host.isClosed()
-          || !incarnation.allConfirmed()) {
-        return null;
-      }
-      long nowNanos = services.runtime().nanoTime();
-      long untilMs = host.info().origin().deadlineMs();
-      long idleNanos = Long.MAX_VALUE;
-      if (incarnation.branches().stream()
-              .filter(branch -> branch.effects().awaitedPermit() != null)
-              .count()
-          > MAX_AWAITED_PERMITS) {
-        return null;
-      }
-      List<Long> awaitedPermits = new ArrayList<>();
-      for (Branch branch : incarnation.branches()) {
-        if (!branch.isFinished()) {
-          // Only the task board knows that a worker has come, and it cannot wake a sleeping run.
-          if (branch.idleUntilMs() == Branch.NOT_IDLE || branch.effects().awaitedWorker() != null) {
-            return null;
-          }
-          EffectPermits.PermitRequest awaited = branch.effects().awaitedPermit();
-          if (awaited != null) {
-            awaited.prepareToSuspend();
-            OptionalLong pending = awaited.pendingNumber();
-            if (pending.isEmpty()) {
-              return null;
-            }
-            awaitedPermits.add(pending.getAsLong());
-          }
-          untilMs = Math.min(untilMs, branch.idleUntilMs());
-          idleNanos = Math.min(idleNanos, nowNanos - branch.lastProgressNanos());
-        }
-      }
-      return idleState(host, minSleepMs, idleNanos, untilMs, awaitedPermits);
-    }
-  }
-
-  private @Nullable IdleState idleState(
-      RunHost host, long minSleepMs, long idleNanos, long untilMs, List<Long> awaitedPermits) {
-    return untilMs - services.clock().nowMs() < minSleepMs
-        ? null
-        : new IdleState(idleNanos, untilMs, host.revision(), host.activeEpoch(), awaitedPermits);
-  }
-
-  /**
    * Returns a run's activities, which cannot be derived once its threads are gone. Release 0.1.0
    * cannot store them.
    */
@@ -278,11 +195,7 @@ public final class SleepingRuns implements SleepScheduler {
     if (services.capabilities().format() == Format.FIRST) {
       return List.of();
     }
-    try (ShortLock _ = host.hold()) {
-      return host.residency().suspension() != null
-          ? host.residency().activities()
-          : new LiveRun(host, services, "").activities(MAX_STORED_ACTIVITIES);
-    }
+    return summarizeWaits(host);
   }
 
   // -------------------------------------------------------------------------------------------------- waking

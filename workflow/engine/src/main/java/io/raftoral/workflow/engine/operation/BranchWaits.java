@@ -168,10 +168,7 @@ final class BranchWaits {
     } finally {
       if (turn != null) {
         turn.unwatch();
-        turn.resume();
-      }
-    }
-  }
+turn.resumeAfterWait(); } } }
 
   private void reportMutations(Branch branch) {
     if (context.services().listener() instanceof MutationListener listener) {

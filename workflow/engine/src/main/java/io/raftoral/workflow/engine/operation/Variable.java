@@ -1,5 +1,6 @@
 package io.raftoral.workflow.engine.operation;
 
+import io.raftoral.workflow.engine.replica.RunProgram;
 import io.raftoral.workflow.ReplicatedVar;
 import io.raftoral.workflow.base.InheritedVariables;
 import io.raftoral.workflow.engine.replica.Branch;
@@ -14,7 +15,7 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** One incarnation's copy of a replicated variable. */
-public final class Variable<T extends @Nullable Object> implements ReplicatedVar<T> {
+public final class Variable<T extends @Nullable Object> implements ReplicatedVar<T>, RunProgram.DeclaredVariable {
   private final RunContext context;
   private final Branch owner;
   private final String name;
@@ -43,7 +44,7 @@ public final class Variable<T extends @Nullable Object> implements ReplicatedVar
     watchedJson = encodeIfWatched();
   }
 
-  /** The initial value as JSON. Any thread. */
+  @Override
   public byte[] initialJson() {
     return context.payloads().encode("variable " + name, encodingType(), initial);
   }

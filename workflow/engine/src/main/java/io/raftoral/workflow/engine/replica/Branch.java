@@ -68,6 +68,9 @@ public final class Branch implements LingerBuffer.Sender {
   /** Confined to the branch's thread. */
   private int operationsAfterDiscard;
 
+/** The journal's position when the latest operation started. Written before an effect's thread starts. */
+private long operationPosition;
+
   @GuardedByRun private EngineRuntime.@Nullable EngineThread thread;
   @GuardedByRun private boolean parked;
 
@@ -277,7 +280,8 @@ public final class Branch implements LingerBuffer.Sender {
    */
   void runInContext(Runnable body) {
     CrashGuard.Tracker lent = newTracker();
-    lent.enter(journal.position());
+    // Other branches advance a shared journal, which must not count as progress of this effect.
+lent.enter(turn == null ? journal.position() : operationPosition);
     try (WorkflowLog.MdcScope _ = WorkflowLog.MdcScope.open(host.info())) {
       scopedBindings().run(body);
     } finally {
@@ -355,7 +359,8 @@ public final class Branch implements LingerBuffer.Sender {
       Supplier<Outcome> action,
       @Nullable Consumer<Outcome.Received> signalHandler) {
     BranchTurn yielding = yieldingTurn(operation);
-    long keyPosition = journal.position() + 1;
+    operationPosition = journal.position();
+long keyPosition = operationPosition + 1;
     Outcome outcome;
     while (true) {
       outcome = yielding == null ? journal.replayNext(operation) : yielding.replayEffect(operation);

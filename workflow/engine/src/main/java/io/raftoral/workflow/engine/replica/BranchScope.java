@@ -225,7 +225,8 @@ public final class BranchScope {
    * meanwhile.
    */
   Outcome execute(Operation operation, Supplier<Outcome> action) {
-    if (isJournalFull()) {
+    // An effect with an intent may have run, so it must get its outcome.
+if (isJournalFull() && !branch.journal().hasIntent()) {
       return new Outcome.LimitReached(
           "the journal of "
               + host.info().workflowId()
@@ -349,6 +350,11 @@ public final class BranchScope {
   boolean isOwnCancelPending() {
     return ownCancelReason != null && !ownCancelDelivered && compensationDepth == 0;
   }
+
+/** Delivers this branch's own cancellation without an entry, which replay does not need. */
+void throwIfOwnCancelPending() {
+if (isOwnCancelPending()) { var _ = deliver(new Outcome.Cancelled(String.valueOf(ownCancelReason))); }
+}
 
   private @Nullable String requestedCancelReason() {
     String own = ownCancelReason;

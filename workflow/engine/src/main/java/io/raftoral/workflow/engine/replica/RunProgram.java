@@ -48,4 +48,10 @@ public interface RunProgram {
     /** Runs the code to its end, on the main branch's thread, and records the result. */
     void run(BooleanSupplier timedOut);
   }
+
+/** A replicated variable that the code has declared. */
+interface DeclaredVariable {
+/** The initial value as JSON. Any thread. */
+byte[] initialJson();
+}
 }

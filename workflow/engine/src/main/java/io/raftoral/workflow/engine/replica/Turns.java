@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * the holder runs workflow code, and only it replays or appends an entry.
  *
  * <p>When the holder yields, the turn goes to the first ready branch, else to the first branch
- * whose condition is true. Otherwise it is free, and the next <em>event</em> in the journal gives
+ * whose condition is true, else to the first deferred branch. Otherwise it is free, and the next <em>event</em> in the journal gives
  * it to the branch that the entry names. While a handler is exclusive, only its own branches count
  * as ready or have their conditions evaluated.
  *
@@ -63,8 +63,8 @@ final class Turns {
 
   private int openHandlers;
 
-  /** The branches whose code has returned, and that continue once no other can, oldest first. */
-  private final SequencedSet<BranchTurn> ending = new LinkedHashSet<>(2);
+  /** The branches that continue once no other can, oldest first: their event was recorded while they could not resume, or their code has returned. */
+  private final SequencedSet<BranchTurn> deferred = new LinkedHashSet<>(2);
 
   /** Whether the replica is about to block, and only records the effects that are in flight. */
   private boolean halted;
@@ -97,7 +97,7 @@ final class Turns {
       return;
     }
     while (!halted) {
-      if (grantToReady() || grantToCondition(from) || grantToEnding()) {
+      if (grantToReady() || grantToCondition(from) || grantToDeferred()) {
         return;
       }
       if (exclusive == null || exclusive.hasOpenEffects()) {
@@ -133,10 +133,10 @@ final class Turns {
     return false;
   }
 
-  private boolean grantToEnding() {
-    for (BranchTurn next : ending) {
+  private boolean grantToDeferred() {
+    for (BranchTurn next : deferred) {
       if (mayResume(next)) {
-        ending.remove(next);
+        deferred.remove(next);
         grant(next, Grant.READY);
         return true;
       }
@@ -144,8 +144,8 @@ final class Turns {
     return false;
   }
 
-  void addEnding(BranchTurn turn) {
-    ending.add(turn);
+  void addDeferred(BranchTurn turn) {
+    deferred.add(turn);
   }
 
   /** Frees the turn for the next event. No branch may be able to resume. */

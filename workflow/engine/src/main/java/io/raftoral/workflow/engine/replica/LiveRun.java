@@ -1,4 +1,4 @@
-package io.raftoral.workflow.engine.lifecycle;
+package io.raftoral.workflow.engine.replica;
 
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RunActivity;
@@ -7,14 +7,6 @@ import io.raftoral.workflow.RunReplica;
 import io.raftoral.workflow.RunThread;
 import io.raftoral.workflow.base.Texts;
 import io.raftoral.workflow.engine.limiter.EffectPermits;
-import io.raftoral.workflow.engine.operation.Variable;
-import io.raftoral.workflow.engine.replica.Branch;
-import io.raftoral.workflow.engine.replica.BranchScope;
-import io.raftoral.workflow.engine.replica.Incarnation;
-import io.raftoral.workflow.engine.replica.Operation;
-import io.raftoral.workflow.engine.replica.RunHost;
-import io.raftoral.workflow.engine.replica.RunServices;
-import io.raftoral.workflow.engine.replica.Watchdog;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import io.raftoral.workflow.engine.runtime.ShortLock;
 import io.raftoral.workflow.engine.state.model.BranchPath;
@@ -43,13 +35,18 @@ public record LiveRun(RunHost host, RunServices services, String node) {
   // replica state
 
   /** Returns the problem that prevents this replica from continuing, or null. */
-  @Nullable RunProblem problem() {
+  public @Nullable RunProblem problem() {
     try (ShortLock _ = host.hold()) {
       return host.blockage().problem();
     }
   }
 
-  RunReplica.State state() {
+  /** Whether the run could continue here, and waits for memory. */
+public boolean isWaitingForMemory() {
+try (ShortLock _ = host.hold()) { return host.residency().isQueued(); }
+}
+
+public RunReplica.State state() {
     try (ShortLock _ = host.hold()) {
       if (host.blockage().isReportedAsBlocked()) {
         return RunReplica.State.BLOCKED;
@@ -68,8 +65,7 @@ public record LiveRun(RunHost host, RunServices services, String node) {
   private record BusyThread(RunActivity activity, EngineRuntime.EngineThread thread) {}
 
   /**
-   * Returns the activities of up to {@code limit} unfinished branches, in order; none if the run
-   * has no threads here.
+   * Returns the activities of up to {@code limit} unfinished branches, in order; for an evicted run, what it was waiting for.
    */
   public List<RunActivity> activities(int limit) {
     try (ShortLock _ = host.hold()) {
@@ -77,12 +73,13 @@ public record LiveRun(RunHost host, RunServices services, String node) {
       if (problem != null && host.blockage().isReportedAsBlocked()) {
         return List.of(blockedActivity(problem));
       }
-      return unfinishedBranches(limit).stream().map(this::activityOf).toList();
+      List<RunActivity> unloaded = host.residency().activities();
+return unloaded.isEmpty() ? unfinishedBranches(limit).stream().map(this::activityOf).toList() : unloaded.stream().limit(limit).toList();
     }
   }
 
   /** Returns up to {@code limit} threads that are not waiting, each with its activity and stack. */
-  List<RunThread> threads(int limit) {
+  public List<RunThread> threads(int limit) {
     List<BusyThread> found = new ArrayList<>();
     try (ShortLock _ = host.hold()) {
       for (Branch branch : unfinishedBranches(Integer.MAX_VALUE)) {
@@ -211,7 +208,7 @@ public record LiveRun(RunHost host, RunServices services, String node) {
    * @throws RefusedException with code {@code UNAVAILABLE} if the run has not declared its
    *     variables yet
    */
-  byte @Nullable [] initialValue(String variable) {
+  public byte @Nullable [] initialValue(String variable) {
     Branch main;
     boolean begins;
     try (ShortLock _ = host.hold()) {
@@ -225,7 +222,7 @@ public record LiveRun(RunHost host, RunServices services, String node) {
               && main.isRunning()
               && !main.effects().occupiesBranchThread();
     }
-    Variable<?> known = main == null ? null : (Variable<?>) main.scope().variable(variable);
+    RunProgram.DeclaredVariable known = main == null ? null : (RunProgram.DeclaredVariable) main.scope().variable(variable);
     if (known == null && begins) {
       throw unavailable("is still starting");
     }
@@ -238,7 +235,7 @@ public record LiveRun(RunHost host, RunServices services, String node) {
    *
    * @param first whether the inbox holds no other signal that might be received first
    */
-  @Nullable Type signalType(String signal, boolean first) {
+  public @Nullable Type signalType(String signal, boolean first) {
     Branch main;
     try (ShortLock _ = host.hold()) {
       Incarnation incarnation = host.incarnation();

@@ -1,0 +1,93 @@
+package io.raftoral.workflow.engine.replica;
+
+import java.util.ArrayList;
+import io.raftoral.workflow.engine.limiter.EffectPermits;
+import io.raftoral.workflow.engine.state.model.Epoch;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import java.util.OptionalLong;
+import io.raftoral.workflow.engine.runtime.ShortLock;
+  /**
+   * The wait state of an idle run.
+   *
+   * @param nanos how long the run has been idle
+   * @param untilMs when its first timer is due; {@code RunHead.NEVER} if it has none
+   * @param revision the run's revision; if it changes, the run's threads have something to process
+   * @param epoch the epoch under which this process owns the run
+   * @param awaitedPermits the permits that its effects are waiting for
+   */
+  public record IdleState(
+      long nanos, long untilMs, long revision, Epoch epoch, List<Long> awaitedPermits) {
+  /**
+   * The maximum number of effects of a sleeping run that may wait for permits. Each grant wakes all
+   * branches and rewrites the list of queue positions.
+   */
+  private static final int MAX_AWAITED_PERMITS = 100;
+
+  /**
+   * Sends the deferred permit requests of a waiting run, and returns its wait state.
+   *
+   * @return null unless all its threads are waiting and no timer is due too soon.
+   */
+  public static @Nullable IdleState prepareToSleep(RunHost host, RunServices services, long minSleepMs) {
+    try (ShortLock _ = host.hold()) {
+      if (host.residency().hasEvictedTasks()) {
+        return null;
+      }
+      Residency.Suspension suspension = host.residency().suspension();
+      if (suspension != null) {
+        long wakeMs = Math.min(suspension.untilMs(), host.info().origin().deadlineMs());
+        return idleState(
+            host, services, minSleepMs,
+            services.runtime().nanoTime() - suspension.sinceNanos(),
+            wakeMs,
+            List.of());
+      }
+      Incarnation incarnation = host.incarnation();
+      if (!host.isActive()
+          || incarnation == null
+          || host.isClosed()
+          || !incarnation.allConfirmed()) {
+        return null;
+      }
+      long nowNanos = services.runtime().nanoTime();
+      long untilMs = host.info().origin().deadlineMs();
+      long idleNanos = Long.MAX_VALUE;
+      if (incarnation.branches().stream()
+              .filter(branch -> branch.effects().awaitedPermit() != null)
+              .count()
+          > MAX_AWAITED_PERMITS) {
+        return null;
+      }
+      List<Long> awaitedPermits = new ArrayList<>();
+      for (Branch branch : incarnation.branches()) {
+        if (!branch.isFinished()) {
+          // Only the task board knows that a worker has come, and it cannot wake a sleeping run.
+          if (branch.idleUntilMs() == Branch.NOT_IDLE || branch.effects().awaitedWorker() != null) {
+            return null;
+          }
+          EffectPermits.PermitRequest awaited = branch.effects().awaitedPermit();
+          if (awaited != null) {
+            awaited.prepareToSuspend();
+            OptionalLong pending = awaited.pendingNumber();
+            if (pending.isEmpty()) {
+              return null;
+            }
+            awaitedPermits.add(pending.getAsLong());
+          }
+          untilMs = Math.min(untilMs, branch.idleUntilMs());
+          idleNanos = Math.min(idleNanos, nowNanos - branch.lastProgressNanos());
+        }
+      }
+      return idleState(host, services, minSleepMs, idleNanos, untilMs, awaitedPermits);
+    }
+  }
+
+  private static @Nullable IdleState idleState(
+      RunHost host, RunServices services, long minSleepMs, long idleNanos, long untilMs, List<Long> awaitedPermits) {
+    return untilMs - services.clock().nowMs() < minSleepMs
+        ? null
+        : new IdleState(idleNanos, untilMs, host.revision(), host.activeEpoch(), awaitedPermits);
+  }
+
+}
