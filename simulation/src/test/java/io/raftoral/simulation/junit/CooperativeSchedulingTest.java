@@ -715,16 +715,22 @@ class CooperativeSchedulingTest {
     assertThat(calls.values()).containsExactly("charge 5000");
   }
 
-@Test void handlerThatStartedInTimeWinsAgainstATimerThatExpiresDuringItsCharge() {
-SimulatedRun<String> run = start((context, _) -> {
-List<String> log = new ArrayList<>();
-context.onSignal("convert", Void.class, _ -> log.add(slowCall("charge")));
-context.race(List.of(after(MINUTE, () -> "" + log.add("expired")), when(() -> !log.isEmpty(), () -> "" + log.add("converted"))));
-return log.toString();
-});
-run.signal("convert", null);
-cluster.advance(Duration.ofHours(1));
-cluster.restartAll();
-assertThat(run.result()).isEqualTo("[charge, converted]");
-}
+  @Test
+  void handlerThatStartedInTimeWinsAgainstATimerThatExpiresDuringItsCharge() {
+    SimulatedRun<String> run =
+        start(
+            (context, _) -> {
+              List<String> log = new ArrayList<>();
+              context.onSignal("convert", Void.class, _ -> log.add(slowCall("charge")));
+              context.race(
+                  List.of(
+                      after(MINUTE, () -> "" + log.add("expired")),
+                      when(() -> !log.isEmpty(), () -> "" + log.add("converted"))));
+              return log.toString();
+            });
+    run.signal("convert", null);
+    cluster.advance(Duration.ofHours(1));
+    cluster.restartAll();
+    assertThat(run.result()).isEqualTo("[charge, converted]");
+  }
 }

@@ -49,7 +49,8 @@ class LanguageTest {
   private static final List<Class<?>> SPEAKERS =
       List.of(
           TaskProgram.class,
-          ProgramRun.class, SharedStateProgram.class,
+          ProgramRun.class,
+          SharedStateProgram.class,
           CompletionWorkload.class,
           FamilyWorkload.class,
           RandomWorkflows.class,

@@ -369,6 +369,33 @@ public enum PlantedBug {
   WAITING_OVERLOOKS_REQUESTS(
       "whoever waits for a time takes no signal or update",
       new CallAnswers(Names.OPERATION + "BranchWaits$SignalOrEvent", "poll", "nextSignal", 0)),
+  // The cooperative scheduler.
+
+  EVENT_OVERTAKES_READY_BRANCH(
+      "an event is appended although a branch can still run",
+      new BranchForced(Names.REPLICA + "Turns", "contend", 0, false)),
+  BACKPRESSURE_YIELDS_TURN(
+      "a branch yields its turn while it waits for its outcomes to commit",
+      SchedulerPatches.backpressureYields()),
+  CONDITIONS_ONLY_AFTER_HANDLERS(
+      "conditions are evaluated again only after handlers",
+      SchedulerPatches.conditionsFollowOnlyHandlers()),
+  KEY_FROM_OUTCOME_POSITION(
+      "an effect's key depends on entries that follow its call",
+      SchedulerPatches.keyUsesOutcomePosition()),
+  INTENT_ENTRY_IGNORED(
+      "a new owner runs an effect whose intent another author has recorded",
+      new CallAnswers(Names.REPLICA + "BranchEffects", "appendIntent", "hasIntent", 0)),
+  TIMER_INTERRUPTS_HANDLER(
+      "an event resumes code while a handler is exclusive",
+      new CallAnswers(Names.REPLICA + "BranchTurn", "resume", "mayResume", 1)),
+  RESTART_CHANGES_SCHEDULER(
+      "a restart that copies entries gets the scheduler of new runs",
+      new CallAnswers(Names.ENGINE + "state.apply.Starts", "isCooperative", "allMatch", 1)),
+  REPLAY_USES_DEPLOYED_LIMIT(
+      "replay ignores the recorded concurrency limit of a fork",
+      new CallAnswers(Names.OPERATION + "CooperativeFork", "run", "atOnce", 0)),
+
   // The memory budget.
   EVICTED_RUN_MISSES_ITS_TIMER(
       "an evicted run is not loaded when its timer is due",

@@ -1,13 +1,5 @@
 package io.raftoral.workflow.engine;
 
-import java.util.concurrent.Callable;
-import io.raftoral.workflow.engine.state.model.Command;
-import io.raftoral.workflow.engine.state.codec.CommandCodec;
-import io.raftoral.workflow.wire.Format;
-import java.util.function.IntConsumer;
-import java.util.stream.IntStream;
-import io.raftoral.workflow.Scheduling;
-import io.raftoral.workflow.WorkflowContext;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.raft.ProposalResult;
@@ -25,17 +17,23 @@ import io.raftoral.workflow.Delivery;
 import io.raftoral.workflow.NodeListener;
 import io.raftoral.workflow.OutcomeUnknownException;
 import io.raftoral.workflow.ReplicatedVar;
+import io.raftoral.workflow.Scheduling;
+import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.engine.cluster.EngineConfig;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import io.raftoral.workflow.engine.runtime.VirtualThreadRuntime;
+import io.raftoral.workflow.engine.state.codec.CommandCodec;
+import io.raftoral.workflow.engine.state.model.Command;
 import io.raftoral.workflow.wire.Answer;
+import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -44,7 +42,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.function.IntConsumer;
 import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -154,43 +154,66 @@ class VirtualThreadsTest {
   }
 
   /** Increments a plain counter in branches and handlers, and assigns a hash of their order. */
-private static Long takeTurns(WorkflowContext context, Integer start) {
-ReplicatedVar<Long> order = context.replicated("order", Long.class, 0L);
-long[] count = {0};
-IntConsumer step = id -> {
-context.sideEffect("step", Integer.class, _ -> id).call();
-order.update(hash -> 31 * hash + id);
-};
-context.<Integer>onSignal("tell", Integer.class, step::accept);
-context.all(IntStream.range(0, 20).boxed().toList(), 6, item -> {
-step.accept(item);
-context.race(List.<Callable<Boolean>>of(() -> context.await(() -> count[0] % 3 == 0, Duration.ofMillis(1)), () -> { step.accept(-item); return true; }));
-context.await(() -> count[0] >= item - 2);
-return count[0]++;
-});
-return start + count[0];
-}
+  private static Long takeTurns(WorkflowContext context, Integer start) {
+    ReplicatedVar<Long> order = context.replicated("order", Long.class, 0L);
+    long[] count = {0};
+    IntConsumer step =
+        id -> {
+          context.sideEffect("step", Integer.class, _ -> id).call();
+          order.update(hash -> 31 * hash + id);
+        };
+    context.<Integer>onSignal("tell", Integer.class, step::accept);
+    context.all(
+        IntStream.range(0, 20).boxed().toList(),
+        6,
+        item -> {
+          step.accept(item);
+          context.race(
+              List.<Callable<Boolean>>of(
+                  () -> context.await(() -> count[0] % 3 == 0, Duration.ofMillis(1)),
+                  () -> {
+                    step.accept(-item);
+                    return true;
+                  }));
+          context.await(() -> count[0] >= item - 2);
+          return count[0]++;
+        });
+    return start + count[0];
+  }
 
-@Test void cooperativeBranchesOnRealThreadsSurviveRoleFlips() throws Exception {
-pipe.open(2, WorkflowType.of("adder", 1, Integer.class, Long.class, VirtualThreadsTest::takeTurns).withScheduling(Scheduling.COOPERATIVE), runtime -> runtime);
-pipe.tasks.add(pipe::upgrade);
-pipe.elect(0);
-int runs = 60;
-for (int run = 0; run < runs; run++) {
-start(run);
-var _ = pipe.engines.get(pipe.leader).requests().execute(new Request.Signal("run-" + run, "tell", "tell", "7".getBytes(StandardCharsets.UTF_8), false));
-if (run % 10 == 9) { pipe.elect(run / 10 % 2); }
-}
-for (WorkflowEngine engine : pipe.engines) {
-for (int run = 0; run < runs; run++) {
-RunEnd end = engine.waits().awaitEnd("run-" + run).get(PATIENCE_S, TimeUnit.SECONDS);
-assertThat(end.result()).as("%s", end).isEqualTo(String.valueOf(run + 20));
-}
-}
-assertThat(pipe.failures).isEmpty();
-}
+  @Test
+  void cooperativeBranchesOnRealThreadsSurviveRoleFlips() throws Exception {
+    pipe.open(
+        2,
+        WorkflowType.of("adder", 1, Integer.class, Long.class, VirtualThreadsTest::takeTurns)
+            .withScheduling(Scheduling.COOPERATIVE),
+        runtime -> runtime);
+    pipe.tasks.add(pipe::upgrade);
+    pipe.elect(0);
+    int runs = 60;
+    for (int run = 0; run < runs; run++) {
+      start(run);
+      var _ =
+          pipe.engines
+              .get(pipe.leader)
+              .requests()
+              .execute(
+                  new Request.Signal(
+                      "run-" + run, "tell", "tell", "7".getBytes(StandardCharsets.UTF_8), false));
+      if (run % 10 == 9) {
+        pipe.elect(run / 10 % 2);
+      }
+    }
+    for (WorkflowEngine engine : pipe.engines) {
+      for (int run = 0; run < runs; run++) {
+        RunEnd end = engine.waits().awaitEnd("run-" + run).get(PATIENCE_S, TimeUnit.SECONDS);
+        assertThat(end.result()).as("%s", end).isEqualTo(String.valueOf(run + 20));
+      }
+    }
+    assertThat(pipe.failures).isEmpty();
+  }
 
-@Test
+  @Test
   void anAlarmThatGoesOffAtOnceWakesItsThread() throws Exception {
     WorkflowType<Integer, String> sleeper =
         WorkflowType.of(
@@ -310,8 +333,11 @@ assertThat(pipe.failures).isEmpty();
                 new MemoryStateStore(new MemoryDisk()),
                 around.apply(runtime),
                 new NodeListener() {
-@Override public void runBlocked(String node, String workflowId, String problem) { failures.add(new AssertionError(problem)); }
-});
+                  @Override
+                  public void runBlocked(String node, String workflowId, String problem) {
+                    failures.add(new AssertionError(problem));
+                  }
+                });
         engines.add(engine);
         engine.bind(new PipeGroup(i));
       }
@@ -335,17 +361,18 @@ assertThat(pipe.failures).isEmpty();
     }
 
     /** Announces the types of all engines, and raises the format. */
-private void upgrade() {
-List<byte[]> commands = new ArrayList<>();
-for (int i = 0; i < engines.size(); i++) {
-Command.NodeTypes node = new Command.NodeTypes(i + 1L, "n" + i, engines.get(i).views().announcedTypes());
-commands.add(CommandCodec.encode(new Command.Announce(0, node, "announce " + i)));
-}
-commands.add(CommandCodec.encode(new Command.RaiseFormat(0, Format.NEWEST, "id")));
-applyAll(new Committed.Commands(++index, 0, commands));
-}
+    private void upgrade() {
+      List<byte[]> commands = new ArrayList<>();
+      for (int i = 0; i < engines.size(); i++) {
+        Command.NodeTypes node =
+            new Command.NodeTypes(i + 1L, "n" + i, engines.get(i).views().announcedTypes());
+        commands.add(CommandCodec.encode(new Command.Announce(0, node, "announce " + i)));
+      }
+      commands.add(CommandCodec.encode(new Command.RaiseFormat(0, Format.NEWEST, "id")));
+      applyAll(new Committed.Commands(++index, 0, commands));
+    }
 
-private void applyAll(Committed entry) {
+    private void applyAll(Committed entry) {
       engines.forEach(engine -> engine.apply(List.of(entry)));
     }
 

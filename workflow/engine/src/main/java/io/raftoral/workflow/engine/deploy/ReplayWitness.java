@@ -1,8 +1,8 @@
 package io.raftoral.workflow.engine.deploy;
 
 import io.raftoral.workflow.base.Futures;
-import io.raftoral.workflow.engine.replica.ReplayResult;
 import io.raftoral.workflow.engine.replica.ReplayGuard;
+import io.raftoral.workflow.engine.replica.ReplayResult;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Request;

@@ -1,20 +1,17 @@
 package io.raftoral.workflow.engine.lifecycle;
 
-import io.raftoral.workflow.engine.replica.ReplayResult;
 import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.engine.operation.RunCode;
 import io.raftoral.workflow.engine.replica.Incarnation;
-import io.raftoral.workflow.engine.replica.ReplayGuard;
+import io.raftoral.workflow.engine.replica.ReplayResult;
 import io.raftoral.workflow.engine.replica.RunHost;
 import io.raftoral.workflow.engine.replica.RunServices;
 import io.raftoral.workflow.engine.replica.Watchdog;
-import io.raftoral.workflow.engine.runtime.ShortLock;
 import io.raftoral.workflow.engine.state.model.Epoch;
 import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.wire.TypeVersion;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;

@@ -1,6 +1,5 @@
 package io.raftoral.workflow.engine.lifecycle;
 
-import io.raftoral.workflow.engine.replica.LiveRun;
 import io.raftoral.storage.StorageException;
 import io.raftoral.workflow.NodeListener;
 import io.raftoral.workflow.RefusedException;
@@ -24,13 +23,13 @@ import io.raftoral.workflow.engine.quarantine.CrashGuard;
 import io.raftoral.workflow.engine.replica.AbandonedEffects;
 import io.raftoral.workflow.engine.replica.Branch;
 import io.raftoral.workflow.engine.replica.EffectAdmission;
+import io.raftoral.workflow.engine.replica.LiveRun;
 import io.raftoral.workflow.engine.replica.RunHost;
 import io.raftoral.workflow.engine.replica.RunMemory;
 import io.raftoral.workflow.engine.replica.RunServices;
 import io.raftoral.workflow.engine.replica.ShadowWakeups;
 import io.raftoral.workflow.engine.replica.Watchdog;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
-import io.raftoral.workflow.engine.runtime.ShortLock;
 import io.raftoral.workflow.engine.state.model.Applied;
 import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.RunHead;

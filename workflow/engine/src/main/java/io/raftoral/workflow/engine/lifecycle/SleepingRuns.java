@@ -1,31 +1,23 @@
 package io.raftoral.workflow.engine.lifecycle;
 
-import io.raftoral.workflow.engine.replica.IdleState;
-import io.raftoral.workflow.engine.replica.LiveRun;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.workflow.RunActivity;
 import io.raftoral.workflow.engine.cluster.EngineConfig;
-import io.raftoral.workflow.engine.limiter.EffectPermits;
-import io.raftoral.workflow.engine.replica.Branch;
-import io.raftoral.workflow.engine.replica.Incarnation;
-import io.raftoral.workflow.engine.replica.Residency;
+import io.raftoral.workflow.engine.replica.IdleState;
+import io.raftoral.workflow.engine.replica.LiveRun;
 import io.raftoral.workflow.engine.replica.RunHost;
 import io.raftoral.workflow.engine.replica.RunMemory;
 import io.raftoral.workflow.engine.replica.RunServices;
 import io.raftoral.workflow.engine.replica.SleepScheduler;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
-import io.raftoral.workflow.engine.runtime.ShortLock;
 import io.raftoral.workflow.engine.state.model.Command;
-import io.raftoral.workflow.engine.state.model.Epoch;
 import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.store.DueIndex;
 import io.raftoral.workflow.wire.Format;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Iterator;
 import java.util.List;
-import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -162,7 +154,9 @@ public final class SleepingRuns implements SleepScheduler {
 
   @Override
   public boolean tryProposeEarlySleep(RunHost host) {
-    IdleState idle = IdleState.prepareToSleep(host, services, Math.min(settings.minSleepMs(), 2 * MAX_WAKE_AHEAD_MS));
+    IdleState idle =
+        IdleState.prepareToSleep(
+            host, services, Math.min(settings.minSleepMs(), 2 * MAX_WAKE_AHEAD_MS));
     if (idle != null) {
       proposeSleep(host, idle, services.clock().nowMs());
     }

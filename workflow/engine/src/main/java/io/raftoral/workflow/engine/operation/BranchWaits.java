@@ -168,7 +168,10 @@ final class BranchWaits {
     } finally {
       if (turn != null) {
         turn.unwatch();
-turn.resumeAfterWait(); } } }
+        turn.resumeAfterWait();
+      }
+    }
+  }
 
   private void reportMutations(Branch branch) {
     if (context.services().listener() instanceof MutationListener listener) {

@@ -1,10 +1,10 @@
 package io.raftoral.workflow.engine.operation;
 
-import io.raftoral.workflow.engine.replica.RunProgram;
 import io.raftoral.workflow.ReplicatedVar;
 import io.raftoral.workflow.base.InheritedVariables;
 import io.raftoral.workflow.engine.replica.Branch;
 import io.raftoral.workflow.engine.replica.Operation;
+import io.raftoral.workflow.engine.replica.RunProgram;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.payload.TypedValue;
 import io.raftoral.workflow.wire.Format;
@@ -15,7 +15,8 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** One incarnation's copy of a replicated variable. */
-public final class Variable<T extends @Nullable Object> implements ReplicatedVar<T>, RunProgram.DeclaredVariable {
+public final class Variable<T extends @Nullable Object>
+    implements ReplicatedVar<T>, RunProgram.DeclaredVariable {
   private final RunContext context;
   private final Branch owner;
   private final String name;

@@ -68,8 +68,11 @@ public final class Branch implements LingerBuffer.Sender {
   /** Confined to the branch's thread. */
   private int operationsAfterDiscard;
 
-/** The journal's position when the latest operation started. Written before an effect's thread starts. */
-private long operationPosition;
+  /**
+   * The journal's position when the latest operation started. Written before an effect's thread
+   * starts.
+   */
+  private long operationPosition;
 
   @GuardedByRun private EngineRuntime.@Nullable EngineThread thread;
   @GuardedByRun private boolean parked;
@@ -281,7 +284,7 @@ private long operationPosition;
   void runInContext(Runnable body) {
     CrashGuard.Tracker lent = newTracker();
     // Other branches advance a shared journal, which must not count as progress of this effect.
-lent.enter(turn == null ? journal.position() : operationPosition);
+    lent.enter(turn == null ? journal.position() : operationPosition);
     try (WorkflowLog.MdcScope _ = WorkflowLog.MdcScope.open(host.info())) {
       scopedBindings().run(body);
     } finally {
@@ -360,7 +363,7 @@ lent.enter(turn == null ? journal.position() : operationPosition);
       @Nullable Consumer<Outcome.Received> signalHandler) {
     BranchTurn yielding = yieldingTurn(operation);
     operationPosition = journal.position();
-long keyPosition = operationPosition + 1;
+    long keyPosition = operationPosition + 1;
     Outcome outcome;
     while (true) {
       outcome = yielding == null ? journal.replayNext(operation) : yielding.replayEffect(operation);

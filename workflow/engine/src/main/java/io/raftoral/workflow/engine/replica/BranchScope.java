@@ -226,7 +226,7 @@ public final class BranchScope {
    */
   Outcome execute(Operation operation, Supplier<Outcome> action) {
     // An effect with an intent may have run, so it must get its outcome.
-if (isJournalFull() && !branch.journal().hasIntent()) {
+    if (isJournalFull() && !branch.journal().hasIntent()) {
       return new Outcome.LimitReached(
           "the journal of "
               + host.info().workflowId()
@@ -351,10 +351,12 @@ if (isJournalFull() && !branch.journal().hasIntent()) {
     return ownCancelReason != null && !ownCancelDelivered && compensationDepth == 0;
   }
 
-/** Delivers this branch's own cancellation without an entry, which replay does not need. */
-void throwIfOwnCancelPending() {
-if (isOwnCancelPending()) { var _ = deliver(new Outcome.Cancelled(String.valueOf(ownCancelReason))); }
-}
+  /** Delivers this branch's own cancellation without an entry, which replay does not need. */
+  void throwIfOwnCancelPending() {
+    if (isOwnCancelPending()) {
+      var _ = deliver(new Outcome.Cancelled(String.valueOf(ownCancelReason)));
+    }
+  }
 
   private @Nullable String requestedCancelReason() {
     String own = ownCancelReason;

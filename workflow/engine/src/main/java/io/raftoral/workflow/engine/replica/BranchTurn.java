@@ -323,19 +323,24 @@ public final class BranchTurn {
     }
     if (lender != null || !turns.mayResume(this)) {
       turns.addDeferred(this);
-turns.passOn(this);
+      turns.passOn(this);
       awaitGrant();
     }
     turns.onResumed(this);
     branch.markProgress();
   }
 
-/** Resumes after a wait. A branch that was cancelled while its event was deferred sees the cancellation instead. */
-public void resumeAfterWait() {
-boolean wasCancelled = branch.scope().isOwnCancelPending();
-resume();
-if (!wasCancelled) { branch.scope().throwIfOwnCancelPending(); }
-}
+  /**
+   * Resumes after a wait. A branch that was cancelled while its event was deferred sees the
+   * cancellation instead.
+   */
+  public void resumeAfterWait() {
+    boolean wasCancelled = branch.scope().isOwnCancelPending();
+    resume();
+    if (!wasCancelled) {
+      branch.scope().throwIfOwnCancelPending();
+    }
+  }
 
   /** Lets all branches run that can do so without another event. */
   public void yieldToOthers() {

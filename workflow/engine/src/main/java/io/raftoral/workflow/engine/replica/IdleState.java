@@ -1,23 +1,24 @@
 package io.raftoral.workflow.engine.replica;
 
-import java.util.ArrayList;
 import io.raftoral.workflow.engine.limiter.EffectPermits;
-import io.raftoral.workflow.engine.state.model.Epoch;
-import java.util.List;
-import org.jspecify.annotations.Nullable;
-import java.util.OptionalLong;
 import io.raftoral.workflow.engine.runtime.ShortLock;
-  /**
-   * The wait state of an idle run.
-   *
-   * @param nanos how long the run has been idle
-   * @param untilMs when its first timer is due; {@code RunHead.NEVER} if it has none
-   * @param revision the run's revision; if it changes, the run's threads have something to process
-   * @param epoch the epoch under which this process owns the run
-   * @param awaitedPermits the permits that its effects are waiting for
-   */
-  public record IdleState(
-      long nanos, long untilMs, long revision, Epoch epoch, List<Long> awaitedPermits) {
+import io.raftoral.workflow.engine.state.model.Epoch;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.OptionalLong;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The wait state of an idle run.
+ *
+ * @param nanos how long the run has been idle
+ * @param untilMs when its first timer is due; {@code RunHead.NEVER} if it has none
+ * @param revision the run's revision; if it changes, the run's threads have something to process
+ * @param epoch the epoch under which this process owns the run
+ * @param awaitedPermits the permits that its effects are waiting for
+ */
+public record IdleState(
+    long nanos, long untilMs, long revision, Epoch epoch, List<Long> awaitedPermits) {
   /**
    * The maximum number of effects of a sleeping run that may wait for permits. Each grant wakes all
    * branches and rewrites the list of queue positions.
@@ -29,7 +30,8 @@ import io.raftoral.workflow.engine.runtime.ShortLock;
    *
    * @return null unless all its threads are waiting and no timer is due too soon.
    */
-  public static @Nullable IdleState prepareToSleep(RunHost host, RunServices services, long minSleepMs) {
+  public static @Nullable IdleState prepareToSleep(
+      RunHost host, RunServices services, long minSleepMs) {
     try (ShortLock _ = host.hold()) {
       if (host.residency().hasEvictedTasks()) {
         return null;
@@ -38,7 +40,9 @@ import io.raftoral.workflow.engine.runtime.ShortLock;
       if (suspension != null) {
         long wakeMs = Math.min(suspension.untilMs(), host.info().origin().deadlineMs());
         return idleState(
-            host, services, minSleepMs,
+            host,
+            services,
+            minSleepMs,
             services.runtime().nanoTime() - suspension.sinceNanos(),
             wakeMs,
             List.of());
@@ -84,10 +88,14 @@ import io.raftoral.workflow.engine.runtime.ShortLock;
   }
 
   private static @Nullable IdleState idleState(
-      RunHost host, RunServices services, long minSleepMs, long idleNanos, long untilMs, List<Long> awaitedPermits) {
+      RunHost host,
+      RunServices services,
+      long minSleepMs,
+      long idleNanos,
+      long untilMs,
+      List<Long> awaitedPermits) {
     return untilMs - services.clock().nowMs() < minSleepMs
         ? null
         : new IdleState(idleNanos, untilMs, host.revision(), host.activeEpoch(), awaitedPermits);
   }
-
 }

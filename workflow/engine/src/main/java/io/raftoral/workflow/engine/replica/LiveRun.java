@@ -42,11 +42,13 @@ public record LiveRun(RunHost host, RunServices services, String node) {
   }
 
   /** Whether the run could continue here, and waits for memory. */
-public boolean isWaitingForMemory() {
-try (ShortLock _ = host.hold()) { return host.residency().isQueued(); }
-}
+  public boolean isWaitingForMemory() {
+    try (ShortLock _ = host.hold()) {
+      return host.residency().isQueued();
+    }
+  }
 
-public RunReplica.State state() {
+  public RunReplica.State state() {
     try (ShortLock _ = host.hold()) {
       if (host.blockage().isReportedAsBlocked()) {
         return RunReplica.State.BLOCKED;
@@ -65,7 +67,8 @@ public RunReplica.State state() {
   private record BusyThread(RunActivity activity, EngineRuntime.EngineThread thread) {}
 
   /**
-   * Returns the activities of up to {@code limit} unfinished branches, in order; for an evicted run, what it was waiting for.
+   * Returns the activities of up to {@code limit} unfinished branches, in order; for an evicted
+   * run, what it was waiting for.
    */
   public List<RunActivity> activities(int limit) {
     try (ShortLock _ = host.hold()) {
@@ -74,7 +77,9 @@ public RunReplica.State state() {
         return List.of(blockedActivity(problem));
       }
       List<RunActivity> unloaded = host.residency().activities();
-return unloaded.isEmpty() ? unfinishedBranches(limit).stream().map(this::activityOf).toList() : unloaded.stream().limit(limit).toList();
+      return unloaded.isEmpty()
+          ? unfinishedBranches(limit).stream().map(this::activityOf).toList()
+          : unloaded.stream().limit(limit).toList();
     }
   }
 
@@ -222,7 +227,8 @@ return unloaded.isEmpty() ? unfinishedBranches(limit).stream().map(this::activit
               && main.isRunning()
               && !main.effects().occupiesBranchThread();
     }
-    RunProgram.DeclaredVariable known = main == null ? null : (RunProgram.DeclaredVariable) main.scope().variable(variable);
+    RunProgram.DeclaredVariable known =
+        main == null ? null : (RunProgram.DeclaredVariable) main.scope().variable(variable);
     if (known == null && begins) {
       throw unavailable("is still starting");
     }

@@ -1,9 +1,9 @@
 package io.raftoral.workflow.engine.replica;
 
-import org.jspecify.annotations.Nullable;
-import java.util.Objects;
-import io.raftoral.workflow.engine.runtime.ShortLock;
 import io.raftoral.workflow.RunProblem;
+import io.raftoral.workflow.engine.runtime.ShortLock;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /** The result of replaying a stored run with this process's code. */
 public sealed interface ReplayResult {
@@ -29,9 +29,7 @@ public sealed interface ReplayResult {
       if (complete) {
         ReplayGuard guard = Objects.requireNonNull(host.incarnation()).guard();
         RunProblem next = guard.checkNextSteps();
-        return next == null
-            ? new Replayed(guard.frontier())
-            : new Blocked(next);
+        return next == null ? new Replayed(guard.frontier()) : new Blocked(next);
       }
       RunProblem problem = host.blockage().problem();
       if (problem != null) {
@@ -39,10 +37,7 @@ public sealed interface ReplayResult {
       }
       return host.isClosed()
           ? new Skipped()
-          : new Inconclusive(
-              "the node is in safe mode, or suspects the run of crashing it");
+          : new Inconclusive("the node is in safe mode, or suspects the run of crashing it");
     }
   }
-
-
 }

@@ -27,7 +27,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Rule <b>Active</b>: "this node is active" and "this position is not recorded" must be read
  * from the same applied state. Both are therefore kept under one lock, the run's lock, which the
- * apply thread takes to publish applied entries and to change the role. Only this package can take the lock, and it guards the fields marked {@link GuardedByRun}.
+ * apply thread takes to publish applied entries and to change the role. Only this package can take
+ * the lock, and it guards the fields marked {@link GuardedByRun}.
  */
 public final class RunHost implements GuardedRun {
   private static final long RECENT_REPLAY_NANOS = TimeUnit.SECONDS.toNanos(1);

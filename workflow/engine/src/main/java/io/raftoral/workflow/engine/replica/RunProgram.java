@@ -49,9 +49,9 @@ public interface RunProgram {
     void run(BooleanSupplier timedOut);
   }
 
-/** A replicated variable that the code has declared. */
-interface DeclaredVariable {
-/** The initial value as JSON. Any thread. */
-byte[] initialJson();
-}
+  /** A replicated variable that the code has declared. */
+  interface DeclaredVariable {
+    /** The initial value as JSON. Any thread. */
+    byte[] initialJson();
+  }
 }

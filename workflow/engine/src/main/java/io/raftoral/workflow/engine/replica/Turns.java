@@ -14,9 +14,9 @@ import org.jspecify.annotations.Nullable;
  * the holder runs workflow code, and only it replays or appends an entry.
  *
  * <p>When the holder yields, the turn goes to the first ready branch, else to the first branch
- * whose condition is true, else to the first deferred branch. Otherwise it is free, and the next <em>event</em> in the journal gives
- * it to the branch that the entry names. While a handler is exclusive, only its own branches count
- * as ready or have their conditions evaluated.
+ * whose condition is true, else to the first deferred branch. Otherwise it is free, and the next
+ * <em>event</em> in the journal gives it to the branch that the entry names. While a handler is
+ * exclusive, only its own branches count as ready or have their conditions evaluated.
  *
  * <p>This order is part of the journal format: changing it breaks the replay of open runs. See
  * {@code docs/spec/scheduling.md}.
@@ -63,7 +63,10 @@ final class Turns {
 
   private int openHandlers;
 
-  /** The branches that continue once no other can, oldest first: their event was recorded while they could not resume, or their code has returned. */
+  /**
+   * The branches that continue once no other can, oldest first: their event was recorded while they
+   * could not resume, or their code has returned.
+   */
   private final SequencedSet<BranchTurn> deferred = new LinkedHashSet<>(2);
 
   /** Whether the replica is about to block, and only records the effects that are in flight. */
