@@ -7,6 +7,7 @@ repositories {
 
 dependencies {
   implementation("io.raftoral:raftoral-workflow:0.5.0-SNAPSHOT")
+  annotationProcessor("io.raftoral:raftoral-workflow:0.5.0-SNAPSHOT") // the determinism lint
   runtimeOnly("org.slf4j:slf4j-simple:2.0.17")
   testImplementation("io.raftoral:raftoral-simulation:0.5.0-SNAPSHOT")
   testImplementation("org.junit.jupiter:junit-jupiter:5.14.1")
@@ -18,7 +19,8 @@ application {
   applicationDefaultJvmArgs = listOf(
     "--enable-native-access=ALL-UNNAMED",
     "--sun-misc-unsafe-memory-access=allow",
-    "-Dorg.slf4j.simpleLogger.defaultLogLevel=error")
+    "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn")
 }
 
+tasks.compileJava { options.compilerArgs.add("-Araftoral.lint=error") }
 tasks.test { useJUnitPlatform() }

@@ -178,8 +178,8 @@ public final class NodeCommand implements Callable<Integer> {
       converter = ReplayCheckArgument.class,
       paramLabel = "MODE",
       description =
-          "How a new build handles open runs that it cannot replay: off, report (default) or enforce.")
-  private ReplayCheck replayCheck = ReplayCheck.REPORT;
+          "How a new build handles open runs that it cannot replay: off, report or enforce (default).")
+  private ReplayCheck replayCheck = ReplayCheck.ENFORCE;
 
   @Option(
       names = "--effects-url",

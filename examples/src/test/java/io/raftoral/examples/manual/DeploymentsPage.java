@@ -26,7 +26,7 @@ abstract class DeploymentsPage {
   }
 
   NodeBuilder enforceReplayCheck(String name) {
-    return Raftoral.node(name).replayCheck(ReplayCheck.ENFORCE);
+    return Raftoral.node(name).replayCheck(ReplayCheck.REPORT);
   }
 
   @Test

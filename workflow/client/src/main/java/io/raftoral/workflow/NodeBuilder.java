@@ -42,7 +42,7 @@ public final class NodeBuilder {
   private @Nullable TlsSource tls;
   private boolean insecure;
   private boolean safeMode;
-  private ReplayCheck replayCheck = ReplayCheck.REPORT;
+  private ReplayCheck replayCheck = ReplayCheck.ENFORCE;
   private boolean weaving = true;
   private LintPolicy lint = LintPolicy.DEFAULT;
   private Duration electionTimeout = Duration.ofSeconds(1);
@@ -265,9 +265,9 @@ public final class NodeBuilder {
   }
 
   /**
-   * Sets what the node does when it starts with a new build of the workflow code. Unless the check
-   * is off, it replays the open runs, including sleeping ones, without side effects, and reports
-   * the result in {@link NodeStatus#build()}. Default: {@link ReplayCheck#REPORT}.
+   * Sets how the node checks its workflow code when it starts. Unless the check is off, it replays
+   * the open runs, including sleeping ones, without side effects, and reports the result in {@link
+   * NodeStatus#build()}. Default: {@link ReplayCheck#ENFORCE}.
    */
   public NodeBuilder replayCheck(ReplayCheck check) {
     replayCheck = Objects.requireNonNull(check, "check");

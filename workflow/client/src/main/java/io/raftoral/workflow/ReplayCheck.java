@@ -1,8 +1,8 @@
 package io.raftoral.workflow;
 
 /**
- * Determines whether a node with a new build replays the open runs at startup, and what it does
- * about runs that it cannot replay. See {@link NodeBuilder#replayCheck}.
+ * Determines whether a node replays the open runs at startup, and what it does about runs that it
+ * cannot replay. See {@link NodeBuilder#replayCheck}.
  */
 public enum ReplayCheck {
   /** The node does not check its build. It still replays runs for the checks of other nodes. */
@@ -11,7 +11,8 @@ public enum ReplayCheck {
   REPORT,
   /**
    * The node also takes no work and {@linkplain NodeHealth#gated() is not ready} while it checks a
-   * sample of the runs, and while it cannot replay a run that a node with another build can.
+   * sample of the runs, and while it cannot replay a run that another node can. This is the
+   * default.
    */
   ENFORCE
 }

@@ -2,6 +2,7 @@ package com.example.tutorial;
 
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
+import io.raftoral.workflow.annotation.Retry;
 import io.raftoral.workflow.annotation.SideEffect;
 import java.time.Duration;
 
@@ -14,13 +15,13 @@ public class Checkout {
     return "shipped with " + receipt;
   }
 
-  @SideEffect
+  @SideEffect(retry = @Retry(attempts = 5), timeout = "10s")
   private String charge(String order) {
     System.out.println("charging " + order);
     return "receipt-" + order;
   }
 
-  @SideEffect
+  @SideEffect(retry = @Retry(attempts = 5), timeout = "10s")
   private void ship(String order) {
     System.out.println("shipping " + order);
   }

@@ -18,6 +18,7 @@ public final class Main {
             .dataDir(Path.of("data", name))
             .register(Checkout.class)
             .start()) {
+      Runtime.getRuntime().addShutdownHook(new Thread(node::close)); // on SIGTERM and Ctrl-C
       System.out.println(name + " is up. Type an order ID:");
       Scanner input = new Scanner(System.in);
       while (input.hasNext()) {

@@ -88,7 +88,7 @@ public record RaftoralProperties(
     @DefaultValue("false") boolean safeMode,
     @DefaultValue List<RetentionRule> retentionRules,
     @DefaultValue("segments") LogStoreType logStore,
-    @DefaultValue("report") ReplayCheck replayCheck) {
+    @DefaultValue("enforce") ReplayCheck replayCheck) {
 
   /** What the properties say. */
   @ConstructorBinding
@@ -197,7 +197,7 @@ public record RaftoralProperties(
         false,
         List.of(),
         LogStoreType.SEGMENTS,
-        ReplayCheck.REPORT);
+        ReplayCheck.ENFORCE);
   }
 
   /**

@@ -402,6 +402,11 @@ final class EngineReplica implements Replica {
   }
 
   @Override
+  public @Nullable String clientMismatch() {
+    return isGated() ? engine.replayGate().definitions().findReorderedParameters() : null;
+  }
+
+  @Override
   public SnapshotView openSnapshotView() {
     return engine.backupView();
   }

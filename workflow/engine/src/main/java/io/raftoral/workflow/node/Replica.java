@@ -148,4 +148,12 @@ interface Replica {
   default long substitute() {
     return 0;
   }
+
+  /**
+   * Why the arguments of this process's own client would be misread by the nodes that do the work,
+   * or null.
+   */
+  default @Nullable String clientMismatch() {
+    return null;
+  }
 }

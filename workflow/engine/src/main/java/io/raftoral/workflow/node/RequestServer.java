@@ -402,7 +402,7 @@ final class RequestServer implements RequestHandler {
 
       @Override
       public CompletableFuture<Answer> askNode(String address, Request request, long timeoutMs) {
-        return serve(request, false, Deadline.afterMs(timeoutMs));
+        return serveInProcess(request, Deadline.afterMs(timeoutMs));
       }
 
       @Override
@@ -417,9 +417,25 @@ final class RequestServer implements RequestHandler {
     };
   }
 
+  private CompletableFuture<Answer> serveInProcess(Request request, Deadline deadline) {
+    String mismatch =
+        switch (request.plain()) {
+          case Request.Start _, Request.StartAgain _, Request.Signal _, Request.CreateSchedule _ ->
+              replica.clientMismatch();
+          default -> null;
+        };
+    return mismatch == null
+        ? serve(request, false, deadline)
+        : CompletableFuture.completedFuture(
+            new Answer.Refused(
+                Refusal.BAD_REQUEST,
+                members.self().name() + " has failed its replay check: " + mismatch));
+  }
+
   private Answer requestInProcess(Request request, Deadline deadline) {
     for (int retries = 0; ; retries++) {
-      Answer answer = await(request, serve(request, false, deadline), deadline.leftMs() + GRACE_MS);
+      Answer answer =
+          await(request, serveInProcess(request, deadline), deadline.leftMs() + GRACE_MS);
       if (!(answer instanceof Answer.Refused refused)) {
         return answer;
       }

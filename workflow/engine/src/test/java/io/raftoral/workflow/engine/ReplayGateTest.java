@@ -405,6 +405,8 @@ class ReplayGateTest {
               return "charge";
             }));
     cluster.advance(40_000);
+    IntStream.range(1, RUNS).forEach(i -> pay("order-" + i));
+    cluster.advance(40_000);
 
     assertThat(isReady(3)).isFalse();
     assertThat(cluster.engine(3).replayGate().problem()).contains("may loop or block");

@@ -6,7 +6,6 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RaftoralNode;
-import io.raftoral.workflow.ReplayCheck;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
@@ -20,8 +19,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A node with a renamed replicated field and without one type, next to two nodes with the old
- * build.
+ * A node with a renamed replicated field, swapped parameters and a missing type, next to two nodes
+ * with the old build.
  */
 class CanaryTest {
   record Receipt(long cents) {}
@@ -32,7 +31,7 @@ class CanaryTest {
   static class Order {
     @Replicated private String status = "NEW";
 
-    public void run(String input) {
+    public void run(String from, String to) {
       status = "PAID";
       Workflow.await(() -> false);
     }
@@ -47,7 +46,7 @@ class CanaryTest {
   static class RenamedOrder {
     @Replicated private String state = "NEW";
 
-    public void run(String input) {
+    public void run(String to, String from) {
       state = "PAID";
       Workflow.await(() -> false);
     }
@@ -69,20 +68,20 @@ class CanaryTest {
       cluster.others = (_, node) -> node.register(Order.class).register(billing);
       cluster.startAll();
       try (RaftoralClient client = cluster.remote()) {
-        assertThat(client.start(Order.class, "paid", "").query(Order::progress)).isEqualTo("PAID");
+        assertThat(client.start(Order.class, "paid", "ann", "bob").query(Order::progress))
+            .isEqualTo("PAID");
         cluster.stop(cluster.node("n3"));
         // A long election timeout keeps the canary from giving up its witnesses on a busy machine.
         cluster.others =
-            (_, node) ->
-                node.register(RenamedOrder.class)
-                    .electionTimeout(Duration.ofSeconds(10))
-                    .replayCheck(ReplayCheck.ENFORCE);
+            (_, node) -> node.register(RenamedOrder.class).electionTimeout(Duration.ofSeconds(10));
         RaftoralNode canary = cluster.start("n3");
         await()
             .atMost(TestCluster.PATIENCE)
             .until(() -> Objects.requireNonNull(canary.status().build()).regressions() > 0);
 
         assertThat(canary.health().gated()).isTrue();
+        assertThatThrownBy(() -> canary.client().start(RenamedOrder.class, "new", "bob", "ann"))
+            .hasMessageContaining("restore the order");
         assertThat(canary.client().find(Order.class, "paid").query(Order::progress))
             .isEqualTo("PAID");
         assertThat(client.start(billing, "bill", "").result()).isEqualTo(new Receipt(500));

@@ -8,6 +8,7 @@ import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.SequencedMap;
+import java.util.Set;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -134,14 +135,15 @@ final class BlockedRuns {
    * Reviews the next few runs. Drops finished ones, and returns those that are due for another
    * replay.
    */
-  List<Entry> review(long nowMs, Predicate<Entry> mayBeRegression) {
+  List<Entry> review(long nowMs, Predicate<Entry> mayBeRegression, Set<Long> neverExpiring) {
     List<Entry> due = new ArrayList<>();
     for (int left = Math.min(REVIEWS_PER_CALL, entries.size()); left > 0; left--) {
       Entry entry = entries.pollFirstEntry().getValue();
       boolean isRun = entry.target.subject().isEmpty();
       if (!isRun || reader.isOpen(entry.workflowId, entry.run)) {
         entry.lastOpenMs = nowMs;
-      } else if (nowMs - entry.lastOpenMs > finishedHoldMs || !mayBeRegression.test(entry)) {
+      } else if (nowMs - entry.lastOpenMs > finishedHoldMs && !neverExpiring.contains(entry.run)
+          || !mayBeRegression.test(entry)) {
         continue;
       }
       if (nowMs >= entry.retryMs) {

@@ -94,6 +94,19 @@ public final class DefinitionCheck {
         .orElse(null);
   }
 
+  /**
+   * Describes parameters that this build passes in another order than the deployed one, or returns
+   * null.
+   */
+  public @Nullable String findReorderedParameters() {
+    return capabilities.types().names().stream()
+        .map(type -> problemOf(TYPE + type))
+        .filter(Objects::nonNull)
+        .findFirst()
+        .map(RunProblem::message)
+        .orElse(null);
+  }
+
   /** Returns why the runs of a schedule would not work with this build, or null. */
   public @Nullable RunProblem checkSchedule(Schedule schedule) {
     WorkflowType<?, ?> type = capabilities.types().find(schedule.type(), 0);

@@ -20,10 +20,12 @@ import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Request;
 import java.util.ArrayDeque;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -136,6 +138,13 @@ public final class ReplayGate {
   private final SortedMap<Long, Peer> peers = new TreeMap<>();
   private final Queue<RunInfo> blockedShadows = new ConcurrentLinkedQueue<>();
   private final Queue<Request.ReplayRuns.Run> subjects = new ArrayDeque<>();
+
+  /**
+   * The runs whose replay timed out. The rest of their type was skipped, so they count even after
+   * they finish.
+   */
+  private final Set<Long> stuck = new HashSet<>();
+
   private @Nullable OpenRunScan scan;
   private long startedMs;
   private long lastStepMs;
@@ -360,6 +369,9 @@ public final class ReplayGate {
       }
       if (result instanceof ReplayResult.Blocked(RunProblem cause)) {
         blocked.add(replay.target(), replay.name(), cause.message(), null, nowMs);
+        if (cause.kind() == RunProblem.Kind.STUCK) {
+          stuck.add(run);
+        }
       } else if (result instanceof ReplayResult.Replayed(ReplayGuard.Frontier frontier)) {
         if (isSuspect(replay.target(), frontier)) {
           String message =
@@ -422,7 +434,8 @@ public final class ReplayGate {
       }
     }
     if (pending.size() < MAX_SAMPLE_REPLAYS) {
-      for (BlockedRuns.Entry due : blocked.review(nowMs, this::mayBeRegression)) {
+      for (BlockedRuns.Entry due :
+          blocked.review(nowMs, this::mayBeRegression, inconclusiveRuns > 0 ? stuck : Set.of())) {
         if (!pending.containsKey(due.run)) {
           replay(due.target, due.workflowId, false);
         }
