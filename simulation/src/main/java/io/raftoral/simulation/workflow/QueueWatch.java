@@ -1,5 +1,6 @@
 package io.raftoral.simulation.workflow;
 
+import io.raftoral.raft.membership.ConfState;
 import io.raftoral.proto.v1.WorkflowProto;
 import io.raftoral.raft.driver.StateMachine.Committed;
 import io.raftoral.simulation.check.Invariant;
@@ -95,7 +96,7 @@ final class QueueWatch {
         }
         if (entry instanceof Committed.Commands commands) {
           commands.commands().forEach(this::apply);
-        }
+        } else if (entry instanceof Committed.Configuration changed) { setMembers(changed.confState()); }
       }
     }
     if (node == cluster.leaderOf(term)) {
@@ -105,6 +106,10 @@ final class QueueWatch {
 
   /** A node has applied entries, and written all that came of them. */
   void applied(int node, WorkflowEngine engine) {
+    if (applier.applied().confState().equals(ConfState.EMPTY)) {
+      // The initial members are not in the log.
+      setMembers(engine.configuration());
+    }
     long steps = ofRuns.steps() + ofEffects.steps();
     if (compared == steps || engine.applied().index() != lastRead) {
       return;
@@ -136,6 +141,11 @@ final class QueueWatch {
           "side effects to run in places of their process, and in a late one only when that was heard again",
           running + " run in " + effects.usable(node) + " such places, while " + ofEffects);
     }
+  }
+
+  /** The members' announcements decide the scheduler of a run, and so which entries are valid. */
+  private void setMembers(ConfState members) {
+    var _ = applier.apply(List.of(new Committed.Configuration(applier.applied().index() + 1, term, members)));
   }
 
   private void apply(byte[] bytes) {
