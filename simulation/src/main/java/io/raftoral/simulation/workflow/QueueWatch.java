@@ -1,8 +1,8 @@
 package io.raftoral.simulation.workflow;
 
-import io.raftoral.raft.membership.ConfState;
 import io.raftoral.proto.v1.WorkflowProto;
 import io.raftoral.raft.driver.StateMachine.Committed;
+import io.raftoral.raft.membership.ConfState;
 import io.raftoral.simulation.check.Invariant;
 import io.raftoral.simulation.check.Marks;
 import io.raftoral.storage.memory.MemoryDisk;
@@ -96,7 +96,9 @@ final class QueueWatch {
         }
         if (entry instanceof Committed.Commands commands) {
           commands.commands().forEach(this::apply);
-        } else if (entry instanceof Committed.Configuration changed) { setMembers(changed.confState()); }
+        } else if (entry instanceof Committed.Configuration changed) {
+          setMembers(changed.confState());
+        }
       }
     }
     if (node == cluster.leaderOf(term)) {
@@ -145,7 +147,9 @@ final class QueueWatch {
 
   /** The members' announcements decide the scheduler of a run, and so which entries are valid. */
   private void setMembers(ConfState members) {
-    var _ = applier.apply(List.of(new Committed.Configuration(applier.applied().index() + 1, term, members)));
+    var _ =
+        applier.apply(
+            List.of(new Committed.Configuration(applier.applied().index() + 1, term, members)));
   }
 
   private void apply(byte[] bytes) {
