@@ -19,10 +19,11 @@ import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** What a parent's cancellation does to its children. */
 class ChildCancellationTest {
@@ -110,8 +111,13 @@ class ChildCancellationTest {
     cluster.advance(MINUTE.multipliedBy(10));
   }
 
+  /** A leader crash, and the other faults with {@code -Dall}. */
+  static Stream<Disaster> disasters() {
+    return Stream.of(Disaster.values()).limit(Integer.getInteger("raftoral.disasters", 1));
+  }
+
   @ParameterizedTest
-  @EnumSource(Disaster.class)
+  @MethodSource("disasters")
   void childCompensatesBeforeItsParentWithACrashAtEveryStep(Disaster disaster) {
     cluster
         .everyStepOf(parent, "p", "")

@@ -15,10 +15,11 @@ import io.raftoral.workflow.annotation.Replicated;
 import io.raftoral.workflow.annotation.Signal;
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Workflows that start, signal and cancel other workflows. */
 class WorkflowMessagesTest {
@@ -132,8 +133,13 @@ class WorkflowMessagesTest {
         .survives(Disaster.LEADER_CRASH);
   }
 
+  /** A leader crash, and the other faults with {@code -Dall}. */
+  static Stream<Disaster> disasters() {
+    return Stream.of(Disaster.values()).limit(Integer.getInteger("raftoral.disasters", 1));
+  }
+
   @ParameterizedTest
-  @EnumSource(Disaster.class)
+  @MethodSource("disasters")
   void signalsArriveOnceAndInOrderWithACrashAtEveryStep(Disaster disaster) {
     cluster
         .everyStepOf(Player::run, "parent", "")
