@@ -318,10 +318,19 @@ public enum PlantedBug {
   ID_FREE_TOO_EARLY(
       "an id is free as soon as one of its runs is removed",
       new CallAnswers(Names.STATE_WRITER, "deleteExpiredRuns", "isNewest", 1)),
-  EXPIRY_DELETES_NEWER_ID("an expired run deletes the ID record of a newer run", Profile.OPERATIONS, new Skips(Names.STATE_WRITER, "noteIdReused")),
-CHILD_EXPIRES_UNDER_OPEN_PARENT("a child expires while its parent is open", Profile.OPERATIONS, new Returns("io.raftoral.workflow.engine.state.store.ExpiryIndex", "isChild", 0)),
-MANIFEST_OMITS_RECORDS("an expired run leaves its signals and request IDs behind", Profile.OPERATIONS, new Skips(Names.STATE_WRITER, "noteAuxiliaryRecord")),
-RECORDS_LEFT_BEHIND(
+  EXPIRY_DELETES_NEWER_ID(
+      "an expired run deletes the ID record of a newer run",
+      Profile.OPERATIONS,
+      new Skips(Names.STATE_WRITER, "noteIdReused")),
+  CHILD_EXPIRES_UNDER_OPEN_PARENT(
+      "a child expires while its parent is open",
+      Profile.OPERATIONS,
+      new Returns("io.raftoral.workflow.engine.state.store.ExpiryIndex", "isChild", 0)),
+  MANIFEST_OMITS_RECORDS(
+      "an expired run leaves its signals and request IDs behind",
+      Profile.OPERATIONS,
+      new Skips(Names.STATE_WRITER, "noteAuxiliaryRecord")),
+  RECORDS_LEFT_BEHIND(
       "a run is removed, and its journal stays",
       new CallAnswers(Names.STATE_WRITER, "deleteExpiredRuns", "deleteRange", 0)),
   EARLIER_SLEEPER_WOKEN_LATE(
