@@ -17,7 +17,7 @@ import tools.jackson.core.JsonPointer;
  */
 public final class DecodingLoss {
   /** For JSON that was encoded from a class, which therefore declared every name in it. */
-  public static final Predicate<Rename> ALL_DECLARED = _ -> true;
+  public static final Predicate<Rename> ALL_DECLARED = rename -> true;
 
   /**
    * A class that has no property {@code lost}, although the JSON has it, and that reads {@code
