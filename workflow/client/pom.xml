@@ -42,17 +42,21 @@
                 <exclude>io/raftoral/workflow/bytecode/ClassIndex.java</exclude>
                 <exclude>io/raftoral/workflow/bytecode/CodePrint.java</exclude>
                 <exclude>io/raftoral/workflow/bytecode/MarkerScanner.java</exclude>
+                <exclude>io/raftoral/workflow/bytecode/ParameterNames.java</exclude>
+                <exclude>io/raftoral/workflow/bytecode/PayloadScanner.java</exclude>
                 <exclude>io/raftoral/workflow/lint/javac/Comp*.java</exclude>
                 <exclude>io/raftoral/workflow/lint/javac/Places.java</exclude>
                 <exclude>io/raftoral/workflow/lint/scan/**</exclude>
                 <exclude>io/raftoral/workflow/annotated/PlainValues.java</exclude>
                 <exclude>io/raftoral/workflow/annotated/Registration*.java</exclude>
                 <exclude>io/raftoral/workflow/weave/Bridges.java</exclude>
+                <exclude>io/raftoral/workflow/weave/CatchBlocks.java</exclude>
                 <exclude>io/raftoral/workflow/weave/ClassWeaver.java</exclude>
                 <exclude>io/raftoral/workflow/weave/Company.java</exclude>
                 <exclude>io/raftoral/workflow/weave/EffectChecks.java</exclude>
                 <exclude>io/raftoral/workflow/weave/EffectSite.java</exclude>
                 <exclude>io/raftoral/workflow/weave/FieldChecks.java</exclude>
+                <exclude>io/raftoral/workflow/weave/FinallyHook.java</exclude>
                 <exclude>io/raftoral/workflow/weave/HandlerReader.java</exclude>
                 <exclude>io/raftoral/workflow/weave/LocalsShift.java</exclude>
                 <exclude>io/raftoral/workflow/weave/Nests.java</exclude>
