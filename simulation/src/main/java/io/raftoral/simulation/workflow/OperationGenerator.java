@@ -46,6 +46,7 @@ final class OperationGenerator {
   private final RunRules runs;
   private final int workflows;
   private final double queueChance;
+  private final Action usualInput;
   private final List<Kind> kinds =
       new ArrayList<>(
           List.of(
@@ -63,6 +64,7 @@ final class OperationGenerator {
     this.random = random;
     this.runs = runs;
     this.workflows = workflows;
+    usualInput = random.pick(Action.WAIT, Action.WAIT, Action.WAIT, Action.COMPLETE);
     queueChance = random.pick(0.0, 0.3, 0.9);
     Stream.of(Kind.values()).filter(_ -> random.chance(0.65)).forEach(kinds::add);
     Stream.of(Action.values()).filter(_ -> random.chance(0.6)).forEach(actions::add);
@@ -167,7 +169,7 @@ final class OperationGenerator {
         OperatedWorkflow.TYPE,
         0,
         id,
-        json(random.chance(0.9) ? Action.WAIT : Action.EFFECT),
+        json(random.chance(0.9) ? usualInput : Action.EFFECT),
         random.chance(0.3) ? random.between(100, 4_000) : Request.Start.NO_TIMEOUT,
         Map.of("id", id),
         delayMs);
@@ -203,7 +205,9 @@ final class OperationGenerator {
             .withWaiting(random.pick(3L, 100L))
             .withLongSleep(Duration.ofMillis(random.pick(0L, 500L)))
             .withKeptFor(Duration.ofSeconds(QueueLimits.MIN_KEPT_SECONDS));
-    return random.chance(0.4) ? limits.withRate(random.pick(1, 4), Duration.ofSeconds(1)) : limits;
+    return random.chance(0.4)
+        ? limits.withRate(random.pick(1, 1, 4), Duration.ofSeconds(1))
+        : limits;
   }
 
   private Schedule schedule() {

@@ -49,6 +49,7 @@ public final class OperationsWorkload implements EngineSetup {
   private long requests;
   private boolean cleaningUp;
   private boolean ready;
+  private boolean silent;
   private @Nullable String remaining = "the cleanup has not begun";
 
   /** Plans the workload, which begins once the cluster has the newest format. */
@@ -105,7 +106,7 @@ public final class OperationsWorkload implements EngineSetup {
   }
 
   private void sendBurst() {
-    if (cleaningUp) {
+    if (cleaningUp || silent) {
       return;
     }
     // Requests of one burst tend to share a log entry.
@@ -161,6 +162,20 @@ public final class OperationsWorkload implements EngineSetup {
    */
   public void heal() {
     thinkNanos *= random.pick(2, 10);
+    if (random.chance(0.4)) {
+      // The new leader must find all deadlines in the state, without a request to remind it.
+      silent = true;
+      for (int id = 1; id <= cluster.nodes(); id++) {
+        int successor = id % cluster.nodes() + 1;
+        cluster.onNode(
+            id,
+            engine -> {
+              if (engine.status().active()) {
+                engine.transferLeadership(successor);
+              }
+            });
+      }
+    }
     later((2 * cluster.electionTimeoutMs() + CALM_MS) * NANOS_PER_MS, () -> cleaningUp = true);
   }
 
