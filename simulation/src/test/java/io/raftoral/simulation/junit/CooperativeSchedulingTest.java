@@ -733,4 +733,11 @@ class CooperativeSchedulingTest {
     cluster.restartAll();
     assertThat(run.result()).isEqualTo("[charge, converted]");
   }
+
+  @Test
+  void restartPointIgnoresInterleavedAttemptsThatSucceededLater() {
+    start((context, _) -> context.all(List.of("a", "b"), this::slowCall).toString()).result();
+    assertThat(cluster.client().restartPoint("w"))
+        .isEqualTo(cluster.describe("w").summary().checkpoints() - 1);
+  }
 }

@@ -20,18 +20,23 @@ class TimelineTest {
     return START.plusSeconds(second);
   }
 
-  private static HistoryEntry entry(String branch, long position, int second, String kind, String name, String value) {
+  private static HistoryEntry entry(
+      String branch, long position, int second, String kind, String name, String value) {
     return new HistoryEntry(branch, position, at(second), kind, name, value, 1);
   }
 
-  private static TimelineView timeline(@Nullable Instant ended, int limit, HistoryEntry... journal) {
+  private static TimelineView timeline(
+      @Nullable Instant ended, int limit, HistoryEntry... journal) {
     return found("", ended, limit, journal);
   }
 
-  private static TimelineView found(String find, @Nullable Instant ended, int limit, HistoryEntry... journal) {
+  private static TimelineView found(
+      String find, @Nullable Instant ended, int limit, HistoryEntry... journal) {
     RunStatus status = ended == null ? RunStatus.RUNNING : RunStatus.COMPLETED;
     RunSummary run = new RunSummary("w", 1, "type", 1, status, START, ended, journal.length);
-    Timeline timeline = new Timeline(run, journal[0].time().isBefore(START) ? at(-100) : START, at(100), limit, find);
+    Timeline timeline =
+        new Timeline(
+            run, journal[0].time().isBefore(START) ? at(-100) : START, at(100), limit, find);
     List.of(journal).forEach(timeline::add);
     return timeline.view();
   }
@@ -42,7 +47,10 @@ class TimelineTest {
 
   private static String shown(Bar bar) {
     Instant to = bar.to();
-    String times = (bar.from().getEpochSecond() - START.getEpochSecond()) + "-" + (to == null ? "" : to.getEpochSecond() - START.getEpochSecond());
+    String times =
+        (bar.from().getEpochSecond() - START.getEpochSecond())
+            + "-"
+            + (to == null ? "" : to.getEpochSecond() - START.getEpochSecond());
     return (bar.kind().word() + " " + bar.name()).strip() + " " + times + " " + bar.state().word();
   }
 
@@ -53,7 +61,13 @@ class TimelineTest {
             at(20),
             100,
             entry("", 1, 1, "assign", "state", "1"),
-            entry("", 2, 3, "effect", "charge", "java.io.IOException: busy\n\tat Bank.post(Bank.java:1)"),
+            entry(
+                "",
+                2,
+                3,
+                "effect",
+                "charge",
+                "java.io.IOException: busy\n\tat Bank.post(Bank.java:1)"),
             entry("", 3, 3, "timer-set", "", "2027-01-31T05:00:05Z"),
             entry("", 4, 5, "timer-fired", "", "2027-01-31T05:00:05Z"),
             entry("", 5, 9, "effect", "charge", "\"receipt\""),
@@ -61,7 +75,10 @@ class TimelineTest {
             entry("", 7, 15, "timer-fired", "", "2027-01-31T05:00:15Z"));
     assertThat(shown(view))
         .containsExactlyInAnyOrder(
-            "effect charge 1-9 done", "attempt charge 1-3 failed", "attempt charge 5-9 done", "timer 9-15 done");
+            "effect charge 1-9 done",
+            "attempt charge 1-3 failed",
+            "attempt charge 5-9 done",
+            "timer 9-15 done");
   }
 
   @Test
@@ -73,7 +90,9 @@ class TimelineTest {
             entry("", 1, -95, "effect", "reserve", "1"),
             entry("", 2, -90, "effect", "charge", "1"),
             entry("", 3, 4, "effect", "ship", "1"));
-    assertThat(shown(view)).containsExactly("effect reserve -100--95 done", "effect charge -95--90 done", "effect ship 0-4 done");
+    assertThat(shown(view))
+        .containsExactly(
+            "effect reserve -100--95 done", "effect charge -95--90 done", "effect ship 0-4 done");
     assertThat(view.from()).isEqualTo(at(-100));
   }
 
@@ -90,7 +109,11 @@ class TimelineTest {
             entry("2.1.", 1, 3, "timer-set", "", "2027-01-31T06:00:00Z"));
     assertThat(shown(view))
         .containsExactlyInAnyOrder(
-            "child part-1 1- open", "branch 2-5 done", "branch 2- open", "effect hotel 2-4 done", "timer 3- open");
+            "child part-1 1- open",
+            "branch 2-5 done",
+            "branch 2- open",
+            "effect hotel 2-4 done",
+            "timer 3- open");
   }
 
   @Test
@@ -106,7 +129,28 @@ class TimelineTest {
     assertThat(shown(view)).containsExactly("effect slow 1-60 done", "effect bad 60-61 failed");
     assertThat(view.total()).isEqualTo(4);
     TimelineView found =
-        found("QUI", at(90), 1, entry("", 1, 1, "effect", "quick", "1"), entry("", 2, 60, "effect", "slow", "1"));
+        found(
+            "QUI",
+            at(90),
+            1,
+            entry("", 1, 1, "effect", "quick", "1"),
+            entry("", 2, 60, "effect", "slow", "1"));
     assertThat(shown(found)).containsExactly("effect quick 0-1 done");
+  }
+
+  @Test
+  void handlerStartsAtItsMessageAndUnstartedItemsHaveNoBar() {
+    TimelineView view =
+        timeline(
+            null,
+            100,
+            entry("", 1, 1, "fork-all", "", "3 branches"),
+            entry("", 2, 4, "update", "upgrade", "null"),
+            entry("2.0.", 3, 6, "effect", "charge", "1"),
+            entry("1.0.", 4, 7, "branch-end", "", "java.lang.IllegalStateException"),
+            entry("", 5, 7, "join", "", "branch 0"));
+    assertThat(shown(view))
+        .containsExactlyInAnyOrder(
+            "signal upgrade 1-4 done", "effect charge 4-6 done", "branch 1-7 failed");
   }
 }
