@@ -77,6 +77,9 @@ class CatchUpIT {
     }
     ask(leader(), "fill");
     String leader = leader();
+    // A follower that fell behind during the fill would leave an older, smaller snapshot to reuse.
+    long filled = number(leader, "applied");
+    eventually().until(() -> NAMES.stream().allMatch(name -> number(name, "applied") >= filled));
     List<String> followers = NAMES.stream().filter(name -> !name.equals(leader)).toList();
     String wiped = followers.getFirst();
     kill(wiped);
