@@ -149,7 +149,7 @@ final class GroupChecks {
     // node may *newly* write an
     // entry of the term in which, or after which, another entry was committed at this index.
     long committedTerm = committed.term(entry.index());
-    if (entry.term() >= committedTerm) {
+    if (entry.index() <= committed.lastBefore(entry.term() + 1)) {
       scope.violated(
           Invariant.I3_COMMITTED_STAYS,
           node,

@@ -77,7 +77,8 @@ public record RequiredMarks(int seeds, Set<Mark> marks) {
                   Mark.DEADLINES_CHECKED);
         };
     if (profile == Profile.WORKFLOW) {
-      // Its queues are too short; the queues profile requires this mark.
+      // Its queues are too short; the queues profile requires these marks.
+      marks.remove(Mark.QUEUE_PURGED);
       marks.remove(Mark.QUEUE_PASSED_PRIORITY_OVER);
     }
     return new RequiredMarks(profile == Profile.SWARM ? SWARM_SEEDS : SEEDS, marks);
