@@ -8,6 +8,7 @@ import io.raftoral.simulation.plan.SimPlan.Workload;
 import io.raftoral.simulation.world.SimRandom;
 import io.raftoral.simulation.world.World;
 import io.raftoral.simulation.world.World.EventKind;
+import io.raftoral.workflow.IdReuse;
 import io.raftoral.workflow.NodeListener;
 import io.raftoral.workflow.RunLimits;
 import io.raftoral.workflow.WorkflowType;
@@ -31,6 +32,7 @@ import org.jspecify.annotations.Nullable;
 public final class OperationsWorkload implements EngineSetup {
   private static final long NANOS_PER_MS = 1_000_000;
   private static final long CALM_MS = 3_000;
+  private static final String PLAIN_ID = "plain";
   private static final long POLL_NANOS = 100 * NANOS_PER_MS;
 
   private final World world;
@@ -74,6 +76,35 @@ public final class OperationsWorkload implements EngineSetup {
     thinkNanos = random.pick(60, 100, 200) * 1e6;
     later(POLL_NANOS, this::poll);
     later(POLL_NANOS, this::sendBurst);
+    if (retentionMs > 0) {
+      later(POLL_NANOS, this::reusePlainRunId);
+    }
+  }
+
+  /**
+   * Replaces a run that received no request, shortly before it expires. Random requests rarely
+   * leave a run untouched for that long.
+   */
+  private void reusePlainRunId() {
+    if (cleaningUp || silent) {
+      return;
+    }
+    Request.Start start =
+        new Request.Start(
+            OperatedWorkflow.TYPE,
+            0,
+            PLAIN_ID,
+            OperationGenerator.json(OperatedWorkflow.Action.COMPLETE),
+            Request.Start.NO_TIMEOUT,
+            Map.of("id", PLAIN_ID),
+            0);
+    RunRules.Run run = runs.newest(PLAIN_ID);
+    if (ready && run == null) {
+      send(start);
+    } else if (run != null && run.requests.isEmpty()) {
+      send(new Request.StartAgain(start, nextId(), IdReuse.IF_ENDED, "", new byte[0], false, null));
+    }
+    later(retentionMs / 2 * NANOS_PER_MS, this::reusePlainRunId);
   }
 
   private void later(long nanos, Runnable action) {
