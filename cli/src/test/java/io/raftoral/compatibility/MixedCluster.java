@@ -72,6 +72,17 @@ final class MixedCluster implements AutoCloseable {
     return client;
   }
 
+  /** Returns the result of a query without an argument on each node. */
+  List<Integer> queryEachNode(String workflowId, String query) {
+    List<Integer> results = new ArrayList<>();
+    for (String address : addresses.values()) {
+      try (RaftoralClient single = RaftoralClient.connect(List.of(address), PATIENCE)) {
+        results.add(single.handle(workflowId).query(query, Integer.class));
+      }
+    }
+    return results;
+  }
+
   /** A node with the release's jars, which need not get ready. */
   NodeProcess startOld(String name) throws IOException {
     return start(name, Jvm.classPath(release), Program.MAIN);
