@@ -45,11 +45,6 @@ record CallTrace(
   private static final String API = "io/raftoral/workflow/";
   private static final Set<String> BRANCH_TYPES =
       Set.of("java/util/concurrent/Callable", API + "BranchTask");
-  private static final Pattern FUNCTION_TYPES =
-      Pattern.compile(
-          "java/util/(function/.*|concurrent/Callable)|java/lang/Runnable|"
-              + API
-              + "(BranchTask|EffectBody|Saga\\$.*)");
   private static final Pattern MUTATORS =
       Pattern.compile(
           "(add|put|remove|offer|poll|compute|replace|set|append|delete|getAnd|compareAnd)([A-Z].*)?|.*AndGet"
@@ -299,7 +294,7 @@ record CallTrace(
 
   private void callFunctionObject(ClassModel model, Context context, Aliases parameter) {
     for (ClassEntry type : model.interfaces()) {
-      if (FUNCTION_TYPES.matcher(type.asInternalName()).matches()) {
+      if (!trace.isApplication(type.asInternalName())) {
         MethodTrace place = at.in(contextOf(type.asInternalName(), context));
         for (MethodModel method : model.methods()) {
           if (method.flags().has(AccessFlag.PUBLIC)

@@ -1,5 +1,8 @@
 package io.raftoral.workflow.lint.scan;
 
+import java.lang.classfile.CodeElement;
+import java.lang.classfile.instruction.FieldInstruction;
+import java.lang.classfile.Opcode;
 import io.raftoral.workflow.bytecode.Annotated;
 import io.raftoral.workflow.bytecode.ClassIndex;
 import io.raftoral.workflow.bytecode.ClassIndex.Declared;
@@ -65,7 +68,8 @@ final class StateTrace {
   private final Map<Call, Aliases> callsWithoutEvents = new HashMap<>();
   private final Set<Call> active = new HashSet<>();
   final Set<String> entryClasses = new HashSet<>();
-  private int visits;
+  private final Set<String> traced = new HashSet<>();
+private int visits;
   private boolean complete = true;
 
   private record Call(
@@ -99,6 +103,29 @@ final class StateTrace {
     trace.failure = failure;
     trace.entryClasses.add(type);
     return trace;
+  }
+
+  /** Returns the plain fields that methods assign which only a library can call. */
+  Set<Target> fieldsAssignedByCallbacks() {
+    Set<Target> assigned = new HashSet<>();
+    ClassModel model = workflow.isEmpty() ? null : index.find(workflow);
+    for (ClassModel type : model == null ? List.<ClassModel>of() : index.lineage(model)) {
+      for (MethodModel method : type.methods()) {
+        if (!method.methodName().equalsString("<init>") && !traced.contains(Scan.key(new Declared(type, method)))) {
+          method.code().ifPresent(code -> code.forEach(each -> addIfAssigned(each, assigned)));
+        }
+      }
+    }
+    return assigned;
+  }
+
+  private void addIfAssigned(CodeElement element, Set<Target> assigned) {
+    if (element instanceof FieldInstruction field && field.opcode() == Opcode.PUTFIELD) {
+      Target target = target(field.owner().asInternalName(), field.name().stringValue());
+      if (target != null && target.storage() == Storage.PLAIN_FIELD) {
+        assigned.add(target);
+      }
+    }
   }
 
   private void repeat(Runnable pass) {
@@ -184,7 +211,7 @@ final class StateTrace {
     }
     int eventsBefore = events.size();
     int locksBefore = caller.locks;
-    active.add(recursion);
+    active.add(recursion); traced.add(call.method);
     Aliases result = new MethodTrace(this, method, context).run(arguments, caller);
     active.remove(recursion);
     if (events.size() == eventsBefore && caller.locks == locksBefore) {
