@@ -29,7 +29,10 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 
-/** Three processes that run the program of a release, each with that release's jars or with today's classes. */
+/**
+ * Three processes that run the program of a release, each with that release's jars or with today's
+ * classes.
+ */
 final class MixedCluster implements AutoCloseable {
   static final List<String> NAMES = List.of("n1", "n2", "n3");
 
@@ -51,7 +54,8 @@ final class MixedCluster implements AutoCloseable {
     this(release, directory, Owners.LEADER);
   }
 
-  MixedCluster(Release release, Path directory, Owners owners) throws IOException, InterruptedException {
+  MixedCluster(Release release, Path directory, Owners owners)
+      throws IOException, InterruptedException {
     this.release = release;
     this.directory = directory;
     List<Integer> ports = Stream.generate(FreePorts::next).limit(NAMES.size()).toList();
@@ -117,7 +121,10 @@ final class MixedCluster implements AutoCloseable {
 
   /** A node as it sees itself. */
   NodeStatus status(String name) {
-    return client.clusterStatus().nodes().stream().filter(node -> node.node().equals(name)).findFirst().orElseThrow();
+    return client.clusterStatus().nodes().stream()
+        .filter(node -> node.node().equals(name))
+        .findFirst()
+        .orElseThrow();
   }
 
   Path data(String name) {
@@ -130,7 +137,11 @@ final class MixedCluster implements AutoCloseable {
         .atMost(PATIENCE)
         .ignoreExceptionsInstanceOf(RaftoralException.class)
         .until(
-            () -> client.clusterStatus().nodes().stream().filter(NodeStatus::active).map(NodeStatus::node).toList(),
+            () ->
+                client.clusterStatus().nodes().stream()
+                    .filter(NodeStatus::active)
+                    .map(NodeStatus::node)
+                    .toList(),
             active -> active.size() == 1)
         .getFirst();
   }
@@ -140,10 +151,15 @@ final class MixedCluster implements AutoCloseable {
     Awaitility.await(what)
         .atMost(PATIENCE)
         .ignoreExceptionsInstanceOf(RaftoralException.class)
-        .until(() -> client.clusterStatus().nodes(), nodes -> nodes.stream().allMatch(node -> node.reachable() && condition.test(node)));
+        .until(
+            () -> client.clusterStatus().nodes(),
+            nodes -> nodes.stream().allMatch(node -> node.reachable() && condition.test(node)));
   }
 
-  /** Waits until all nodes have applied the same, and come to the same state. Nothing may be asked of them meanwhile. */
+  /**
+   * Waits until all nodes have applied the same, and come to the same state. Nothing may be asked
+   * of them meanwhile.
+   */
   void awaitEqualStates() {
     ClusterStatus status =
         Awaitility.await("all nodes at one index")
@@ -153,8 +169,11 @@ final class MixedCluster implements AutoCloseable {
                 client::clusterStatus,
                 now ->
                     now.nodes().stream().allMatch(NodeStatus::reachable)
-                        && now.nodes().stream().map(NodeStatus::digestIndex).distinct().count() == 1);
-    assertThat(status.nodes().stream().map(NodeStatus::stateDigest).distinct()).as("digests in %s", status).hasSize(1);
+                        && now.nodes().stream().map(NodeStatus::digestIndex).distinct().count()
+                            == 1);
+    assertThat(status.nodes().stream().map(NodeStatus::stateDigest).distinct())
+        .as("digests in %s", status)
+        .hasSize(1);
   }
 
   /** Has a client of the release use all that there is; returns what became of its runs. */
@@ -165,7 +184,10 @@ final class MixedCluster implements AutoCloseable {
         Jvm.run(
             directory,
             Jvm.command(
-                Jvm.classPath(release), Program.jar(release), "shop.Customer", arguments.toArray(String[]::new)));
+                Jvm.classPath(release),
+                Program.jar(release),
+                "shop.Customer",
+                arguments.toArray(String[]::new)));
     String mark = "end of ";
     return said.lines()
         .filter(line -> line.startsWith(mark))
@@ -175,16 +197,20 @@ final class MixedCluster implements AutoCloseable {
 
   /** No replica of a run that is open has anything that keeps it from going on. */
   void assertNothingIsBlocked() {
-    for (RunSummary run : client.stream(RunFilter.ALL).filter(run -> run.status() == RunStatus.RUNNING).toList()) {
+    for (RunSummary run :
+        client.stream(RunFilter.ALL).filter(run -> run.status() == RunStatus.RUNNING).toList()) {
       assertThat(client.replicas(run.workflowId()))
           .as("replicas of %s", run.workflowId())
-          .allMatch(replica -> replica.problem() == null && replica.state() != RunReplica.State.BLOCKED);
+          .allMatch(
+              replica -> replica.problem() == null && replica.state() != RunReplica.State.BLOCKED);
     }
   }
 
   private NodeProcess start(String name, String classPath, String main) throws IOException {
     String peers =
-        addresses.entrySet().stream().map(node -> node.getKey() + "=" + node.getValue()).collect(Collectors.joining(","));
+        addresses.entrySet().stream()
+            .map(node -> node.getKey() + "=" + node.getValue())
+            .collect(Collectors.joining(","));
     NodeProcess process =
         NodeProcess.start(
             name,

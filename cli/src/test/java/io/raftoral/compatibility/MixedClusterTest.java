@@ -168,7 +168,7 @@ class MixedClusterTest {
   private static void openMore(Program program, MixedCluster cluster, Load load, String prefix) {
     load.pausedWhile(cluster::awaitEqualStates);
     program.open(cluster.client(), prefix, 0);
- assertThat(cluster.queryEachNode(prefix + "account", "double")).containsOnly(24);
+    assertThat(cluster.queryEachNode(prefix + "account", "double")).containsOnly(24);
     load.pausedWhile(cluster::awaitEqualStates);
     cluster.assertNothingIsBlocked();
   }

@@ -33,7 +33,7 @@ record GatedReads(Replica replica, Members members, RequestThreads threads, Read
 
   /** A search for a version marker is excluded, because it must consult the code of every node. */
   private static boolean dependsOnCode(Request request) {
-    return request instanceof Request.Query
+    return request instanceof Request.Query query && !query.isSettle()
         || request instanceof Request.AskTypes
         || request instanceof Request.Search search
             && !SearchConditions.asksForChange(search.search().filter());

@@ -56,7 +56,8 @@ public final class CodeAnalysis {
     }
     mutatedInPlace =
         rules.unrecordedMutations().stream().map(StateEvent::target).collect(Collectors.toSet());
-    Set<Target> unrecorded = new HashSet<>(mutatedInPlace); unrecorded.addAll(trace.fieldsAssignedByCallbacks());
+    Set<Target> unrecorded = new HashSet<>(mutatedInPlace);
+    unrecorded.addAll(trace.fieldsAssignedByCallbacks());
     for (StateEvent event : trace.events) {
       // Not every mutation can be seen, so any use of a mutable object in a plain field counts.
       if (event.target().storage() == Storage.PLAIN_FIELD

@@ -1,8 +1,5 @@
 package io.raftoral.workflow.lint.scan;
 
-import java.lang.classfile.CodeElement;
-import java.lang.classfile.instruction.FieldInstruction;
-import java.lang.classfile.Opcode;
 import io.raftoral.workflow.bytecode.Annotated;
 import io.raftoral.workflow.bytecode.ClassIndex;
 import io.raftoral.workflow.bytecode.ClassIndex.Declared;
@@ -14,8 +11,11 @@ import io.raftoral.workflow.weave.HandlerMethod;
 import io.raftoral.workflow.weave.ShapeReader;
 import io.raftoral.workflow.weave.WorkflowShape;
 import java.lang.classfile.ClassModel;
+import java.lang.classfile.CodeElement;
 import java.lang.classfile.FieldModel;
 import java.lang.classfile.MethodModel;
+import java.lang.classfile.Opcode;
+import java.lang.classfile.instruction.FieldInstruction;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -69,7 +69,7 @@ final class StateTrace {
   private final Set<Call> active = new HashSet<>();
   final Set<String> entryClasses = new HashSet<>();
   private final Set<String> traced = new HashSet<>();
-private int visits;
+  private int visits;
   private boolean complete = true;
 
   private record Call(
@@ -111,7 +111,8 @@ private int visits;
     ClassModel model = workflow.isEmpty() ? null : index.find(workflow);
     for (ClassModel type : model == null ? List.<ClassModel>of() : index.lineage(model)) {
       for (MethodModel method : type.methods()) {
-        if (!method.methodName().equalsString("<init>") && !traced.contains(Scan.key(new Declared(type, method)))) {
+        if (!method.methodName().equalsString("<init>")
+            && !traced.contains(Scan.key(new Declared(type, method)))) {
           method.code().ifPresent(code -> code.forEach(each -> addIfAssigned(each, assigned)));
         }
       }
@@ -211,7 +212,8 @@ private int visits;
     }
     int eventsBefore = events.size();
     int locksBefore = caller.locks;
-    active.add(recursion); traced.add(call.method);
+    active.add(recursion);
+    traced.add(call.method);
     Aliases result = new MethodTrace(this, method, context).run(arguments, caller);
     active.remove(recursion);
     if (events.size() == eventsBefore && caller.locks == locksBefore) {
