@@ -23,7 +23,13 @@ class MonitorsTest {
   /** The node's threads take these. Workflows' threads do not, or seldom, as when they diverge. */
   private static final List<String> OF_THE_NODE =
       List.of(
-          "CrashGuard", "Probation", "ShadowWakeups", "SlotHandoff", "VersionProbe", "Watchdog");
+          "CrashGuard",
+          "Probation",
+          "QueryReplicas",
+          "ShadowWakeups",
+          "SlotHandoff",
+          "VersionProbe",
+          "Watchdog");
 
   /** Only the threads of one run take these. */
   private static final List<String> OF_ONE_RUN = List.of("Children", "RunCounts");
