@@ -56,7 +56,7 @@
                 <exclude>io/raftoral/workflow/weave/EffectChecks.java</exclude>
                 <exclude>io/raftoral/workflow/weave/EffectSite.java</exclude>
                 <exclude>io/raftoral/workflow/weave/FieldChecks.java</exclude>
-                <exclude>io/raftoral/workflow/weave/FinallyHook.java</exclude>
+                <exclude>io/raftoral/workflow/weave/FinallyInserter.java</exclude>
                 <exclude>io/raftoral/workflow/weave/HandlerReader.java</exclude>
                 <exclude>io/raftoral/workflow/weave/LocalsShift.java</exclude>
                 <exclude>io/raftoral/workflow/weave/Nests.java</exclude>

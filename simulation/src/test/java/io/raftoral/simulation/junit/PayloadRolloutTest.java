@@ -1,5 +1,7 @@
 package io.raftoral.simulation.junit;
 
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
+import io.raftoral.workflow.Standby;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -183,4 +185,20 @@ class PayloadRolloutTest {
       assertThat(run.result()).isEqualTo("shipped");
     }
   }
+
+
+@JsonIgnoreProperties(ignoreUnknown = true) record LenientParcel(@Nullable String reference) {}
+
+private static final TaskType<String, Parcel> BOOK = booking(Parcel.class);
+private static final TaskType<String, LenientParcel> RENAMED_BOOK = booking(LenientParcel.class);
+
+@Test void theResultOfAWorkerWithAnOldPropertyNameBlocksTheOwner() {
+WorkflowType<String, String> older = WorkflowType.of("order", 1, String.class, String.class, (context, input) -> context.task(BOOK, input).call().id());
+WorkflowType<String, String> newer = WorkflowType.of("order", 1, String.class, String.class, (context, input) -> "" + context.task(RENAMED_BOOK, input).call().reference()).withStandby(Standby.COLD);
+assertThatThrownBy(() -> {
+try (SimulatedCluster cluster = withWorker(older, Parcel.class, new Parcel("p1"))) {
+cluster.deploy(newer);
+cluster.start(newer, "a", "").result();
+}}).hasMessageContaining("@JsonAlias(\"id\")");
+}
 }

@@ -1,5 +1,6 @@
 package com.example.tutorial;
 
+import io.raftoral.workflow.NodeStoppedException;
 import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralNode;
 import java.nio.file.Path;
@@ -25,6 +26,8 @@ public final class Main {
         String order = input.next();
         System.out.println(node.client().start(Checkout::run, order, order).result());
       }
+    } catch (NodeStoppedException stopped) {
+      System.out.println(stopped.getMessage());
     }
   }
 }

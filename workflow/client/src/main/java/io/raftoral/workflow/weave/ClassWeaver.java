@@ -125,7 +125,7 @@ final class ClassWeaver {
                   builder.transformMethod(
                       method,
                       java.lang.classfile.MethodTransform.transformingCode(
-                          new FinallyHook.Inserter(method)
+                          new FinallyInserter(method)
                               .andThen((code, each) -> weave(model, method, code, each))));
               case Interfaces interfaces when top -> {
                 hadInterfaces = true;

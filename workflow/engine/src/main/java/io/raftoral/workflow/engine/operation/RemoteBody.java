@@ -123,8 +123,9 @@ final class RemoteBody<T extends @Nullable Object> implements EffectBody<T>, Aut
         || Arrays.equals(original, value.json())) {
       return encoded;
     }
-    byte[] merged =
-        UnknownProperties.carryOver(context.payloads(), type.resultType(), original, value.json());
+    // Merging would add the new name of a renamed property as null, and so hide the rename.
+boolean renamed = context.services().capabilities().deployments().schemas().changes(context.info()).checkJson(type.resultType(), original) != null;
+byte[] merged = renamed ? original : UnknownProperties.carryOver(context.payloads(), type.resultType(), original, value.json());
     return merged.length > maxPayloadBytes() || Arrays.equals(merged, value.json())
         ? encoded
         : new Result.Value(merged);

@@ -72,7 +72,7 @@ final class ResultCodec<T extends @Nullable Object> {
         context.branch().incarnation().chargeJsonBytes(value.json().length);
         Object decoded = result == verified ? verifiedValue : readOrBlock(value);
         String loss =
-            result == verified
+            result == verified && !fromWorker
                 ? null
                 : new StoredValues(context)
                     .findLossInResult(type, decoded, value.json(), fromWorker);
