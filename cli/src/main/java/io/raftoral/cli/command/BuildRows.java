@@ -28,7 +28,10 @@ final class BuildRows {
       if (build != null) {
         nodesByBuild.computeIfAbsent(build.id(), _ -> new ArrayList<>()).add(node.node());
         markers.addAll(build.pendingMarkers());
-        if (!build.replayCheck().equals(BuildStatus.SKIPPED)) {
+        boolean hadNothingToCheck =
+            build.replayCheck().equals(BuildStatus.PASSED)
+                && build.totalRuns() + build.blockedRuns() == 0;
+        if (!build.replayCheck().equals(BuildStatus.SKIPPED) && !hadNothingToCheck) {
           checks.put(node.node(), build);
         }
       }

@@ -1,13 +1,13 @@
 package io.raftoral.simulation.junit;
 
-import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
-import io.raftoral.workflow.Standby;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.annotation.JsonAlias;
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.RetryPolicy;
+import io.raftoral.workflow.Standby;
 import io.raftoral.workflow.TaskType;
 import io.raftoral.workflow.TypeRef;
 import io.raftoral.workflow.WorkflowFailedException;
@@ -186,19 +186,36 @@ class PayloadRolloutTest {
     }
   }
 
+  @JsonIgnoreProperties(ignoreUnknown = true)
+  record LenientParcel(@Nullable String reference) {}
 
-@JsonIgnoreProperties(ignoreUnknown = true) record LenientParcel(@Nullable String reference) {}
+  private static final TaskType<String, Parcel> BOOK = booking(Parcel.class);
+  private static final TaskType<String, LenientParcel> RENAMED_BOOK = booking(LenientParcel.class);
 
-private static final TaskType<String, Parcel> BOOK = booking(Parcel.class);
-private static final TaskType<String, LenientParcel> RENAMED_BOOK = booking(LenientParcel.class);
-
-@Test void theResultOfAWorkerWithAnOldPropertyNameBlocksTheOwner() {
-WorkflowType<String, String> older = WorkflowType.of("order", 1, String.class, String.class, (context, input) -> context.task(BOOK, input).call().id());
-WorkflowType<String, String> newer = WorkflowType.of("order", 1, String.class, String.class, (context, input) -> "" + context.task(RENAMED_BOOK, input).call().reference()).withStandby(Standby.COLD);
-assertThatThrownBy(() -> {
-try (SimulatedCluster cluster = withWorker(older, Parcel.class, new Parcel("p1"))) {
-cluster.deploy(newer);
-cluster.start(newer, "a", "").result();
-}}).hasMessageContaining("@JsonAlias(\"id\")");
-}
+  @Test
+  void theResultOfAWorkerWithAnOldPropertyNameBlocksTheOwner() {
+    WorkflowType<String, String> older =
+        WorkflowType.of(
+            "order",
+            1,
+            String.class,
+            String.class,
+            (context, input) -> context.task(BOOK, input).call().id());
+    WorkflowType<String, String> newer =
+        WorkflowType.of(
+                "order",
+                1,
+                String.class,
+                String.class,
+                (context, input) -> "" + context.task(RENAMED_BOOK, input).call().reference())
+            .withStandby(Standby.COLD);
+    assertThatThrownBy(
+            () -> {
+              try (SimulatedCluster cluster = withWorker(older, Parcel.class, new Parcel("p1"))) {
+                cluster.deploy(newer);
+                cluster.start(newer, "a", "").result();
+              }
+            })
+        .hasMessageContaining("@JsonAlias(\"id\")");
+  }
 }

@@ -253,7 +253,7 @@ class InterfaceTest {
     assertThat(cluster.get("leader").asString()).isEqualTo("n1");
     assertThat(cluster.get("nodes")).hasSize(1);
     assertThat(cluster.at("/nodes/0/build/id").asString()).isNotEmpty();
-    assertThat(cluster.at("/nodes/0/build/replayCheck").asString()).isIn("checking", "skipped");
+    assertThat(cluster.at("/nodes/0/build/replayCheck").asString()).isIn("checking", "passed");
     assertThat(cluster.at("/nodes/0/labels").valueStream().map(JsonNode::asString))
         .containsExactly("eu", "gpu");
   }

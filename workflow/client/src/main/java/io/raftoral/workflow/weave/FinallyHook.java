@@ -17,5 +17,4 @@ public final class FinallyHook {
       run.onFinallyEntered(thrown);
     }
   }
-
-  }
+}

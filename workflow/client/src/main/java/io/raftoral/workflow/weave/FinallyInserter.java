@@ -1,7 +1,5 @@
 package io.raftoral.workflow.weave;
 
-import io.raftoral.workflow.Current;
-import io.raftoral.workflow.base.JavaRelease;
 import java.lang.classfile.CodeBuilder;
 import java.lang.classfile.CodeElement;
 import java.lang.classfile.CodeModel;
@@ -21,67 +19,70 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Inserts the call of {@link FinallyHook} into one method, after each cleanup handler has stored its exception. */
-  final class FinallyInserter implements CodeTransform {
-    private static final int NO_SLOT = -1;
+/**
+ * Inserts the call of {@link FinallyHook} into one method, after each cleanup handler has stored
+ * its exception.
+ */
+final class FinallyInserter implements CodeTransform {
+  private static final int NO_SLOT = -1;
 
-    private final Set<Label> handlers = new HashSet<>();
+  private final Set<Label> handlers = new HashSet<>();
 
-    /**
-     * The ranges that cover the current instruction. A handler that covers itself, as for a
-     * synchronized block, gets no call: it would loop if the call threw.
-     */
-    private final Set<ExceptionCatch> open = new HashSet<>();
+  /**
+   * The ranges that cover the current instruction. A handler that covers itself, as for a
+   * synchronized block, gets no call: it would loop if the call threw.
+   */
+  private final Set<ExceptionCatch> open = new HashSet<>();
 
-    private final List<ExceptionCatch> ranges;
-    private @Nullable Label entered;
-    private int slot = NO_SLOT;
+  private final List<ExceptionCatch> ranges;
+  private @Nullable Label entered;
+  private int slot = NO_SLOT;
 
-    FinallyInserter(MethodModel method) {
-      ranges = method.code().map(CodeModel::exceptionHandlers).orElse(List.of());
-      // Try-with-resources catches Throwable, and differs from a catch block in calling
-      // addSuppressed.
-      boolean closesResources =
-          !ranges.isEmpty()
-              && method
-                  .code()
-                  .orElseThrow()
-                  .elementStream()
-                  .anyMatch(
-                      each ->
-                          each instanceof InvokeInstruction call
-                              && call.name().equalsString("addSuppressed"));
-      for (ExceptionCatch range : ranges) {
-        if (range
-            .catchType()
-            .map(type -> closesResources && type.asSymbol().equals(ConstantDescs.CD_Throwable))
-            .orElse(true)) {
-          handlers.add(range.handler());
-        }
+  FinallyInserter(MethodModel method) {
+    ranges = method.code().map(CodeModel::exceptionHandlers).orElse(List.of());
+    // Try-with-resources catches Throwable, and differs from a catch block in calling
+    // addSuppressed.
+    boolean closesResources =
+        !ranges.isEmpty()
+            && method
+                .code()
+                .orElseThrow()
+                .elementStream()
+                .anyMatch(
+                    each ->
+                        each instanceof InvokeInstruction call
+                            && call.name().equalsString("addSuppressed"));
+    for (ExceptionCatch range : ranges) {
+      if (range
+          .catchType()
+          .map(type -> closesResources && type.asSymbol().equals(ConstantDescs.CD_Throwable))
+          .orElse(true)) {
+        handlers.add(range.handler());
       }
-    }
-
-    @Override
-    public void accept(CodeBuilder code, CodeElement element) {
-      if (element instanceof LabelTarget target) {
-        open.removeIf(range -> range.tryEnd().equals(target.label()));
-        ranges.stream().filter(range -> range.tryStart().equals(target.label())).forEach(open::add);
-        if (handlers.contains(target.label())) {
-          entered = target.label();
-        }
-      } else if (entered != null && slot == NO_SLOT && element instanceof StoreInstruction store) {
-        slot = store.slot();
-      } else if (entered != null && element instanceof Instruction) {
-        if (slot != NO_SLOT && open.stream().noneMatch(range -> range.handler().equals(entered))) {
-          code.aload(slot)
-              .invokestatic(
-                  ClassDesc.of(FinallyHook.class.getName()),
-                  "entered",
-                  MethodTypeDesc.of(ConstantDescs.CD_void, ConstantDescs.CD_Throwable));
-        }
-        entered = null;
-        slot = NO_SLOT;
-      }
-      code.with(element);
     }
   }
+
+  @Override
+  public void accept(CodeBuilder code, CodeElement element) {
+    if (element instanceof LabelTarget target) {
+      open.removeIf(range -> range.tryEnd().equals(target.label()));
+      ranges.stream().filter(range -> range.tryStart().equals(target.label())).forEach(open::add);
+      if (handlers.contains(target.label())) {
+        entered = target.label();
+      }
+    } else if (entered != null && slot == NO_SLOT && element instanceof StoreInstruction store) {
+      slot = store.slot();
+    } else if (entered != null && element instanceof Instruction) {
+      if (slot != NO_SLOT && open.stream().noneMatch(range -> range.handler().equals(entered))) {
+        code.aload(slot)
+            .invokestatic(
+                ClassDesc.of(FinallyHook.class.getName()),
+                "entered",
+                MethodTypeDesc.of(ConstantDescs.CD_void, ConstantDescs.CD_Throwable));
+      }
+      entered = null;
+      slot = NO_SLOT;
+    }
+    code.with(element);
+  }
+}

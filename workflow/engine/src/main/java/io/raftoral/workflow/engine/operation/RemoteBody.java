@@ -124,8 +124,20 @@ final class RemoteBody<T extends @Nullable Object> implements EffectBody<T>, Aut
       return encoded;
     }
     // Merging would add the new name of a renamed property as null, and so hide the rename.
-boolean renamed = context.services().capabilities().deployments().schemas().changes(context.info()).checkJson(type.resultType(), original) != null;
-byte[] merged = renamed ? original : UnknownProperties.carryOver(context.payloads(), type.resultType(), original, value.json());
+    boolean renamed =
+        context
+                .services()
+                .capabilities()
+                .deployments()
+                .schemas()
+                .changes(context.info())
+                .checkJson(type.resultType(), original)
+            != null;
+    byte[] merged =
+        renamed
+            ? original
+            : UnknownProperties.carryOver(
+                context.payloads(), type.resultType(), original, value.json());
     return merged.length > maxPayloadBytes() || Arrays.equals(merged, value.json())
         ? encoded
         : new Result.Value(merged);
