@@ -14,8 +14,10 @@ import io.raftoral.simulation.world.SimRandom;
 import io.raftoral.simulation.world.World;
 import io.raftoral.simulation.world.World.EventKind;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -99,9 +101,25 @@ final class ServerRequests {
         var _ = submit(new KvCommand(0, 1, cluster.clients().nextProposal(), new Input.Read(0)));
       }
     }
+    if (!cluster.healed() && pending < 50 && random.chance(workload.extraChance / 20)) {
+      overflowRequestIds();
+    }
     if (random.chance(0.01)) {
       var _ = replica.snapshot();
     }
+  }
+
+  /** Retries a command behind more new request IDs than the smallest table holds. */
+  private void overflowRequestIds() {
+    List<KvCommand> commands =
+        Stream.generate(
+                () -> new KvCommand(0, cluster.clients().nextProposal(), 0, new Input.Read(0)))
+            .limit(44)
+            .toList();
+    for (KvCommand command : commands) {
+      var _ = submit(command);
+    }
+    var _ = submit(commands.getFirst());
   }
 
   private CompletableFuture<byte[]> submit(KvCommand command) {
