@@ -90,7 +90,11 @@ final class DensePlans {
                 0,
                 0)
             .withQuestions(1);
-    return plan.build(seed, profile, workload, random.between(0, 6) * plan.timeoutMs);
+    long calmMs = random.between(0, 6) * plan.timeoutMs;
+    if (random.chance(0.2)) {
+      plan.addCompetingTails();
+    }
+    return plan.build(seed, profile, workload, calmMs);
   }
 
   private static SimPlan workflows(long seed, SimRandom random, Profile profile, int nodes) {
@@ -244,6 +248,26 @@ final class DensePlans {
             ? new Fault.Partition(atMs, awayMs, Fault.Cut.ISOLATE, node, 0)
             : new Fault.Crash(atMs, node, awayMs, random.chance(0.5)));
     faults.add(new Fault.Transfer(atMs + awayMs + timeouts(0, 1), node));
+  }
+
+  /**
+   * Leaders come and go while no append arrives, so each keeps a tail of its own term. An older
+   * tail may then overwrite a newer one, as in figure 8 of the Raft paper.
+   */
+  private void addCompetingTails() {
+    long beginMs = fromMs + timeouts(1, 2);
+    long atMs = beginMs;
+    for (long leaders = random.between(2, 4); leaders > 0; leaders--) {
+      long downMs = timeouts(2, 3);
+      faults.add(new Fault.Rush(atMs + 1, Target.LEADER, random.pick(1, 3, 12)));
+      faults.add(new Fault.Partition(atMs + 2, downMs, Fault.Cut.ISOLATE, Target.LEADER, 0));
+      atMs += downMs;
+    }
+    for (int node = 1; node <= voters; node++) {
+      faults.add(
+          new Fault.Filter(
+              beginMs, Target.node(node), atMs - beginMs, Fault.Traffic.APPENDS, 1, 0));
+    }
   }
 
   private void addFilters() {
