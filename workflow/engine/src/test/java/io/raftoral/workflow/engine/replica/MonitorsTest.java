@@ -27,6 +27,7 @@ class MonitorsTest {
           "Probation",
           "QueryReplicas",
           "ShadowWakeups",
+          "SleepingRuns",
           "SlotHandoff",
           "VersionProbe",
           "Watchdog");
