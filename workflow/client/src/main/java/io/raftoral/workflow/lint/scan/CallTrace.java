@@ -69,6 +69,10 @@ record CallTrace(
       at.emit(Kind.EFFECT, Target.NONE, shown());
       MethodTrace body = at.in(at.context().as(Role.BODY));
       use(body, Aliases.union(arguments()));
+      for (int i = 0; i < arguments().size(); i++) {
+        body.shareIfCollection(
+            declared.method().methodTypeSymbol().parameterType(i), arguments().get(i));
+      }
       trace.visit(declared, operands, body.context(), body.frame());
       return at.newObject();
     }
@@ -218,6 +222,12 @@ record CallTrace(
       mutate(operands.getFirst());
     } else if (MUTATORS.matcher(name).matches()
         && !owner.matches("java/(math|time)/.*|java/lang/String")) {
+      // Putting back the same mutable element overwrites nothing.
+      if (name.matches("put|set")
+          && !arguments().isEmpty()
+          && Collections.disjoint(receiver.elements().all(), operands.getLast().all())) {
+        at.checkStaleElement(receiver, operands.getLast());
+      }
       mutate(receiver);
     }
     if (name.startsWith("requireNonNull")) {

@@ -54,6 +54,9 @@ final class MethodTrace {
           "java/lang/(String|Boolean|Character|Byte|Short|Integer|Long|Float|Double|Class)"
               + "|java/(time|math)/.*|java/util/(UUID|Locale|Currency|regex/Pattern)|java/net/URI|.*Logger");
 
+  private static final Pattern COLLECTION =
+      Pattern.compile("java/util/\\w*(Collection|List|Set|Map|Queue|Deque)");
+
   private final StateTrace trace;
   private final Declared method;
   private final Context context;
@@ -63,6 +66,7 @@ final class MethodTrace {
   private AliasFrame frame = new AliasFrame();
   private Aliases result = Aliases.NONE;
   private boolean reachable = true;
+  private boolean followsDup;
   private int instruction;
   private int line;
 
@@ -95,6 +99,9 @@ final class MethodTrace {
     for (CodeElement element : method.method().code().orElseThrow()) {
       instruction++;
       step(element);
+      followsDup =
+          element instanceof StackInstruction stack
+              && (stack.opcode() == Opcode.DUP || stack.opcode() == Opcode.DUP2);
     }
     caller.locks = Math.max(0, exit.locks - monitor);
     caller.hasAssigned |= exit.hasAssigned;
@@ -119,7 +126,8 @@ final class MethodTrace {
       case StoreInstruction store -> frame.locals.put(store.slot(), frame.pop(store.typeKind()));
       case ArrayLoadInstruction load -> {
         frame.pop();
-        frame.push(load.typeKind(), frame.pop().elements());
+        Aliases array = frame.pop();
+        frame.push(load.typeKind(), array.elements().or(readForCompoundAssignment(array)));
       }
       case ArrayStoreInstruction store -> storeElement(store);
       case StackInstruction stack -> frame.shuffle(stack.opcode());
@@ -127,11 +135,18 @@ final class MethodTrace {
       case ConvertInstruction convert ->
           frame.push(convert.toType(), frame.pop(convert.fromType()));
       case TypeCheckInstruction check -> push(check.type().asSymbol(), frame.pop());
-      case NewObjectInstruction created ->
-          frame.push(
-              newObject()
-                  .or(Aliases.of(new Aliases.Instance(created.className().asInternalName()))));
-      case NewPrimitiveArrayInstruction _, NewReferenceArrayInstruction _ -> newArray(1);
+      case NewObjectInstruction created -> {
+        if (trace.isApplication(created.className().asInternalName())) {
+          recordIfInMainCode();
+        }
+        frame.push(
+            newObject().or(Aliases.of(new Aliases.Instance(created.className().asInternalName()))));
+      }
+      case NewPrimitiveArrayInstruction _ -> {
+        recordIfInMainCode();
+        newArray(1);
+      }
+      case NewReferenceArrayInstruction _ -> newArray(1);
       case NewMultiArrayInstruction array -> newArray(array.dimensions());
       case FieldInstruction field -> accessField(field);
       case InvokeInstruction call -> invoke(call);
@@ -198,6 +213,12 @@ final class MethodTrace {
     frame.push(name.contains("CMP") ? TypeKind.INT : operator.typeKind(), left.or(right));
   }
 
+  private void recordIfInMainCode() {
+    if (context.role() == Role.MAIN) {
+      trace.objectsOfMainCode.add(new Target(Storage.LOCAL, site()));
+    }
+  }
+
   private void newArray(int dimensions) {
     for (int i = 0; i < dimensions; i++) {
       frame.pop();
@@ -209,6 +230,7 @@ final class MethodTrace {
     Aliases element = frame.pop(store.typeKind());
     frame.pop();
     Aliases array = frame.pop();
+    checkStaleElement(array, element);
     mutate(array, "assignment to an array element");
     frame.addToSame(array, element.copy());
   }
@@ -246,6 +268,11 @@ final class MethodTrace {
                           ? new Aliases.Handle(target)
                           : new Aliases.Part(target))
                   .or(read(target));
+          if (context.role() == Role.BODY) {
+            shareIfCollection(field.typeSymbol(), value);
+          }
+        } else {
+          value = value.or(readForCompoundAssignment(value));
         }
         push(field.typeSymbol(), value.or(trace.fields.getOrDefault(key, Aliases.NONE)));
       }
@@ -260,6 +287,7 @@ final class MethodTrace {
     if (target == null) {
       trace.storedObjects.addAll(value.parts().all());
       if (!method.method().methodName().equalsString("<init>")) {
+        checkStaleElement(receiver, value);
         mutate(receiver, "assignment to field " + field.name().stringValue());
       }
       return;
@@ -358,7 +386,36 @@ final class MethodTrace {
     return context.isHandler() ? event.kind() == Kind.WAIT : event.yields();
   }
 
-  void assign(Target target, Aliases value) {
+  /** For {@code object.field += x} and {@code array[i] += x}, javac duplicates the reference. */
+  private Aliases readForCompoundAssignment(Aliases object) {
+    return followsDup
+        ? object.map(
+            alias ->
+                alias instanceof Aliases.Part part
+                    ? new Aliases.Loaded(part.target(), trace.events.size())
+                    : null)
+        : Aliases.NONE;
+  }
+
+  /** Records a value that is stored in the object from which it was computed before a yield. */
+  void checkStaleElement(Aliases object, Aliases value) {
+    // A reference to the object itself does not become stale.
+    Aliases contents = value.map(alias -> object.all().contains(alias) ? null : alias);
+    for (Aliases.Part part : object.elements().only(Aliases.Part.class)) {
+      checkStale(part.target(), contents);
+    }
+  }
+
+  /** Records that the body of a side effect uses this value, if it is a collection. */
+  void shareIfCollection(ClassDesc type, Aliases value) {
+    if (type.isClassOrInterface() && COLLECTION.matcher(MethodScan.internal(type)).matches()) {
+      value
+          .only(Aliases.Part.class)
+          .forEach(each -> emit(Kind.SHARE_COLLECTION, each.target(), ""));
+    }
+  }
+
+  private void checkStale(Target target, Aliases value) {
     for (Aliases.Loaded loaded : value.only(Aliases.Loaded.class)) {
       if (loaded.target().equals(target) && loaded.event() < trace.events.size()) {
         trace.events.subList(loaded.event(), trace.events.size()).stream()
@@ -367,6 +424,10 @@ final class MethodTrace {
             .ifPresent(call -> emit(Kind.ASSIGN_STALE, target, call.what()));
       }
     }
+  }
+
+  void assign(Target target, Aliases value) {
+    checkStale(target, value);
     emit(value.derivesFrom(target) ? Kind.REASSIGN : Kind.ASSIGN, target, "");
     Aliases.Part stored = new Aliases.Part(target);
     if (!value.derivesFrom(target)) {

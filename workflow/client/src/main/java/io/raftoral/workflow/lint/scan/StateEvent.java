@@ -24,6 +24,8 @@ record StateEvent(Kind kind, Target target, Context context, Declared in, int li
     ASSIGN_STALE,
     /** Changes an object in place. */
     MUTATE,
+    /** Lets the body of a side effect use a collection without copying it. */
+    SHARE_COLLECTION,
     /** Calls a side effect. */
     EFFECT,
     /** Waits for a timer, a condition, a message or a child. */

@@ -93,6 +93,7 @@ public final class StateLint {
   public List<Advisory> advisories() {
     checkState();
     checkLostUpdates();
+    checkCollectionsOfSideEffects();
     if (cooperative) {
       checkContinueAsNew();
     } else {
@@ -133,11 +134,13 @@ public final class StateLint {
     Set<Target> concurrent =
         rules.targets(
             each ->
-                each.assigns()
+                each.changes()
+                    && (each.target().storage() != Storage.LOCAL
+                        || trace.objectsOfMainCode.contains(each.target()))
                     && (each.context().isHandler() || cooperative && rules.isInBranch(each)));
     concurrent.removeAll(rules.targets(each -> each.is(Kind.DECLARE, Role.BRANCH)));
     concurrent.remove(Target.UNNAMED);
-    Set<Target> ofHandlers = rules.targets(each -> each.assigns() && each.context().isHandler());
+    Set<Target> ofHandlers = rules.targets(each -> each.changes() && each.context().isHandler());
     report(
         Rule.THREAD,
         rules.select(
@@ -145,9 +148,40 @@ public final class StateLint {
                 each.kind() == Kind.ASSIGN_STALE
                     && concurrent.contains(each.target())
                     && (each.context().role() != Role.MAIN || ofHandlers.contains(each.target()))),
-        each -> each.target().name() + " is read before " + each.what() + " and assigned after it",
+        each ->
+            (each.target().storage() == Storage.LOCAL ? "a shared value" : each.target().name())
+                + " is read before "
+                + each.what()
+                + " and assigned after it",
         "other branches and handlers run during that call, and their assignments are overwritten;"
             + " keep the call's result in a local variable, and read the value afterwards");
+  }
+
+  private void checkCollectionsOfSideEffects() {
+    Set<Target> mutated =
+        rules.targets(
+            each ->
+                each.kind() == Kind.MUTATE
+                    && each.context().isHandler()
+                    && each.target().storage() == Storage.PLAIN_FIELD);
+    // A handler is exclusive during its own side effects.
+    Set<String> handlers =
+        rules
+            .select(each -> each.context().isHandler())
+            .map(each -> each.context().entry())
+            .collect(Collectors.toSet());
+    report(
+        Rule.THREAD,
+        trace.events.stream()
+            .filter(
+                each ->
+                    each.kind() == Kind.SHARE_COLLECTION
+                        && mutated.contains(each.target())
+                        && !handlers.contains(each.context().entry())),
+        each ->
+            "a side effect uses collection " + each.target().name() + ", which a handler changes,",
+        "handlers run during the side effect and between its attempts, so a retry can send different contents"
+            + " with the same operation key; pass it a copy");
   }
 
   private void checkContinueAsNew() {

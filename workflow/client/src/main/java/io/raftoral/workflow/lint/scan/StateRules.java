@@ -81,7 +81,26 @@ final class StateRules {
                 forks && each.is(Kind.COMPUTE, Role.BRANCH)
                     || (forks || trace.hasHandlers)
                         && (each.kind() == Kind.YIELD_WITH_LOCK || each.kind() == Kind.THREAD));
-    return Stream.concat(snapshotReads().filter(each -> !each.context().inCondition()), others);
+    // Code that awaits a variable in a branch expects its current value: a snapshot never changes.
+    Set<Target> awaited =
+        targets(each -> each.is(Kind.READ, Role.BRANCH) && each.context().inCondition());
+    awaited.remove(Target.UNNAMED);
+    // The same holds for the variables that a handler assigns together with it.
+    Set<Context> handlers =
+        select(
+                each ->
+                    each.assigns()
+                        && each.context().isHandler()
+                        && each.target().isReplicated()
+                        && awaited.contains(each.target()))
+            .map(StateEvent::context)
+            .collect(Collectors.toSet());
+    Set<Target> current = targets(each -> each.assigns() && handlers.contains(each.context()));
+    current.remove(Target.UNNAMED);
+    return Stream.concat(
+        snapshotReads()
+            .filter(each -> !each.context().inCondition() && !current.contains(each.target())),
+        others);
   }
 
   /**

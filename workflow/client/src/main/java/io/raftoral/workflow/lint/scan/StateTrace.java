@@ -58,6 +58,11 @@ final class StateTrace {
   /** Mutations after which a conditional assignment can be skipped. */
   final Set<StateEvent> unrecordedOnSomePath = new HashSet<>();
 
+  /**
+   * The primitive arrays and application objects that are created outside branches and handlers.
+   */
+  final Set<Target> objectsOfMainCode = new HashSet<>();
+
   boolean hasHandlers;
 
   /** What ended the trace early, or null. */
