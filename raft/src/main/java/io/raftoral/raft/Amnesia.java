@@ -3,44 +3,36 @@ package io.raftoral.raft;
 import io.raftoral.raft.message.Message;
 
 /**
- * What a node may do that has lost its data, or never had any: it cannot tell which. It may have
- * voted in terms and acknowledged entries that it knows nothing of, and others count on both
- * ({@code docs/raft-core.md} has the argument). Other nodes have no such object. {@link Reads} has
- * the leader's side.
- *
- * <pre>
- *              another leader is heard of            its answer             everything up to there is committed here
- *   BLANK ─────────────────────────────▶ SILENT ────────────────▶ LEARNING ──────────────────────────────▶ (over)
- *     │                                    ▲                          │
- *     │ its candidate is elected           └──────────────────────────┘
- *     └──────────▶ (over)                   the leader still counts on what was lost
- * </pre>
+ * The recovery protocol of a node without data, which cannot tell a first start from a lost disk.
+ * It may have granted votes and acknowledged entries that it no longer knows about, and other nodes
+ * rely on both ({@code docs/raft-core.md} has the safety argument). Only such a node has an
+ * instance of this class. {@link Reads} implements the leader's side. There are three phases:
  *
  * <ul>
- *   <li>BLANK: with an empty log it votes for candidates whose log is empty too. One of them can
- *       only win where a majority has no data, which founds the group. Who has voted for that
- *       remembers everything as soon as it succeeds, and not before: a node with older data might
- *       win instead.
- *   <li>SILENT: it takes part in nothing, and asks the leader to forget what it once acknowledged.
- *       The answer names an entry that was appended after the question and committed without this
- *       node: from then on no older promise of this node can do harm, and nothing that it helped to
- *       commit comes after that entry.
- *   <li>LEARNING: it takes over the log and acknowledges it, and does not vote before it has
- *       committed up to that entry.
+ * <li>Blank: the node's log is empty, and it votes for candidates whose log is empty too. Such a
+ * candidate can win only if a majority has no data, which bootstraps the group. Recovery ends when
+ * this node's candidate is elected, and no earlier, because a node with older data might win
+ * instead. Contact with any other leader starts the next phase.
+ * <li>Awaiting readmission: the node does not participate, and asks the leader to discard its
+ * earlier acknowledgements. The response names an entry that was appended after the request and
+ * committed without this node. From then on its earlier promises are harmless, and nothing that it
+ * helped to commit follows that entry.
+ * <li>Catching up: the node replicates and acknowledges the log, but does not vote. Recovery ends
+ * when it has committed that entry. If the leader still relies on lost entries, the node requests
+ * readmission again.
  * </ul>
  *
- * <p>The disk remembers all this by the sign of the vote, see {@link
+ * <p>The sign of the stored vote records that recovery is incomplete; see {@link
  * io.raftoral.raft.message.HardState}.
  */
 final class Amnesia {
   private final RaftCore core;
 
-  /** Another node has a log, so this node does not found the group. */
+  /** Whether another node is known to have a log, in which case this node must not bootstrap. */
   private boolean toldOfData;
 
   /**
-   * The question that is not answered yet, 0 if there is none; whom it was sent to, in which term
-   * and when.
+   * The context of the pending readmission request (0 if none), and its recipient, term and time.
    */
   private long question;
 
@@ -49,19 +41,19 @@ final class Amnesia {
   private long askedAtTick;
 
   /**
-   * A leader of this term could not forget. A leader of a later term was elected after this node
-   * had lost its data, and has nothing to forget; 0 if there was none.
+   * The term of a leader that did not support readmission, or 0. Any later leader was elected after
+   * the data loss, so it has no acknowledgements to discard.
    */
   private long unforgettingTerm;
 
-  /** The vote comes back when everything up to here is committed; 0 while this node is silent. */
+  /** The index that must be committed before this node may vote again; 0 until it is readmitted. */
   private long until;
 
   Amnesia(RaftCore core) {
     this.core = core;
   }
 
-  /** Whether this node may take part in founding the group. */
+  /** Returns whether this node may help to bootstrap the group. */
   boolean isBlank() {
     return core.log().lastIndex() == 0
         && !toldOfData
@@ -69,8 +61,8 @@ final class Amnesia {
   }
 
   /**
-   * Whether a candidate may have this node's vote, as far as memory goes: one without a log, or
-   * with one that begins with the founding which this node has voted for.
+   * Returns whether recovery permits a vote for a candidate. Its log must be empty, or descend from
+   * the bootstrap that this node voted for.
    */
   boolean allowsVoteFor(long candidatesLastIndex, long founding) {
     if (candidatesLastIndex > 0 && core.founding().isOwn(founding)) {
@@ -80,17 +72,17 @@ final class Amnesia {
     return isBlank();
   }
 
-  /** Another node has a log up to {@code index}, or has committed as much. */
+  /** Records another node's last index or commit index, which may prove that it has data. */
   void noteLog(long index) {
     toldOfData |= index > 0;
   }
 
   /**
-   * The leader of this term speaks.
+   * Handles a message from the current term's leader.
    *
-   * @param held what the leader takes for committed here; more than there is if it counts on what
-   *     was lost
-   * @return whether this node may answer it
+   * @param held the index that the leader considers committed on this node; beyond the end of the
+   *     log if it relies on lost entries
+   * @return whether this node may respond
    */
   boolean mayAnswer(long leader, long held) {
     if (core.log().lastIndex() == 0 && core.vote() == leader) {
@@ -111,8 +103,8 @@ final class Amnesia {
   }
 
   /**
-   * Asks once an election timeout, and whenever the leader changes; nodes that could not help are
-   * not asked again.
+   * Requests readmission once per election timeout and whenever the leader changes, unless the
+   * leader is known not to support it.
    */
   private void ask(long leader) {
     long term = core.term();
@@ -132,15 +124,15 @@ final class Amnesia {
     core.send(new Message.ReadIndexRequest(core.id(), leader, question, true));
   }
 
-  /** A read was answered; returns whether it was this node's question. */
+  /** Handles a read index response. Returns whether it belongs to the readmission request. */
   boolean answered(Message.ReadIndexResponse m) {
     if (question == 0 || m.context() != question) {
       return false;
     }
     question = 0;
     boolean nothingToForget = unforgettingTerm > 0 && m.term() > unforgettingTerm;
-    // A node that joined a group whose leader is of an older release: had it to wait, no such group
-    // could be joined.
+    // A joining node must not wait, or it could never join a group whose leader runs an older
+    // release.
     boolean neverVoted = !core.membership().isVoter(core.id());
     if (m.forgotten() || nothingToForget || neverVoted) {
       until = Math.max(1, m.index());
@@ -150,12 +142,12 @@ final class Amnesia {
     return true;
   }
 
-  /** The leader's log was taken over, or more of it is committed: this node may have caught up. */
+  /** Ends recovery if this node has caught up. Called when the log or commit index advances. */
   void progressed() {
     if (until > 0 && core.log().committed() >= until) {
       core.endAmnesia();
       if (core.vote() == Message.NOBODY) {
-        core.voteFor(core.leader()); // Nobody else gets it in the present term.
+        core.voteFor(core.leader()); // Prevents a vote for another node in this term.
       }
     }
   }

@@ -7,15 +7,15 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Collects votes (Raft paper, figure 2, "candidates"), or as a pre-candidate the promise of votes
- * (thesis, section 9.6). The two never mix: a promise is not a vote.
+ * Collects votes (Raft paper, figure 2, "candidates"), or pre-votes as a pre-candidate (thesis,
+ * section 9.6). Neither kind ever counts as the other.
  */
 final class Candidate implements Role {
   private final RaftCore core;
   private final boolean pre;
   private final Map<Long, Boolean> ballots = new TreeMap<>();
 
-  /** For how long all who gave their vote have neither followed a leader nor been one. */
+  /** The shortest time since any node that granted its vote last followed a leader or was one. */
   private long quietTicks = Long.MAX_VALUE;
 
   Candidate(RaftCore core, boolean pre) {
@@ -50,8 +50,8 @@ final class Candidate implements Role {
       }
       case Message.PreVoteResponse m when pre ->
           count(m.from(), m.granted(), m.commit(), m.commitTerm());
-      // Answers to another role or another kind of candidacy; and there is no leader to forward
-      // anything to.
+      // Ignore responses meant for another role or election phase, and requests to forward: there
+      // is no leader.
       case Message.VoteResponse ignored -> {}
       case Message.PreVoteResponse ignored -> {}
       case Message.VoteRequest ignored -> {}
@@ -96,19 +96,19 @@ final class Candidate implements Role {
 
   private void count(long voter, boolean granted, long commit, long commitTerm) {
     if (!core.membership().isVoter(voter)) {
-      return; // Nobody who was asked; remembering strangers would have no bound.
+      return; // Only voters were asked, and recording other senders would be unbounded.
     }
     ballots.putIfAbsent(voter, granted);
     if (!granted) {
       Amnesia amnesia = core.amnesia();
       if (amnesia != null && commit > 0) {
-        // Somebody has data: no group is founded while that is known.
+        // The voter has data, so this node must not bootstrap the group.
         amnesia.noteLog(commit);
         core.becomeFollower(core.term(), Message.NOBODY);
       }
       core.elections().learnCommit(commit, commitTerm);
       if (core.role() != this) {
-        return; // The news ended this candidacy.
+        return; // The response ended this candidacy.
       }
     }
     if (core.membership().agree(id -> ballots.getOrDefault(id, false))) {
@@ -119,7 +119,7 @@ final class Candidate implements Role {
         core.becomeLeader(quietTicks);
       }
     } else if (!core.membership().agree(id -> ballots.getOrDefault(id, true))) {
-      // Lost, whatever those say who have not answered.
+      // The election is lost, however the remaining voters respond.
       core.becomeFollower(core.term(), Message.NOBODY);
     }
   }

@@ -6,37 +6,46 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 
 /**
- * When a node asks for votes, and who gets its own (Raft paper, sections 5.2 and 5.4.1; thesis, sections 3.10, 4.2.3, 6.4.1
- * and 9.6).
+ * Decides when a node campaigns and when it grants a vote (Raft paper, sections 5.2 and 5.4.1;
+ * thesis, sections 3.10, 4.2.3, 6.4.1 and 9.6).
  *
- * <p>Candidates must not meet, or nobody gets a majority. Followers of one leader hear it fall silent at the same time, so
- * they wait by rank: the voter with the smallest id a little longer than {@code electionTicks}, each other one {@link
- * #stepTicks} longer than the one before it. So a leader is mostly replaced after little more than an election timeout. A
- * node that knows of no leader, or whose campaign came to nothing, waits a random time, up to twice {@code electionTicks}: if
- * the ranks do not keep candidates apart, as on a slow network, chance does.
+ * <p>Simultaneous candidates can split the vote. All followers lose their leader at the same time,
+ * so their timeouts are staggered by rank: the voter with the lowest ID waits slightly longer than
+ * {@code electionTicks}, and each further voter waits {@link #stepTicks} more. A leader is thus
+ * usually replaced in little more than one election timeout. A node that knows no leader, or whose
+ * campaign failed, uses a random timeout of up to twice {@code electionTicks}. This separates
+ * candidates when ranking does not, as on a slow network.
  *
- * <p>A follower that knows its leader's process to be {@link #leaderGone gone} waits for a few ticks only, and votes at once. That
- * may be wrong, so it changes nothing of what the node has promised: where a leader may rely on a lease, the silence decides.
+ * <p>A follower that learns that its leader's process has {@link #leaderGone exited} campaigns
+ * after a few ticks, and grants votes immediately. The report may be wrong, so it cancels no
+ * promise: if the leader may rely on a lease, the full timeout applies.
  *
- * <p>A leader may {@linkplain #requestGrace request a grace period}. Its followers then campaign later, unless they know that its
- * process is gone. Their votes and the leader's lease are unchanged, so safety does not depend on it.
+ * <p>A leader may {@linkplain #requestGrace request a grace period}. Its followers then campaign
+ * later, unless they know that its process has exited. Their votes and the leader's lease are
+ * unchanged, so safety does not depend on it.
  */
 final class Elections {
-  /** How much of the log is looked through at a time for membership changes that are committed but not applied. */
+  /** The page size for scanning the log for committed but unapplied membership changes. */
   private static final long SCAN_PAGE_BYTES = 1 << 20;
 
   private static final long NEVER = Long.MIN_VALUE / 2;
 
-  /** By then all voters that heard the leader at the same time are free: two of their ticks may come late. */
+  /**
+   * The first rank's extra delay, so that all voters are free to vote even if two of their ticks
+   * are late.
+   */
   private static final int HEAD_START_TICKS = 2;
 
-  /** How many percent of an election timeout lie between two ranks: time for a candidate to ask twice and be heard. */
+  /**
+   * The delay between ranks, as a percentage of the election timeout. It allows a candidate to
+   * complete a pre-vote and a vote and to announce itself.
+   */
   private static final int STEP_PERCENT = 8;
 
-  /** How many ticks lie between two ranks of those who know that the leader is gone. */
+  /** The delay between ranks when the leader is known to have exited. */
   private static final int HURRIED_STEP_TICKS = 3;
 
-  /** How many ticks a host may have missed and make up for. */
+  /** The number of ticks that a delayed host may deliver at once. */
   private static final int LATE_TICKS = 2;
 
   /** The longest grace period that a follower honours, in election timeouts. */
@@ -44,18 +53,18 @@ final class Elections {
 
   private final RaftCore core;
   private final RandomGenerator random;
-  // Ticks since this node heard of its leader, gave its vote or took up its role, and how many it waits before it campaigns.
+  // Ticks since the last leader contact, vote or role change, followed by the election timeouts.
   private int elapsed;
   private int randomPatience;
   private int hurriedPatience;
   private int fixedPatience;
-  // The tick until which somebody else has a chance to win.
+  // The tick until which this node yields to another candidate.
   private long standsBackUntilTick = NEVER;
-  // The tick at which a leader was last heard of, whatever its term.
+  // The tick of the last message from a leader of any term.
   private long heardAtTick;
-  // The tick at which this node last confirmed what a leader may rest its lease on.
+  // The tick of this node's last acknowledgement on which a leader may base a lease.
   private long promisedAtTick;
-  // The tick at which this node learned that its leader is gone; nothing was heard of one since.
+  // The tick at which this node learned that its leader had exited. Reset on contact with a leader.
   private long goneAtTick = NEVER;
   private boolean leaseless;
   // The grace period that this node requests when it leads, and the one that its leader requested last.
@@ -65,8 +74,9 @@ final class Elections {
   private long ledAtTick = NEVER;
 
   /**
-   * Without a memory of a leader; but what a restarted node has confirmed before it went down still binds it, and it
-   * cannot know how long ago that was: its start counts as having heard from a leader.
+   * Creates the state of a node that knows no leader. A restart counts as contact with a leader,
+   * because the node is still bound by any lease that it confirmed, and cannot know how long ago
+   * that was.
    */
   Elections(RaftCore core, RandomGenerator random, boolean restarted) {
     this.core = core;
@@ -76,20 +86,18 @@ final class Elections {
     waitAnew();
   }
 
-  // ---- When this node campaigns.
-
-  /** Waits for a leader from now on. */
+  /** Resets the election timer and randomizes the timeout. */
   void waitAnew() {
     int electionTicks = core.config().electionTicks();
     elapsed = 0;
     randomPatience = electionTicks + random.nextInt(electionTicks);
     if (isHurried()) {
-      int shortest = Math.max(2, electionTicks / 8); // Whoever has got votes needs time to make itself heard.
+      int shortest = Math.max(2, electionTicks / 8); // A candidate that has won needs time to announce itself.
       hurriedPatience = shortest + random.nextInt(shortest);
     }
   }
 
-  /** From now on this node always waits so long; for tests. */
+  /** Sets a fixed election timeout, for tests. */
   void fixPatience(int ticks) {
     fixedPatience = ticks;
   }
@@ -118,19 +126,19 @@ final class Elections {
     return before;
   }
 
-  /** How many ticks lie between two ranks. */
+  /** Returns the delay between consecutive ranks. */
   private static int stepTicks(int electionTicks) {
     return (electionTicks * STEP_PERCENT + 99) / 100;
   }
 
-  /** This node leads no more. */
+  /** Records that this node is no longer the leader. */
   void deposed() {
     ledAtTick = core.ticks();
   }
 
   /**
-   * For how many ticks at least this node has neither followed a leader nor been one; 0 if it does not know. After any moment two
-   * ticks may come at once, so these do not count.
+   * Returns a lower bound on the ticks since this node last followed a leader or was one, or 0 if
+   * unknown. Two ticks are subtracted because they may have been delivered at once.
    */
   long quietTicks() {
     long last = Math.max(heardAtTick, ledAtTick);
@@ -138,9 +146,9 @@ final class Elections {
   }
 
   /**
-   * The leader of the present term was heard of.
+   * Records a message from the current term's leader.
    *
-   * @param promised whether it may rest its lease on the answer
+   * @param promised whether the leader may base its lease on the response
    */
   void heardFromLeader(boolean promised) {
     elapsed = 0;
@@ -151,14 +159,17 @@ final class Elections {
     }
   }
 
-  /** The process of this node's leader has ended, as far as one can know from outside. */
+  /** Shortens the election timeout, because the leader's process appears to have exited. */
   void leaderGone(long leader) {
     goneAtTick = core.ticks();
     elapsed = 0;
     hurriedPatience = 1 + rank(leader) * HURRIED_STEP_TICKS;
   }
 
-  /** Whether this node need not wait for a leader that is gone. If nobody is elected for long, there may be another reason. */
+  /**
+   * Returns whether the short timeout after a leader's exit applies. It expires after one election
+   * timeout, because the lack of a leader may then have another cause.
+   */
   private boolean isHurried() {
     return core.ticks() - goneAtTick < core.config().electionTicks();
   }
@@ -186,7 +197,7 @@ final class Elections {
     leaderGraceTicks = Math.clamp(ticks, 0, MAX_GRACE_TIMEOUTS * core.config().electionTicks());
   }
 
-  /** A tick passed without a sign of a leader. */
+  /** Advances the election timer, and campaigns if it has expired. */
   void tick() {
     elapsed++;
     boolean isTime = elapsed >= patience() && core.ticks() >= standsBackUntilTick;
@@ -196,10 +207,10 @@ final class Elections {
     }
   }
 
-  /** Campaigns if this node may; with pre-vote it first asks around. */
+  /** Starts an election if this node is eligible, beginning with a pre-vote if that is enabled. */
   void start() {
     if (mayCampaign()) {
-      // Without data one asks first in any case: perhaps somebody has them.
+      // A node without data always runs a pre-vote, to discover peers that have data.
       if (core.config().preVote() || core.amnesia() != null) {
         askAround();
       } else {
@@ -208,14 +219,20 @@ final class Elections {
     }
   }
 
-  /** The leader asked this node to take over: no pre-vote, since the leader is alive and wants to go. */
+  /**
+   * Campaigns at the leader's request. There is no pre-vote, because the leader is alive and wants
+   * to be replaced.
+   */
   void campaignForTransfer() {
     if (mayCampaign() && core.amnesia() == null) {
       campaign(true);
     }
   }
 
-  /** Only a voter can lead that has its whole state and remembers its promises. */
+  /**
+   * Returns whether this node may lead: it is a voter, has no pending snapshot, and is not
+   * recovering from data loss.
+   */
   private boolean isPromotable() {
     Amnesia amnesia = core.amnesia();
     return core.membership().isVoter(core.id())
@@ -224,8 +241,8 @@ final class Elections {
   }
 
   /**
-   * A committed membership change that is not applied yet would have this node count with a quorum that is not in force
-   * any more (etcd-io/etcd#7625).
+   * Returns whether this node may campaign now. With a committed but unapplied membership change,
+   * it would count votes against an outdated quorum (etcd-io/etcd#7625).
    */
   private boolean mayCampaign() {
     return core.role().name() != RoleName.LEADER && isPromotable() && !hasUnappliedConfChange();
@@ -286,9 +303,9 @@ final class Elections {
   }
 
   /**
-   * Another node, which is not this one's leader, knows that an entry is committed. That counts here only if it
-   * commits a membership change: it may be what makes this node electable again, since it can leave behind a
-   * configuration whose members are gone (etcd-io/etcd#12359). A candidacy that counted on the old configuration ends.
+   * Handles a commit index reported by a node other than the leader. It is used only if it commits
+   * a membership change, which may make this node electable again by replacing a configuration
+   * whose members are gone (etcd-io/etcd#12359). A candidacy under the old configuration ends.
    */
   void learnCommit(long index, long commitTerm) {
     boolean leads = core.role().name() == RoleName.LEADER;
@@ -302,14 +319,12 @@ final class Elections {
     }
   }
 
-  // ---- Who gets its vote.
-
   /**
-   * Whether a leader may rely on this node not to vote for another. Only with check-quorum: without it a leader that
-   * has lost its quorum would never make way.
+   * Returns whether a leader may rely on this node not to vote for another. This requires
+   * check-quorum, without which a leader that has lost its quorum would never step down.
    *
-   * <p>A lease needs more than that the leader of the present term is alive: a follower that has moved on to a newer
-   * term is still bound by what it confirmed to the leader of the older one.
+   * <p>For leases, checking the current term's leader is not enough: a follower that has moved to a
+   * newer term is still bound by a lease that it confirmed in the older one.
    */
   boolean isBound() {
     if (!core.config().checkQuorum()) {
@@ -324,7 +339,7 @@ final class Elections {
     return core.config().usesLease() && core.ticks() - promisedAtTick < core.config().electionTicks();
   }
 
-  /** Answers a candidate of the present term. */
+  /** Handles a vote request for the current term. */
   void answer(Message.VoteRequest request) {
     if (isBoundByLease() && !request.transfer() || !remembersEnoughFor(request.lastIndex(), request.founding())) {
       return;
@@ -349,10 +364,10 @@ final class Elections {
     learnCommit(request.commit(), request.commitTerm());
   }
 
-  /** Answers a node that asks whether it could win. That decides nothing here, not even who has the vote. */
+  /** Handles a pre-vote request, which changes neither the term nor the vote. */
   void answer(Message.PreVoteRequest request) {
     if (request.lastIndex() == 0 && core.log().committed() > 0) {
-      refuse(request); // Even if bound by a lease: this must be heard before nodes without data found another group.
+      refuse(request); // Respond even during a lease, so that empty nodes do not bootstrap again.
       return;
     }
     if (isBoundByLease() || !remembersEnoughFor(request.lastIndex(), request.founding())) {
@@ -363,7 +378,7 @@ final class Elections {
             || core.vote() == request.from()
             || (core.vote() == Message.NOBODY && core.leader() == Message.NOBODY);
     if (free && core.log().isUpToDate(request.lastIndex(), request.lastTerm())) {
-      // The answer carries the term it was asked for: this node's own term may be lower, and would be taken for stale.
+      // Respond with the requested term: this node's own may be lower, and would look stale.
       core.send(new Message.PreVoteResponse(core.id(), request.from(), request.term(), true, 0, 0));
       giveWay(request.from());
       return;
@@ -373,8 +388,8 @@ final class Elections {
   }
 
   /**
-   * Lets a node campaign that could win. Of two that ask at the same time the one with the smaller id goes on: if both did, neither
-   * might get a majority, and everybody would wait once more.
+   * Yields to a candidate that could win. Of two simultaneous pre-candidates, only the lower ID
+   * continues, to avoid a split vote and another timeout.
    */
   private void giveWay(long candidate) {
     if (core.role().name() == RoleName.PRE_CANDIDATE) {
@@ -384,7 +399,8 @@ final class Elections {
       core.becomeFollower(core.term(), Message.NOBODY);
       elapsed = patience();
     }
-    // What has elapsed stays as it is: with less of it this node might be bound to the old leader again, and refuse its vote.
+    // Do not reset the timer: that could bind this node to the old leader again, and it would
+    // refuse to vote.
     standsBackUntilTick = core.ticks() + stepTicks(core.config().electionTicks());
   }
 

@@ -6,9 +6,15 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 
-/** Takes over what its leader sends, and campaigns when it hears of none (Raft paper, figure 2, "followers"). */
+/**
+ * Replicates its leader's log, and campaigns when the election timeout expires (Raft paper, figure
+ * 2, "followers").
+ */
 final class Follower implements Role {
-  /** Reads that wait for the leader's answer; asking for more forgets the oldest, which then is never answered. */
+  /**
+   * The maximum number of reads awaiting the leader's response. Beyond it, the oldest is dropped
+   * and never confirmed.
+   */
   static final int MAX_FORWARDED_READS = 4096;
 
   private record ForwardedRead(long ticket, long context) {}
@@ -16,7 +22,7 @@ final class Follower implements Role {
   private final RaftCore core;
   private final Deque<ForwardedRead> reads = new ArrayDeque<>();
   private long leader;
-  // The leader's process has ended, but what this node has confirmed to it still binds.
+  // The leader's process has exited, but this node is still bound by its lease.
   private boolean goneWhileBound;
 
   Follower(RaftCore core, long leader) {
@@ -77,7 +83,8 @@ final class Follower implements Role {
       case Message.ReadIndexRequest m ->
           passOn(new Message.ReadIndexRequest(m.from(), leader, m.context(), m.withoutData()));
       case Message.ForwardedTransfer m -> passOn(new Message.ForwardedTransfer(m.from(), leader, m.transferee()));
-      // Answers to a role this node no longer has. Votes are dealt with before, and parts of snapshots outside the core.
+      // Ignore responses meant for a previous role. Elections handles vote requests, and the driver
+      // handles snapshot chunks.
       case Message.AppendAccepted ignored -> {}
       case Message.AppendRejected ignored -> {}
       case Message.HeartbeatResponse ignored -> {}
@@ -91,11 +98,12 @@ final class Follower implements Role {
   }
 
   /**
-   * Takes {@code from} for the leader of this term, of which there is but one.
+   * Accepts {@code from} as the only leader of this term.
    *
-   * @param held what it takes for committed here
-   * @param promised whether it may rest its lease on the answer
-   * @return whether to do as it says: not if another node leads, nor while this one takes part in nothing
+   * @param held the index that the leader considers committed on this node
+   * @param promised whether the leader may base its lease on the response
+   * @return whether to process the message; false if another node leads, or this node awaits
+   *     readmission after data loss
    */
   private boolean follow(long from, long held, boolean promised) {
     if (leader != Message.NOBODY && leader != from) {
@@ -109,7 +117,7 @@ final class Follower implements Role {
     return amnesia == null || amnesia.mayAnswer(from, held);
   }
 
-  /** The leader's log was taken over, or more of it is committed. */
+  /** Called when the log or commit index may have advanced. */
   private void progressed() {
     Amnesia amnesia = core.amnesia();
     if (amnesia != null) {
@@ -120,7 +128,8 @@ final class Follower implements Role {
   private void receive(Message.AppendRequest m) {
     long committed = core.log().committed();
     if (m.prevIndex() < committed) {
-      // An old message. What is committed matches the leader's log anyway; saying how far helps the leader on.
+      // The message is stale. Committed entries match the leader's log, so acknowledge those to let
+      // the leader advance.
       core.send(new Message.AppendAccepted(core.id(), m.from(), core.term(), committed));
       return;
     }
@@ -133,10 +142,11 @@ final class Follower implements Role {
       return;
     }
     if (core.log().lastIndex() == 0) {
-      // What comes next is a snapshot. Its founding is known by then, should power fail between the state and the log.
+      // A snapshot will follow. Store its bootstrap ID first, in case of a crash between writing
+      // the state and the log.
       core.founding().learn(m.founding(), true);
     }
-    // See Replication for what the leader makes of the hint.
+    // Replication explains how the leader uses the hint.
     long hint = core.log().lastIndexNotAbove(Math.min(m.prevIndex(), core.log().lastIndex()), m.prevTerm());
     core.send(
         new Message.AppendRejected(core.id(), m.from(), core.term(), m.prevIndex(), hint, core.termOrZero(hint)));
@@ -193,7 +203,7 @@ final class Follower implements Role {
   }
 
   private void readConfirmed(Message.ReadIndexResponse m) {
-    // By ticket, which no two reads share: a late or repeated answer must not confirm a read that began after it.
+    // Match by unique ticket: a late or duplicate response must not confirm a later read.
     var waiting = reads.iterator();
     while (waiting.hasNext()) {
       ForwardedRead read = waiting.next();
@@ -219,7 +229,10 @@ final class Follower implements Role {
     }
   }
 
-  /** The process of {@code node} has ended: if it leads, this node looks for another leader as soon as nobody may rely on its lease. */
+  /**
+   * Handles the exit of a peer's process. If it was the leader, an election follows as soon as its
+   * lease has expired.
+   */
   void gone(long node) {
     if (node != leader || node == Message.NOBODY) {
       return;

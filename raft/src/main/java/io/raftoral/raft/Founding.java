@@ -4,36 +4,35 @@ import io.raftoral.raft.message.HardState;
 import io.raftoral.raft.message.Message;
 
 /**
- * Which founding of the group this node's log goes back to, and what it makes of nodes whose logs
- * go back to another one.
+ * Tracks which bootstrap of the group this node's log descends from, and handles nodes whose logs
+ * descend from another.
  *
- * <p>When most founders have lost their data, they found the group anew and cannot know better
- * ({@link Amnesia}). A node that was down or cut off meanwhile has the log of the group before.
- * Terms and indexes begin at 1 again, so Raft's own checks may take the two logs for one:
+ * <p>If a majority of the initial members lose their data, they may unknowingly bootstrap the group
+ * again ({@link Amnesia}). A node that was down or partitioned still has the earlier group's log.
+ * Terms and indexes restart at 1, so Raft's consistency check can mistake the two logs for one.
+ * Here, node 3 accepts entry 4 because the preceding entry appears to match:
  *
  * <pre>
- *   nodes 1 and 2    1@1 blank    2@1 "later 0"    3@1 "later 1"    4@1 "later 2"
- *   node 3           1@1 blank    2@1 "payment"    3@1 "invoice"    4@1 "later 2"   the entry before seems to match
+ * nodes 1 and 2   1@1 blank   2@1 "later 0"   3@1 "later 1"   4@1 "later 2"
+ * node 3          1@1 blank   2@1 "payment"   3@1 "invoice"   4@1 "later 2"
  * </pre>
  *
- * <p>So each founding has a number. It is chosen by the candidate that asks for votes to found the
- * group, goes to the others with that wish, the first entry or a snapshot, and is kept beside the
- * vote. Requests name it. If two nodes know of a committed entry each, and their numbers differ,
- * their logs contradict each other: what the one says does not count for the other, and one of them
- * stops.
+ * <p>Each bootstrap therefore has an ID, chosen by the candidate that bootstraps the group. Other
+ * nodes learn it from the vote request, the first entry or a snapshot, and store it with their
+ * vote. Requests include it. If two nodes each know of a committed entry and their IDs differ,
+ * their logs conflict. They ignore each other's messages, and one of them stops:
  *
  * <ul>
- *   <li>The node with the older log stops when a leader of the later founding speaks, unless its
- *       own leader is alive: most founders have forgotten what it knows, and people have to decide
- *       which data count. It keeps running if the members have changed, because the rest may be a
- *       quorum.
- *   <li>The node with the later log stops when a leader of the older founding goes on speaking for
- *       longer than a leader without a quorum can. So the group lives without it, for it has grown
- *       since it was founded.
+ * <li>The node with the older log stops on a message from a leader of the later bootstrap, unless
+ * its own leader is alive. Most initial members have lost its data, and an operator must choose
+ * which to keep. It keeps running if the members have changed, because the rest may be a quorum.
+ * <li>The node with the later log stops if a leader of the older bootstrap stays active for longer
+ * than it could without a quorum. The original group has then grown since its bootstrap, and works
+ * without this node.
  * </ul>
  *
- * <p>Logs of releases that knew no numbers count as founded by the time at which a release that
- * does has opened them first.
+ * <p>A log from a release without bootstrap IDs counts as bootstrapped no later than when a newer
+ * release first opened it.
  */
 final class Founding {
   private static final long DIGITS = (1L << HardState.FOUNDING_BITS) - 1;
@@ -50,14 +49,14 @@ final class Founding {
   private BootstrapPolicy policy = BootstrapPolicy.MAJORITY;
   private boolean membersChanged;
 
-  // Since when, and when last, a leader of an older founding was heard of.
+  // The first and latest tick of continuous contact with a leader of an older bootstrap.
   private long heardSinceTick;
   private long heardAtTick;
 
   /**
-   * Of the number that storage has.
+   * Starts from the stored bootstrap ID.
    *
-   * @param random what this node's number is made of if it founds the group
+   * @param random supplies the ID's random bits if this node bootstraps the group
    */
   Founding(RaftCore core, long number, long random) {
     this.core = core;
@@ -76,22 +75,22 @@ final class Founding {
     return policy;
   }
 
-  /** As in {@link HardState}. */
+  /** Returns the bootstrap ID, as defined in {@link HardState}. */
   long number() {
     return number;
   }
 
   /**
-   * The number once an entry is known to be committed, 0 before: until then another first entry may
-   * take its place.
+   * Returns the bootstrap ID once an entry is known to be committed. Until then it returns 0,
+   * because the first entry may still be replaced.
    */
   long certain() {
     return core.log().committed() > 0 ? number : 0;
   }
 
   /**
-   * This node without data asks for votes to found the group; it keeps the number that it has voted
-   * for before.
+   * Chooses an ID when this node campaigns to bootstrap the group. An ID that it has already voted
+   * for is kept.
    */
   void begin() {
     if (number != 0 && !isExact(number)) {
@@ -100,10 +99,10 @@ final class Founding {
   }
 
   /**
-   * This node's log agrees with that of another one.
+   * Adopts the bootstrap ID of a node whose log matches this one.
    *
-   * @param fromTheBeginning whether this node takes over its beginning: the first entry, a snapshot
-   *     or the wish to found the group
+   * @param fromTheBeginning whether this node is accepting the start of that log: the first entry,
+   *     a snapshot or a bootstrap vote request
    */
   void learn(long theirs, boolean fromTheBeginning) {
     if (fromTheBeginning || isExact(theirs)) {
@@ -111,15 +110,17 @@ final class Founding {
     }
   }
 
-  /** Whether a log with this number certainly begins as this one does, or as it will. */
+  /**
+   * Returns whether the ID is exact and identifies this node's own, possibly pending, bootstrap.
+   */
   boolean isOwn(long theirs) {
     return isExact(theirs) && theirs == number;
   }
 
   /**
-   * Whether a message comes from a node whose log contradicts this one's. Then it does not count.
+   * Returns whether a message must be ignored because the sender's log conflicts with this one.
    *
-   * @throws RaftInvariantViolation if this node has to give way
+   * @throws RaftInvariantViolation if this node must stop
    */
   boolean isForeign(Message message) {
     if (!differ(certain(), certain(message))) {
@@ -151,8 +152,9 @@ final class Founding {
   }
 
   /**
-   * What a request says about a founding that took place: its sender knows of a committed entry, or
-   * leads in a term in which it must have all that is committed here.
+   * Returns a request's bootstrap ID if that bootstrap is known to have succeeded, and otherwise 0.
+   * The sender must know of a committed entry, or lead a term in which it must have all entries
+   * committed here.
    */
   private long certain(Message message) {
     return switch (message) {
@@ -164,8 +166,8 @@ final class Founding {
   }
 
   /**
-   * A leader of an older founding speaks: whether it has done so for longer than it could without a
-   * quorum.
+   * Records a message from a leader of an older bootstrap. Returns whether it has been active for
+   * longer than it could without a quorum.
    */
   private boolean outlives() {
     long now = core.ticks();
@@ -176,7 +178,7 @@ final class Founding {
     return now - heardSinceTick > (long) OUTLIVES_ELECTION_TIMEOUTS * core.config().electionTicks();
   }
 
-  /** Whether logs with these numbers cannot go back to the same founding. */
+  /** Returns whether two IDs cannot belong to the same bootstrap. */
   private static boolean differ(long one, long other) {
     if (one == 0 || other == 0) {
       return false;
@@ -184,7 +186,7 @@ final class Founding {
     if (isExact(one) && isExact(other)) {
       return one != other;
     }
-    // The one was there by a certain time, the other began in a later millisecond.
+    // An inexact ID is an upper bound on the time, so it conflicts with any later exact ID.
     return isExact(one)
         ? millis(one) > millis(other)
         : isExact(other) && millis(other) > millis(one);

@@ -11,23 +11,26 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes proposals, keeps the members together, and hands over (Raft paper, figure 2, "leaders"; thesis, section 3.10).
+ * Accepts proposals, manages membership and transfers leadership (Raft paper, figure 2, "leaders";
+ * thesis, section 3.10).
  *
- * <p>To hand over, the transferee first gets the whole log, then it is told to campaign at once. Meanwhile no proposal is
- * taken, or it might never catch up.
+ * <p>In a transfer, the leader first replicates its whole log to the transferee, and then tells it
+ * to campaign immediately. Proposals are rejected meanwhile, or the transferee might never catch
+ * up.
  */
 final class Leader implements Role {
   private final RaftCore core;
   private final Replication replication;
   private final Reads reads;
   private int ticksSinceHeartbeat;
-  // Once an election timeout, check-quorum looks who was heard of, and a transfer that is not done is given up.
+  // Once per election timeout, the leader checks its quorum and aborts any unfinished transfer.
   private int ticksOfPeriod;
-  // The last membership change in the log. No further one is accepted before it is applied here: until then it is not
-  // known which quorum it leads to. A new leader does not know where the last one is and assumes the end of its log.
+  // The index of the last membership change. No other is accepted until it is applied here, because
+  // the resulting quorum is unknown until then. A new leader conservatively assumes its last index.
   private long pendingConfIndex;
-  // What this leader appended in its term and has not applied, by size of the payload: the brake on proposals. The account
-  // ends with the term, so it can neither leak nor be credited with entries of other leaders (etcd-io/etcd PR 10199).
+  // The payload sizes of this term's unapplied entries, for backpressure on proposals. The count
+  // ends with the term, so it can neither leak nor be reduced by other leaders' entries
+  // (etcd-io/etcd PR 10199).
   private final InFlights uncommitted = new InFlights();
   private long transferee = Message.NOBODY;
   private boolean toldTransferee;
@@ -41,11 +44,11 @@ final class Leader implements Role {
 
   /** Begins the term with a blank entry, whose commit commits everything before it (Raft paper, section 8). */
   void begin() {
-    core.endAmnesia(); // A majority has no data either: it has founded the group.
+    core.endAmnesia(); // If this node had no data, its election has bootstrapped the group.
     append(List.of(Entry.Normal.blank(core.term(), core.log().lastIndex() + 1)));
     replication.broadcastAppend();
     if (core.config().usesLease()) {
-      // Until the first heartbeat is due there would be no lease, and whatever needs one would stand still.
+      // Otherwise, work that needs a lease would stall until the first periodic heartbeat.
       reads.beginRound();
     }
   }
@@ -68,7 +71,7 @@ final class Leader implements Role {
     return reads;
   }
 
-  /** The target of a transfer under way, {@link Message#NOBODY} if there is none. */
+  /** Returns the target of the transfer in progress, or {@link Message#NOBODY} if there is none. */
   long transferee() {
     return transferee;
   }
@@ -113,7 +116,8 @@ final class Leader implements Role {
       case Message.ReadIndexRequest m when m.withoutData() -> reads.readmit(m);
       case Message.ReadIndexRequest m -> reads.request(m.from(), m.context());
       case Message.ForwardedTransfer m -> transferLeader(m.transferee());
-      // A second leader of this term: only a voter that lost its vote makes that possible, or a sender that lies.
+      // A second leader in this term is possible only if a voter lost its vote or the sender is
+      // faulty.
       case Message.AppendRequest ignored -> core.rejectMessage();
       case Message.Heartbeat ignored -> core.rejectMessage();
       case Message.InstallSnapshot ignored -> core.rejectMessage();
@@ -228,8 +232,8 @@ final class Leader implements Role {
     for (Entry entry : entries) {
       size += payloadBytes(entry);
     }
-    // What is larger than the whole limit is let through when nothing else is there, and what has no size, such as the entry
-    // that leaves a joint configuration, always.
+    // An oversized proposal is accepted if no other is pending. Entries without a payload, such as
+    // the one that leaves a joint configuration, are always accepted.
     if (uncommitted.bytes() > 0 && size > 0 && uncommitted.bytes() + size > core.config().maxUncommittedSizeBytes()) {
       return false;
     }
@@ -237,7 +241,7 @@ final class Leader implements Role {
       uncommitted.add(entries.getLast().index(), size);
     }
     core.appendOwn(entries);
-    // A message to this node itself: it counts once the entries are durable.
+    // The leader's own acknowledgement is delivered once the entries are durable.
     core.send(new Message.AppendAccepted(core.id(), core.id(), core.term(), core.log().lastIndex()));
     return true;
   }
@@ -256,8 +260,8 @@ final class Leader implements Role {
   }
 
   /**
-   * Leaves a joint configuration that wants to be left, once it is applied. The change may have been appended by an
-   * earlier leader and not be committed yet, in which case this configuration is not the last one in the log.
+   * Leaves a joint configuration with {@code autoLeave} once all membership changes are applied. An
+   * earlier leader may have appended a further change that is not committed yet.
    */
   private void leaveJointIfDue() {
     if (core.membership().confState().autoLeave() && core.log().applied() >= pendingConfIndex) {
@@ -265,10 +269,11 @@ final class Leader implements Role {
     }
   }
 
-  /** A new configuration came into force. */
+  /** Handles a newly applied configuration. */
   void membershipChanged() {
     if (!core.membership().isVoter(core.id())) {
-      // Removed or demoted. Until it steps down it only finishes what is under way (Raft thesis, section 4.2.2).
+      // A removed or demoted leader only finishes in-flight work until it steps down (Raft thesis,
+      // section 4.2.2).
       replication.updateMembers();
       return;
     }
@@ -281,10 +286,12 @@ final class Leader implements Role {
   }
 
   /**
-   * Starts handing over to {@code node}, if that is another voter; a transfer under way to another node is given up.
+   * Starts a leadership transfer to {@code node} if it is another voter, and aborts any transfer to
+   * a different node.
    *
-   * <p>A sole voter that hands over to itself begins a new term. Its lease may be over for the present one, since a node
-   * that is no longer a voter was told to campaign: then nobody could take over, and only a new term brings a lease.
+   * <p>A sole voter that transfers to itself starts a new term. It may have lost its lease for the
+   * current term by telling a former voter to campaign. No other node can take over, and only a new
+   * term restores the lease.
    */
   @Override
   public void transferLeader(long node) {
@@ -300,7 +307,7 @@ final class Leader implements Role {
       return;
     }
     transferee = node;
-    ticksOfPeriod = 0; // From now on it has one election timeout.
+    ticksOfPeriod = 0; // The transfer gets a full election timeout.
     if (replication.isCaughtUp(node)) {
       tellTransferee();
     } else {
@@ -321,9 +328,9 @@ final class Leader implements Role {
   }
 
   /**
-   * Whether another node may campaign regardless of what followers have confirmed to this leader. The votes of a transfer go
-   * past its lease. Once the transferee was told, it may campaign at any later moment, however late that message arrives and
-   * even if the transfer was given up: in this term the leader never has a lease again.
+   * Returns whether a transfer has invalidated the lease. Voters ignore the lease in a transfer
+   * election. Once told to campaign, the transferee may do so at any later time, even if the
+   * transfer was aborted, so the leader has no lease for the rest of the term.
    */
   boolean transferEndsLease() {
     return toldTransferee || transferee != Message.NOBODY;

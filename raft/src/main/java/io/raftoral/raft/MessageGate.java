@@ -7,14 +7,15 @@ import io.raftoral.raft.trace.TraceEvent;
 import java.util.List;
 
 /**
- * What a message has to pass before its content counts. It must be one that some correct node could have sent: what arrives
- * from the network must never harm a node. Then its term decides (Raft paper, section 5.1 and figure 2, "all servers"): a
- * newer term is entered, an older one is not listened to. The exceptions are what keeps a live leader from being disturbed.
+ * Validates incoming messages before they are processed. A message must be one that a correct node
+ * could have sent, so that network input cannot corrupt this node. Its term is checked next (Raft
+ * paper, section 5.1 and figure 2, "all servers"): the node adopts a newer term, and ignores a
+ * message with an older one. The exceptions protect a live leader from disruption.
  */
 final class MessageGate {
   /**
-   * Terms and indexes beyond this are absurd: they would take a thousand years to reach, and from there no sum of two
-   * could be told from a negative number.
+   * The highest valid term or index. Larger values would take over a thousand years to reach, and
+   * their sums could overflow.
    */
   private static final long MAX_COUNT = Long.MAX_VALUE / 4;
 
@@ -24,15 +25,15 @@ final class MessageGate {
     this.core = core;
   }
 
-  /** A message arrived. */
+  /** Validates and handles a message from a peer. */
   void receive(Message message) {
     if (!isWellFormed(message, core.id())) {
       core.rejectMessage();
       return;
     }
     if (isAnswer(message) && !core.membership().contains(message.from()) && core.amnesia() == null) {
-      // Nobody asks a node that is not a member. It may have been one when it answered. (A node that has lost its data asks
-      // whoever leads, and does not know who has joined.)
+      // Ignore responses from non-members, which may have been removed since responding. A node
+      // that lost its data is exempt: it contacts any leader, and does not know who has joined.
       return;
     }
     if (core.founding().isForeign(message)) {
@@ -60,11 +61,12 @@ final class MessageGate {
     }
   }
 
-  /** A message of a newer term arrived: enters that term, unless the message does not speak for it. */
+  /** Adopts a message's newer term where appropriate. Returns whether to process the message. */
   private boolean admit(Message message) {
     switch (message) {
       case Message.VoteRequest request -> {
-        // A removed node that hears of no leader must not depose one who is alive (thesis, section 4.2.3).
+        // A removed node that gets no heartbeats must not depose a live leader (thesis, section
+        // 4.2.3).
         if (!request.transfer() && core.elections().isBound()) {
           return false;
         }
@@ -91,10 +93,10 @@ final class MessageGate {
   }
 
   /**
-   * A message of an older term has nothing to say here, but its sender may have to learn of the newer term: a leader that
-   * was cut off meets nodes which do not campaign against it, and a pre-candidate must not wait for answers that never
-   * come. Whatever this node's own flags are: if others check their quorum they defend their leader against its campaigns,
-   * and without an answer it would be shut out for good.
+   * Tells the sender of a stale message about the current term, where necessary. A previously
+   * partitioned leader may reach only nodes that do not campaign against it, and a pre-candidate
+   * must not wait forever for responses. This applies whatever this node's settings: peers with
+   * check-quorum ignore its campaigns, so without this response it could be excluded permanently.
    */
   private void answerFromThePast(Message message) {
     switch (message) {
@@ -178,7 +180,7 @@ final class MessageGate {
     return term <= m.term();
   }
 
-  /** Whether {@code message} answers one that this node sent. */
+  /** Returns whether {@code message} is a response rather than a request. */
   private static boolean isAnswer(Message message) {
     return switch (message) {
       case Message.AppendAccepted ignored -> true;

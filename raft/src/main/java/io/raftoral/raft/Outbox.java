@@ -8,24 +8,26 @@ import java.util.Deque;
 import java.util.List;
 
 /**
- * Where messages leave the core, and where one rule stands: <b>nothing this node says counts before it is durable</b>.
+ * Collects the core's outgoing messages, and ensures that <b>no promise is sent before it is
+ * durable</b>.
  *
- * <p>Some messages promise something: that entries are held, that a vote was given. They leave only after everything that
- * the core had handed out to be written when they were made is durable. An answer to a heartbeat promises not to vote
- * against the leader for a while, which a node that restarts remembers by having been in any term at all: so it is held
- * back until this node's first term is durable, and never again. What a node says to itself is held to the same rule: a
- * candidate's vote for itself and a leader's acknowledgement of its own entries are ordinary messages, which come back when
- * the write that they rest on is acknowledged, and if the term has changed by then they are as stale as those of other
- * nodes.
+ * <p>Append responses and votes are promises. They are sent only once all writes that preceded them
+ * are durable. A heartbeat response promises not to vote against the leader for a while. A
+ * restarted node honours that promise if it has stored any term, so heartbeat responses are delayed
+ * only until this node's first term is durable.
+ *
+ * <p>The same rule applies to a node's messages to itself: a candidate's own vote and a leader's
+ * acknowledgement of its own entries. They are delivered once their write is acknowledged. If the
+ * term has changed by then, they are stale like any other message.
  */
 final class Outbox {
 
-  /** What was said to oneself before hand-out {@code number}; counts once that one is durable. */
+  /** Messages to this node itself, which are delivered once Ready {@code number} is durable. */
   private record Pledge(long number, List<Message> messages) {}
 
   private final long self;
   private boolean remembersTerm;
-  // The hand-out that has this node's first term in it, 0 if there was none yet.
+  // The number of the Ready that contains this node's first term, or 0 if there is none yet.
   private long firstTermNumber;
   private List<Message> promptly = new ArrayList<>();
   private List<Message> afterPersist = new ArrayList<>();
@@ -72,7 +74,7 @@ final class Outbox {
   }
 
   private void sendToSelf(Message message) {
-    // A leader acknowledges every append to itself; the last acknowledgement of a hand-out says it all.
+    // A leader acknowledges each of its own appends; the last one in a Ready covers the others.
     if (message instanceof Message.AppendAccepted later
         && !toSelf.isEmpty()
         && toSelf.getLast() instanceof Message.AppendAccepted earlier
@@ -82,12 +84,12 @@ final class Outbox {
     toSelf.add(message);
   }
 
-  /** A read of this node's own may be served. */
+  /** Queues the confirmation of a local read. */
   void confirmRead(ReadState read) {
     confirmedReads.add(read);
   }
 
-  /** Whether nothing waits to be taken. */
+  /** Returns whether there is no output for a Ready. */
   boolean isEmpty() {
     return promptly.isEmpty() && afterPersist.isEmpty() && toSelf.isEmpty() && confirmedReads.isEmpty();
   }
@@ -102,7 +104,7 @@ final class Outbox {
     return Collections.unmodifiableList(taken);
   }
 
-  /** Takes what may leave at once. */
+  /** Takes the messages that may be sent immediately. */
   List<Message> takePrompt() {
     List<Message> taken = promptly;
     if (taken.isEmpty()) {
@@ -113,7 +115,8 @@ final class Outbox {
   }
 
   /**
-   * Takes what may leave once hand-out {@code number} is durable, and keeps what this node says to itself until then.
+   * Takes the messages that may be sent once Ready {@code number} is durable, and retains those
+   * addressed to this node until then.
    */
   List<Message> takeForAfter(long number, long term) {
     if (firstTermNumber == 0 && term > 0) {
@@ -131,7 +134,7 @@ final class Outbox {
     return Collections.unmodifiableList(taken);
   }
 
-  /** What this node said to itself and may count now that hand-outs up to {@code number} are durable. */
+  /** Takes this node's messages to itself from the durable Readys up to {@code number}. */
   List<Message> takeDurable(long number) {
     if (firstTermNumber > 0 && number >= firstTermNumber) {
       remembersTerm = true;

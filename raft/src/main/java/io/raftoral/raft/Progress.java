@@ -3,21 +3,21 @@ package io.raftoral.raft;
 import io.raftoral.raft.log.InFlights;
 
 /**
- * How far one member's log has come, as its leader sees it, and how eagerly to send.
+ * The leader's view of one member's replication progress, and the flow control for it.
  *
  * <pre>
- *                   answered               snapshot needed
- *        PROBE ───────────────▶ REPLICATE ─────────────────▶ SNAPSHOT
- *          ▲   ◀──────────────                                  │
- *          │    rejected, lost                                  │
- *          └────────────────────────────────────────────────────┘
- *                        delivered, failed
+ *          accepted                   snapshot needed
+ * PROBE ───────────────▶ REPLICATE ─────────────────▶ SNAPSHOT
+ *   ▲   ◀───────────────                                 │
+ *   │    rejected, lost                                  │
+ *   └────────────────────────────────────────────────────┘
+ *                      delivered, failed
  * </pre>
  *
- * <p>Invariant: {@code match < next}. Everything up to {@code match} is known to be in the member's
- * durable log; {@code next} is what is sent next. In PROBE one message at a time looks for the
- * point where the logs agree. In REPLICATE {@code next} runs ahead of the answers, within the
- * window of the appends in flight. In SNAPSHOT nothing is sent.
+ * <p>Invariant: {@code match < next}. Entries up to {@code match} are known to be durable on the
+ * member, and {@code next} is the next index to send. In PROBE, the leader sends one append at a
+ * time to find where the logs match. In REPLICATE, it pipelines appends within the in-flight
+ * window. In SNAPSHOT, it sends no appends.
  */
 final class Progress {
 
@@ -34,10 +34,10 @@ final class Progress {
   private long confirmedRound;
 
   /**
-   * A member of which only a guess is known: that it might hold everything before {@code next}.
+   * Creates the progress of a member that is assumed to have all entries before {@code next}.
    *
-   * @param config bounds the window of its unanswered appends
-   * @param place names the leader and its term if flow control turns out to be broken
+   * @param config limits the window of unacknowledged appends
+   * @param place adds the leader and its term to flow control violations
    */
   Progress(long next, RaftConfig config, RaftInvariantViolation.Place place) {
     if (next < 1) {
@@ -48,7 +48,7 @@ final class Progress {
     this.place = place;
   }
 
-  /** Looks for the point where the logs agree, beginning after what is known to match. */
+  /** Starts probing for the last matching entry, after the entries known to match. */
   void becomeProbe() {
     // A snapshot that was delivered moves next past it, one that failed has cleared pendingSnapshot
     // before.
@@ -65,15 +65,15 @@ final class Progress {
   }
 
   /**
-   * The member has lost its log: it might hold nothing of what it acknowledged. That it followed
-   * this leader when it confirmed its rounds stays true.
+   * Resets the progress of a member that has lost its log. The heartbeat rounds that it confirmed
+   * remain valid.
    */
   void forget(long newNext) {
     enter(Status.Replication.PROBE);
     match = 0;
     next = newNext;
     sentCommit = 0;
-    // No snapshot is read for it before it is heard of again.
+    // Do not read a snapshot for the member until it responds again.
     recentlyActive = false;
   }
 
@@ -85,7 +85,7 @@ final class Progress {
     sentCommit = index;
   }
 
-  /** The snapshot under way got lost. */
+  /** Records that the snapshot in flight was lost. */
   void snapshotFailed() {
     pendingSnapshot = 0;
   }
@@ -97,7 +97,7 @@ final class Progress {
     inFlights.reset();
   }
 
-  /** An append was sent that carried so many entries and bytes. */
+  /** Records a sent append with the given number of entries and bytes. */
   void sentEntries(int entries, long bytes) {
     switch (state) {
       case REPLICATE -> {
@@ -109,8 +109,8 @@ final class Progress {
           next += entries;
           inFlights.add(next - 1, bytes);
         }
-        // A full window is left only by an answer; an empty append after each heartbeat's answer
-        // provokes one.
+        // Only a response frees a full window. An empty append after each heartbeat response
+        // triggers one.
         paused = isWindowFull();
       }
       case PROBE -> {
@@ -129,14 +129,13 @@ final class Progress {
     sentCommit = commit;
   }
 
-  /** Whether telling the member that {@code commit} is committed would tell it something new. */
+  /** Returns whether sending {@code commit} could advance the member's commit index. */
   boolean canBumpCommit(long commit) {
-    // Telling it of entries that it has not been sent is useless: it commits no further than its
-    // log.
+    // The member cannot commit beyond the entries that it has been sent.
     return commit > sentCommit && sentCommit < next - 1;
   }
 
-  /** The member holds everything up to {@code index}; returns whether that is news. */
+  /** Records an acknowledgement up to {@code index}. Returns whether the match index advanced. */
   boolean maybeUpdate(long index) {
     if (index <= match) {
       return false;
@@ -148,11 +147,11 @@ final class Progress {
   }
 
   /**
-   * The member refused an append.
+   * Lowers the next index after a rejected append.
    *
-   * @param rejected the index before the refused entries
-   * @param hint the highest index at which the logs may agree
-   * @return false if the answer is an old one and says nothing
+   * @param rejected the index preceding the rejected entries
+   * @param hint the highest index at which the logs may match
+   * @return false if the rejection is stale
    */
   boolean maybeDecrease(long rejected, long hint) {
     if (state == Status.Replication.REPLICATE) {
@@ -163,8 +162,7 @@ final class Progress {
       sentCommit = Math.min(sentCommit, next - 1);
       return true;
     }
-    // While probing one append is under way at a time, the one that begins at next: any other
-    // answer is an old one.
+    // Only the probe that starts at next is in flight, so any other rejection is stale.
     if (next - 1 != rejected) {
       return false;
     }
@@ -174,14 +172,14 @@ final class Progress {
     return true;
   }
 
-  /** The member answered up to {@code index} while replicating: the window opens that far. */
+  /** Frees the in-flight window up to the acknowledged {@code index}. */
   void free(long index) {
     inFlights.freeUpTo(index);
   }
 
   /**
-   * Whether no more entries may be sent before some are answered. The append that reaches the limit
-   * still goes out.
+   * Returns whether further entries must wait for acknowledgements. The append that reaches the
+   * limit is still sent.
    */
   boolean isWindowFull() {
     return inFlights.count() == config.maxInFlightMessages()
@@ -193,7 +191,7 @@ final class Progress {
     return paused || state == Status.Replication.SNAPSHOT;
   }
 
-  /** Hold appends back until the member is heard of. */
+  /** Pauses appends until the member responds. */
   void pause() {
     paused = true;
   }
@@ -203,12 +201,12 @@ final class Progress {
     paused = false;
   }
 
-  /** The member answered a heartbeat of round {@code round}. Rounds never go back. */
+  /** Records a response to heartbeat round {@code round}. The confirmed round never decreases. */
   void confirmRound(long round) {
     confirmedRound = Math.max(confirmedRound, round);
   }
 
-  /** Whether the member was heard of since this was last cleared. */
+  /** Sets whether the member has responded recently. */
   void recentlyActive(boolean active) {
     recentlyActive = active;
   }
@@ -227,17 +225,17 @@ final class Progress {
     return next;
   }
 
-  /** The last round of heartbeats that the member answered. */
+  /** Returns the last heartbeat round that the member acknowledged. */
   long confirmedRound() {
     return confirmedRound;
   }
 
-  /** Whether the member was heard of since check-quorum looked last. */
+  /** Returns whether the member has responded since the last quorum check. */
   boolean recentlyActive() {
     return recentlyActive;
   }
 
-  /** What an operator is told of the member. */
+  /** Returns the member's progress for monitoring. */
   Status.Peer status(long node, boolean learner) {
     return new Status.Peer(
         node,

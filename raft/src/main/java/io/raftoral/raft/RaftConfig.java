@@ -227,7 +227,7 @@ public record RaftConfig(
     return draft.toConfig();
   }
 
-  /** A configuration in the making: records cannot yet be copied with a change. */
+  /** A mutable copy, used to derive a configuration with changed settings. */
   private static final class Draft {
     long node;
     int electionTicks;

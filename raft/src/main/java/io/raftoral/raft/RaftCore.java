@@ -19,7 +19,10 @@ import java.util.TreeSet;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** What all roles share: term, vote, log, configuration and the way from one role to the next. */
+/**
+ * The state that all roles share (term, vote, log and configuration), and the transitions between
+ * roles (Raft paper, figure 4) and configurations (thesis, chapter 4).
+ */
 final class RaftCore {
   private final RaftConfig config;
   private final Tracer tracer;
@@ -29,15 +32,17 @@ final class RaftCore {
   private final Founding founding;
   private final MessageGate gate = new MessageGate(this);
 
-  /** Peers whose connection is congested. A leader must know them from its first append on. */
+  /**
+   * Peers whose connection is congested. Kept across roles: a new leader must not flood them with
+   * its first append.
+   */
   private final Set<Long> congested = new TreeSet<>();
 
   private long readTicket;
   private long ticks;
   private long rejectedMessages;
   private Membership membership;
-  // The last snapshot that was taken over: its configuration contains every change up to this
-  // index.
+  // The index of the last restored snapshot, whose configuration includes all changes up to it.
   private long snapshotIndex;
   private long quietTicks;
   private long term;
@@ -45,7 +50,7 @@ final class RaftCore {
   private @Nullable Amnesia amnesia;
   private Role role;
 
-  /** Continues from what {@code storage} holds, as a follower. */
+  /** Starts as a follower from the state in {@code storage}. */
   RaftCore(RaftConfig config, LogStorage storage, RandomGenerator random, Tracer tracer) {
     HardState hardState = storage.hardState();
     this.config = config;
@@ -70,7 +75,7 @@ final class RaftCore {
     } catch (ConfChanger.InvalidChangeException e) {
       throw violation("the storage holds an invalid configuration: " + e.getMessage());
     }
-    // A restarted node must not take an answer to its former life for one to its present one.
+    // Start at a random ticket, so that responses from before a restart do not match new reads.
     this.readTicket = random.nextLong() >>> 1;
     this.founding = new Founding(this, hardState.founding(), readTicket);
     this.role = new Follower(this, Message.NOBODY);
@@ -83,8 +88,6 @@ final class RaftCore {
     trace(TraceEvent.Kind.INIT);
   }
 
-  // ---- What every role may ask.
-
   RaftConfig config() {
     return config;
   }
@@ -93,7 +96,7 @@ final class RaftCore {
     return elections;
   }
 
-  /** Null if this node remembers all that it has promised. */
+  /** Returns the state of recovery from data loss, or null if this node is not recovering. */
   @Nullable Amnesia amnesia() {
     return amnesia;
   }
@@ -120,8 +123,8 @@ final class RaftCore {
   }
 
   /**
-   * For how many ticks nobody had led when this node was elected last, as those who gave their vote
-   * knew.
+   * Returns how long the group had been leaderless at this node's last election, according to its
+   * voters.
    */
   long quietTicks() {
     return quietTicks;
@@ -139,7 +142,7 @@ final class RaftCore {
     return role.leader();
   }
 
-  /** How often time has passed since the start. */
+  /** Returns the number of ticks since this node started. */
   long ticks() {
     return ticks;
   }
@@ -171,12 +174,10 @@ final class RaftCore {
     return congested.contains(node);
   }
 
-  /** Returns whether that was not known. */
+  /** Sets a peer's congestion state, and returns whether it changed. */
   boolean setCongested(long node, boolean isCongested) {
     return isCongested ? congested.add(node) : congested.remove(node);
   }
-
-  // ---- What every role may do.
 
   void send(Message message) {
     trace(TraceEvent.Kind.SEND, message);
@@ -191,7 +192,7 @@ final class RaftCore {
     rejectedMessages++;
   }
 
-  /** How many messages were thrown away that no correct node could have sent. */
+  /** Returns the number of messages dropped because no correct node could have sent them. */
   long rejectedMessages() {
     return rejectedMessages;
   }
@@ -201,8 +202,8 @@ final class RaftCore {
   }
 
   /**
-   * What happens from now on is all that ever happened, or this node has caught up: it remembers
-   * everything that counts.
+   * Ends recovery from data loss, because the group was just bootstrapped or this node has caught
+   * up.
    */
   void endAmnesia() {
     amnesia = null;
@@ -239,11 +240,11 @@ final class RaftCore {
   }
 
   /**
-   * Takes over a snapshot, unless it is an old one or the log contains everything it stands for:
-   * then the log stays, since it may hold entries that were acknowledged.
+   * Restores a snapshot, unless it is stale or the log already contains its entries. In those cases
+   * the log is kept, because it may have further acknowledged entries.
    *
-   * <p>A snapshot that does not know this node as a member is taken over as well: it was made
-   * before this node was added, and the entry that adds it follows (tikv/raft-rs#472).
+   * <p>A snapshot that does not list this node as a member is accepted too: it predates the entry
+   * that adds the node (tikv/raft-rs#472).
    */
   boolean restore(Snapshot snapshot) {
     SnapshotMetadata metadata = snapshot.metadata();
@@ -261,11 +262,9 @@ final class RaftCore {
     return true;
   }
 
-  // ---- From one configuration to the next (Raft thesis, chapter 4).
-
   /**
-   * A committed entry is being applied, unless a snapshot was faster; returns what is from now on
-   * in force.
+   * Applies a committed membership entry, unless a snapshot already covers it. Returns the
+   * resulting configuration.
    */
   ConfState applyConfChange(Entry.Membership entry) {
     return entry.index() <= snapshotIndex
@@ -273,7 +272,7 @@ final class RaftCore {
         : applyConfChange(entry.change());
   }
 
-  /** A committed change is being applied; returns what is from now on in force. */
+  /** Applies a committed membership change, and returns the resulting configuration. */
   ConfState applyConfChange(ConfChange change) {
     try {
       switchTo(ConfChanger.apply(membership.confState(), change));
@@ -293,8 +292,6 @@ final class RaftCore {
       }
     }
   }
-
-  // ---- From one role to the next (Raft paper, figure 4).
 
   void becomeFollower(long newTerm, long leader) {
     noteDeposed();
@@ -344,9 +341,7 @@ final class RaftCore {
     }
   }
 
-  // ---- What happens whatever the role is.
-
-  /** Time passes by one tick. */
+  /** Advances the logical clock by one tick. */
   void tick() {
     ticks++;
     role.tick();
@@ -378,19 +373,17 @@ final class RaftCore {
     }
   }
 
-  // ---- What a Ready is made of.
-
-  /** The log: what has to be written and what is to be applied. */
+  /** Returns the log, which supplies the entries to persist and to apply. */
   RaftLog log() {
     return log;
   }
 
-  /** What is to be sent, and the reads that are confirmed. */
+  /** Returns the outgoing messages and confirmed reads. */
   Outbox outbox() {
     return outbox;
   }
 
-  /** What has to be durable besides the log. */
+  /** Returns the state to persist in addition to the log. */
   HardState hardState() {
     return new HardState(term, storedVote(), log.committed(), founding.number());
   }
@@ -417,7 +410,7 @@ final class RaftCore {
     return new SoftState(role.leader(), role.name());
   }
 
-  // ---- What a tracer is shown; nothing is built if there is none.
+  // Events are created only if there is a tracer.
 
   private void trace(TraceEvent.Kind kind) {
     trace(kind, null);

@@ -10,30 +10,32 @@ import java.util.TreeMap;
 /**
  * A leader's linearizable reads and its lease (Raft thesis, section 6.4).
  *
- * <p>Both rest on rounds of heartbeats. Rounds are counted, and the count is echoed: an answer to round r proves that
- * its sender followed this leader at some moment <em>after</em> r began. A read may be answered with the commit index
- * of the moment it was asked once a quorum has answered a round that began after it was asked. The caller's own marks
- * play no part in this, so neither repeated marks nor late answers can confirm a read that began after them
- * (etcd-io/etcd#20418).
+ * <p>Both depend on numbered heartbeat rounds. A response echoes the number, which proves that its
+ * sender followed this leader at some time <em>after</em> the round began. A read is confirmed,
+ * with the commit index at the time of its request, once a quorum has acknowledged a round that
+ * began after the request. The caller's context is not used for this, so neither reused contexts
+ * nor late responses can confirm a later read (etcd-io/etcd#20418).
  *
- * <p>A leader does not know what is committed before it has committed an entry of its own term; reads that come earlier
- * are parked.
+ * <p>A leader does not know the commit index until it has committed an entry of its own term.
+ * Earlier reads are parked until then.
  *
- * <p>A member that has lost its data reads, too, to be taken in again: see {@link Amnesia}.
+ * <p>A member that has lost its data uses a read to request readmission; see {@link Amnesia}.
  */
 final class Reads {
-  /** Reads that may wait at once, parked ones included; more are turned away. */
+  /** The maximum number of pending reads, including parked ones. Further reads are rejected. */
   static final int MAX_WAITING_READS = 1 << 16;
 
   /** Additional capacity for confirmations of leadership: leases depend on them, so reads must not crowd them out. */
   private static final int RESERVED_CONFIRMATIONS = 1 << 10;
 
-  /** Someone wants to read; {@code byRound} if the lease does not count for it. */
+  /** A read request. If {@code byRound} is true, the lease cannot confirm it. */
   private record Request(long from, long context, boolean byRound) {}
 
   private record Waiting(long round, long index, Request request) {}
 
-  /** A member without data, which waits for an entry to be held without it. */
+  /**
+   * The request of a member without data, pending until a quorum without it has stored an entry.
+   */
   private record Readmission(long context, long index) {}
 
   private record Beat(long tick, long firstRound) {}
@@ -43,7 +45,7 @@ final class Reads {
   private final Deque<Request> parked = new ArrayDeque<>();
   private final Deque<Waiting> waiting = new ArrayDeque<>();
   private final SortedMap<Long, Readmission> readmissions = new TreeMap<>();
-  // When rounds began: one element a tick, the newest last, and none older than a lease can be.
+  // The first round of each recent tick, oldest first, for as long as a lease can last.
   private final Deque<Beat> beats = new ArrayDeque<>();
   private long round;
 
@@ -53,14 +55,14 @@ final class Reads {
     noteRound();
   }
 
-  /** Sends a heartbeat to everybody. */
+  /** Starts a round by sending a heartbeat to every other member. */
   void beginRound() {
     noteRound();
     leader.replication().broadcastHeartbeat(round);
     release();
   }
 
-  /** Whether there was such a round: an answer to one that never began would confirm what is still to come. */
+  /** Returns whether a round has begun. A response to a future round would confirm future reads. */
   boolean hasBegun(long answeredRound) {
     return answeredRound <= round;
   }
@@ -75,7 +77,7 @@ final class Reads {
     }
   }
 
-  /** A client asks to read; returns false if too many wait already. */
+  /** Requests a read. Returns false if too many are pending. */
   boolean request(long from, long context) {
     return request(new Request(from, context, false));
   }
@@ -97,7 +99,7 @@ final class Reads {
     return true;
   }
 
-  /** More is acknowledged or committed: goes on with the reads that waited for that. */
+  /** Resumes the requests that were waiting for an acknowledgement or a commit. */
   void unpark() {
     if (!parked.isEmpty() && core.hasCommittedInTerm()) {
       while (!parked.isEmpty()) {
@@ -141,9 +143,10 @@ final class Reads {
   }
 
   /**
-   * A member has lost its data. The leader forgets what it acknowledged, appends an entry, and answers when a quorum holds
-   * that without the member. (What is still under way of its former life acknowledges less.) It asks until it is answered,
-   * so a question that comes at a bad time may be dropped.
+   * Handles the readmission request of a member that has lost its data. The leader resets the
+   * member's progress, appends an entry, and responds once a quorum without that member has stored
+   * it. Acknowledgements still in flight from before the data loss cover only earlier entries. The
+   * member retries, so a request that cannot be handled now may be dropped.
    */
   void readmit(Message.ReadIndexRequest m) {
     Readmission known = readmissions.get(m.from());
@@ -170,8 +173,9 @@ final class Reads {
   }
 
   /**
-   * What a quorum holds without this member. Where all others together are none, as in a group of two, it is enough that all
-   * of them hold it: then nobody is left to whom the member could have promised anything else.
+   * Returns the highest index stored by a quorum without this member. If the others cannot form a
+   * quorum, as in a group of two, it is enough that all of them have stored it: no node remains to
+   * which the member could have made a conflicting promise.
    */
   private long heldWithout(long member) {
     long all = Long.MAX_VALUE;
@@ -182,7 +186,7 @@ final class Reads {
     return core.membership().committed(voter -> voter == member ? byAll : leader.replication().match(voter));
   }
 
-  /** The last round that a quorum has answered. */
+  /** Returns the last round that a quorum has acknowledged. */
   private long confirmedRound() {
     return core.membership()
         .committed(id -> id == core.id() ? round : leader.replication().confirmedRound(id));
@@ -211,9 +215,9 @@ final class Reads {
   }
 
   /**
-   * How long a lease is from its start. A follower that hears a heartbeat refuses votes for {@code electionTicks} of
-   * its own ticks, of which the first two may come at once; and this node's next tick may be due at once, too. What
-   * is left is cut by how much the two clocks may differ.
+   * Returns the lease duration. After a heartbeat, a follower rejects votes for {@code
+   * electionTicks} of its own ticks. Its first two ticks may occur immediately, as may the leader's
+   * next one. The remainder is reduced by the permitted clock drift.
    */
   static int leaseDurationTicks(int electionTicks) {
     int margin = 3 + (electionTicks * RawNode.MAX_CLOCK_DRIFT_PERCENT + 99) / 100;

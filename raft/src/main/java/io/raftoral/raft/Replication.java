@@ -11,22 +11,22 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Brings the members' logs in line with the leader's, and counts what a quorum holds (Raft paper, sections 5.3, 5.4.2
- * and 7).
+ * Replicates the leader's log to the members, and advances the commit index (Raft paper, sections
+ * 5.3, 5.4.2 and 7).
  *
- * <p>When a follower refuses an append, both sides skip whole terms to find the point where the logs agree, instead of
- * trying one index after the other. The follower skips back over what it has of terms newer than {@code prevTerm} and
- * answers with index and term of where it stops; the leader skips back over what it has of terms newer than that. For
- * example, probing at 9:
+ * <p>When a follower rejects an append, both sides skip whole terms to find where the logs match,
+ * instead of trying each index. The follower skips back over its entries with terms above {@code
+ * prevTerm}, and returns the index and term where it stops as a hint. The leader then skips back
+ * over its entries with terms above the hint's. Two examples, with entries written as index@term:
  *
  * <pre>
- *   index       1 2 3 4 5 6 7 8 9
- *   leader      1 3 3 3 5 5 5 5 5     the follower's 6 to 4 cannot match anything below the leader's 9@5 ...
- *   follower    1 1 1 1 2 2           ... so far as terms go they can (2 is not above 5): hint 6@2
- *                                     the leader's last entry of a term up to 2 is 1@1: it probes at 1, and it matches
+ * index     1 2 3 4 5 6 7 8 9
+ * leader    1 3 3 3 5 5 5 5 5   The leader probes at 9@5.
+ * follower  1 1 1 1 2 2         The follower's last entry with a term up to 5 is 6@2: the hint.
+ *                               The leader's last entry with a term up to 2 is 1@1: a match.
  *
- *   leader      1 3 3 3 3 3 3 3 7     probing at 8@3
- *   follower    1 3 3 4 4 5 5 5 6     the follower's last entry of a term up to 3 is 3@3: hint 3@3, and it matches
+ * leader    1 3 3 3 3 3 3 3 7   The leader probes at 8@3.
+ * follower  1 3 3 4 4 5 5 5 6   The follower's last entry with a term up to 3 is 3@3: a match.
  * </pre>
  */
 final class Replication {
@@ -41,8 +41,8 @@ final class Replication {
     }
     Progress self = members.get(core.id());
     if (self != null) {
-      // What its log holds from older terms cannot be committed by counting, so it may be taken as held before it is
-      // known to be durable. Entries of this term count only once they are: see Outbox.
+      // Entries of older terms are never committed by counting replicas, so the leader may count
+      // its own before they are durable. Entries of this term count only once durable; see Outbox.
       self.maybeUpdate(next - 1);
       self.becomeReplicate();
       self.recentlyActive(true);
@@ -53,14 +53,14 @@ final class Replication {
     return new Progress(next, core.config(), core::violation);
   }
 
-  /** What an operator is told of everybody, by id. */
+  /** Returns the progress of all members, sorted by ID. */
   List<Status.Peer> peers() {
     List<Status.Peer> peers = new ArrayList<>();
     members.forEach((node, progress) -> peers.add(progress.status(node, core.membership().isLearner(node))));
     return List.copyOf(peers);
   }
 
-  /** Sends everybody what they lack, or at least the commit index. */
+  /** Sends each follower its missing entries, or at least the commit index. */
   void broadcastAppend() {
     for (var member : members.entrySet()) {
       if (member.getKey() != core.id()) {
@@ -84,7 +84,9 @@ final class Replication {
     }
   }
 
-  /** Sends {@code to} what it lacks, or at least the commit index, unless flow control says no. */
+  /**
+   * Sends {@code to} its missing entries, or at least the commit index, if flow control permits.
+   */
   void send(long to) {
     Progress progress = members.get(to);
     if (progress != null) {
@@ -102,7 +104,8 @@ final class Replication {
       return maybeSendSnapshot(to, progress);
     }
     List<Entry> entries = List.of();
-    // With a full window only an empty append goes out: if everything in flight was lost, its answer frees the window.
+    // With a full window, send only an empty append. If all in-flight appends were lost, its
+    // response frees the window.
     if (progress.state() != Status.Replication.REPLICATE || !progress.isWindowFull()) {
       try {
         long limitBytes = core.config().maxSizePerMessageBytes();
@@ -124,31 +127,31 @@ final class Replication {
 
   private boolean maybeSendSnapshot(long to, Progress progress) {
     if (!progress.recentlyActive()) {
-      return false; // A snapshot to a dead node would be read for nothing.
+      return false; // Do not read a snapshot for an unresponsive node.
     }
     Snapshot snapshot;
     try {
       snapshot = core.log().snapshotToSend();
     } catch (LogStorage.SnapshotUnavailableException e) {
-      return false; // It is being made. The member's next heartbeat answer brings us here again.
+      return false; // Still being created. The next heartbeat response triggers a retry.
     }
     progress.becomeSnapshot(snapshot.metadata().index());
     core.send(new Message.InstallSnapshot(core.id(), to, core.term(), snapshot, core.founding().number()));
     return true;
   }
 
-  /** A member holds the log durably up to some index; returns whether that was news. */
+  /** Handles an acknowledged append. Returns whether it changed the member's progress. */
   boolean accepted(Message.AppendAccepted m) {
     Progress progress = members.get(m.from());
     if (progress == null) {
       return false;
     }
     if (m.matchIndex() > core.log().lastIndex()) {
-      core.rejectMessage(); // Nobody can hold what this leader does not.
+      core.rejectMessage(); // A follower cannot match entries that the leader does not have.
       return false;
     }
     progress.recentlyActive(true);
-    // News; or a probe was answered that found nothing new, and still shows that the logs agree.
+    // A probe that does not advance the match index still proves that the logs match.
     boolean probeMatched = progress.state() == Status.Replication.PROBE && progress.match() == m.matchIndex();
     if (!progress.maybeUpdate(m.matchIndex()) && !probeMatched) {
       return false;
@@ -156,7 +159,8 @@ final class Replication {
     switch (progress.state()) {
       case PROBE -> progress.becomeReplicate();
       case SNAPSHOT -> {
-        // Whether through the snapshot or an append that overtook it: once the log connects, go on by appends.
+        // Resume appends once the member has reached the retained log, through either the snapshot
+        // or a reordered append.
         if (progress.match() + 1 >= core.log().firstIndex()) {
           progress.becomeReplicate();
         }
@@ -176,8 +180,9 @@ final class Replication {
   }
 
   /**
-   * Commits what a quorum holds, if it ends in an entry of this term: entries of older terms are committed only along
-   * with one of this term, never by counting (Raft paper, section 5.4.2 and figure 8). Then everybody is told.
+   * Commits the highest index stored by a quorum if its entry is from this term, and notifies the
+   * followers. Entries of older terms are committed only indirectly, never by counting replicas
+   * (Raft paper, section 5.4.2 and figure 8).
    */
   private boolean maybeCommit() {
     long quorumHolds = core.membership().committed(this::match);
@@ -188,20 +193,20 @@ final class Replication {
     return true;
   }
 
-  /** What a member is known to hold. */
+  /** Returns a member's match index, or 0 for an unknown node. */
   long match(long node) {
     Progress progress = members.get(node);
     return progress == null ? 0 : progress.match();
   }
 
-  /** A member does not hold the entry before those that were appended. */
+  /** Handles a rejected append: the member lacks the entry that precedes it. */
   void rejected(Message.AppendRejected m) {
     Progress progress = members.get(m.from());
     if (progress == null) {
       return;
     }
     if (m.rejectedIndex() > core.log().lastIndex()) {
-      core.rejectMessage(); // Nobody can refuse what this leader cannot have sent.
+      core.rejectMessage(); // This leader cannot have sent such an append.
       return;
     }
     progress.recentlyActive(true);
@@ -226,8 +231,9 @@ final class Replication {
     progress.recentlyActive(true);
     progress.confirmRound(m.round());
     progress.resume();
-    // Appends to it may have been lost: one more is tried, empty if the window is full. One that is caught up but
-    // probed, since it was once unreachable, gets an empty append too, so that its answer ends the probing.
+    // Appends may have been lost, so send another, which is empty if the window is full. A
+    // caught-up member that is in PROBE after being unreachable also gets one, so that its response
+    // ends the probing.
     if (progress.match() < core.log().lastIndex() || progress.state() == Status.Replication.PROBE) {
       maybeSend(m.from(), progress, true);
     }
@@ -243,12 +249,12 @@ final class Replication {
       progress.snapshotFailed();
     }
     progress.becomeProbe();
-    // If it arrived, its answer to the snapshot is on the way; if not, the member deserves a pause: go on after its
-    // next sign of life.
+    // If the snapshot was delivered, its acknowledgement will follow. If not, back off until the
+    // member next responds.
     progress.pause();
   }
 
-  /** Messages to {@code node} get lost: stop streaming. */
+  /** Stops pipelining to {@code node}, because messages to it are being lost. */
   void unreachable(long node) {
     Progress progress = members.get(node);
     if (progress != null && progress.state() == Status.Replication.REPLICATE) {
@@ -256,7 +262,7 @@ final class Replication {
     }
   }
 
-  /** Appends to {@code node} had to wait for its connection: sends what has gathered. */
+  /** Sends the entries that accumulated while the connection to {@code node} was congested. */
   void decongested(long node) {
     Progress progress = members.get(node);
     if (progress != null) {
@@ -265,7 +271,7 @@ final class Replication {
     }
   }
 
-  /** Takes up new members, drops those that left, and counts anew: a smaller quorum may hold more. */
+  /** Updates the members and recomputes the commit index, which a smaller quorum may advance. */
   void membershipChanged() {
     updateMembers();
     if (!maybeCommit()) {
@@ -278,13 +284,13 @@ final class Replication {
     }
   }
 
-  /** Takes up new members and drops those that left. */
+  /** Starts tracking new members, and stops tracking removed ones. */
   void updateMembers() {
     members.keySet().removeIf(node -> !core.membership().contains(node));
     for (long node : core.membership().members()) {
       if (!members.containsKey(node)) {
         Progress progress = newProgress(Math.max(core.log().lastIndex(), 1));
-        // It had no chance to answer yet: check-quorum gives it one round.
+        // A new member has had no chance to respond, so it passes the next quorum check.
         progress.recentlyActive(true);
         members.put(node, progress);
       }

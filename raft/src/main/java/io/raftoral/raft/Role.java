@@ -5,8 +5,8 @@ import io.raftoral.raft.message.Message;
 import java.util.List;
 
 /**
- * What a node is in its present term, with the state that only this role has. A role object lives as long as the node
- * stays in that role and term; whatever must survive is in {@link RaftCore}.
+ * A node's role in its current term, with the state specific to that role. An instance lasts until
+ * the role or term changes; longer-lived state is in {@link RaftCore}.
  */
 sealed interface Role permits Follower, Candidate, Leader {
 
@@ -18,11 +18,14 @@ sealed interface Role permits Follower, Candidate, Leader {
   /** One tick passed. */
   void tick();
 
-  /** Handles a message of the present term, or one without a term. Votes are none of a role's business. */
+  /**
+   * Handles a message of the current term, or one without a term. Vote requests do not reach the
+   * role.
+   */
   void step(Message message);
 
-  // What the embedder asks of this node: a leader does it, a follower forwards it, a candidate knows no leader to forward
-  // it to.
+  // A leader executes the requests below, and a follower forwards them. A candidate knows no leader
+  // to forward them to.
 
   /** See {@link RawNode#propose(List)}. */
   ProposalResult propose(List<byte[]> data);

@@ -53,7 +53,7 @@ final class AsyncNode {
     this.raw = new RawNode(config, storage, random, tracer);
   }
 
-  /** Takes all Readys; returns what leaves at once. */
+  /** Takes all Readys, and returns the messages that may be sent immediately. */
   List<Message> takeReadys() {
     List<Message> sent = new ArrayList<>();
     while (!down && raw.hasReady()) {
@@ -73,7 +73,10 @@ final class AsyncNode {
     return sent;
   }
 
-  /** Makes up to {@code count} of the oldest writes durable, acknowledged by the last; returns what may leave then. */
+  /**
+   * Persists up to {@code count} of the oldest writes with one acknowledgement. Returns the
+   * messages that waited for them.
+   */
   List<Message> write(int count) {
     List<Message> sent = new ArrayList<>();
     long number = 0;
@@ -101,7 +104,7 @@ final class AsyncNode {
     if (batch != null) {
       for (Entry entry : batch) {
         if (entry.index() <= applied) {
-          continue; // A snapshot has overtaken it.
+          continue; // A snapshot already covers this entry.
         }
         if (entry.index() != applied + 1) {
           throw new AssertionError("node " + id + " applies " + entry + " after index " + applied);
@@ -113,7 +116,7 @@ final class AsyncNode {
     }
   }
 
-  /** The state machine becomes durable as it is, and perhaps lets go of the log. */
+  /** Makes the applied state durable, and optionally compacts the log. */
   void checkpoint(boolean compact) {
     checkpoint = applied;
     if (compact && applied > storage.firstIndex()) {

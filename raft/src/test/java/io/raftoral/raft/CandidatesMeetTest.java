@@ -8,11 +8,11 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Nodes that want to lead at the same time do not keep each other from it. */
+/** Tests that simultaneous candidates do not split the vote. */
 class CandidatesMeetTest {
   private static final int ELECTION_TICKS = 50;
 
-  /** Nodes whose leader has fallen silent for long, without anybody having campaigned. */
+  /** Returns a cluster that has lost its leader, and in which no node has campaigned since. */
   private static TestCluster leaderless(int size) {
     TestCluster cluster = TestCluster.of(size, config -> config.withTicks(ELECTION_TICKS, 5));
     cluster.elect(size);

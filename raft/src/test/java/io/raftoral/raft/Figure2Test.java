@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The rules of the Raft paper's figure 2, one by one, on a single node that is spoken to directly. */
+/** Tests each rule in figure 2 of the Raft paper by passing messages to a single node. */
 class Figure2Test {
 
   /** Node 1 of three, whose log holds entries of these terms. */

@@ -17,18 +17,19 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Whatever arrives from the network, a core stays whole: messages of every kind with absurd fields, from members,
- * strangers and nobody, are rejected and counted, or obeyed if a correct node could have sent them. None breaks a
- * rule.
+ * Tests that network input cannot corrupt a core. It receives every kind of message with invalid
+ * fields, from members, non-members and invalid IDs. Each must be rejected and counted, or
+ * processed if a correct node could have sent it, without violating an invariant.
  *
- * <p>One message is the exception, and by design (scenario 41): a leader that speaks of a commit beyond this node's log
- * shows that the log has lost something. It is left out here; {@code LogScenariosTest} and a golden file have it.
+ * <p>There is one deliberate exception (scenario 41): a leader's commit index beyond this node's
+ * log proves that the log has lost entries. {@code LogScenariosTest} and a golden file cover that
+ * case.
  */
 class HostileMessagesTest {
   private static final int SEEDS = Integer.getInteger("raftoral.hostile.seeds", 40);
   private static final int MESSAGES = 400;
 
-  /** Where a node is when it comes under fire. */
+  /** The node's state before it receives the messages. */
   enum Setting {
     FRESH,
     FOLLOWER,
@@ -188,12 +189,12 @@ class HostileMessagesTest {
     return node;
   }
 
-  /** A number near one that means something, or an absurd one. */
+  /** Returns a number close to {@code meaningful}, or an extreme value. */
   private static long number(Random random, long meaningful) {
     return switch (random.nextInt(12)) {
       case 0 -> Long.MAX_VALUE;
       case 1 -> Long.MIN_VALUE;
-      // The largest number that passes, which spoils a node for everything that follows, is seldom.
+      // Use the largest valid number rarely, because it makes all later messages irrelevant.
       case 2 -> Long.MAX_VALUE / 4 + (random.nextInt(200) == 0 ? 0 : 1);
       case 3 -> -1;
       case 4 -> 0;

@@ -17,8 +17,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * What leaders and followers do with requests, members and limits, on a single node that is spoken
- * to directly.
+ * Tests how leaders and followers handle requests, membership and limits, by passing messages to a
+ * single node.
  */
 class LeaderAndFollowerTest {
   private static final ConfState THREE = ConfState.ofVoters(List.of(1L, 2L, 3L));
@@ -349,7 +349,7 @@ class LeaderAndFollowerTest {
     node.handleReadys();
     node.step(new Message.AppendAccepted(2, 1, 1, 2));
     node.storage.compact(2);
-    // Node 3 was not heard of, and its log ends somewhere before.
+    // Node 3 has not responded yet, and its log ends before the compacted index.
     assertThat(node.step(new Message.AppendRejected(3, 1, 1, 1, 0, 0)))
         .as("an old answer")
         .isEmpty();

@@ -6,7 +6,7 @@ import io.raftoral.raft.message.Message;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** What followers make of the news that their leader's process has ended. */
+/** Tests how followers react to a report that their leader's process has exited. */
 class LeaderGoneTest {
   private static final int ELECTION_TICKS = 50;
 
@@ -108,7 +108,7 @@ class LeaderGoneTest {
   @Test
   void whatWasPromisedToALeaderWithALeaseBindsUntilThatIsOver() {
     TestCluster cluster = cluster(false);
-    // The last heartbeat on which a lease rests; from now on there is none.
+    // Send one last heartbeat that confirms a lease, and then waive the lease.
     cluster.raw(3).readIndex(1);
     cluster.settle();
     cluster.raw(3).waiveLease();

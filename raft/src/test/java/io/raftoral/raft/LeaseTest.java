@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Scenarios 18 to 20: a lease is never longer than what the followers' promises carry. */
+/** Scenarios 18 to 20: a lease never outlasts the followers' promises not to vote. */
 class LeaseTest {
 
   private static TestNode node(boolean lease) {
@@ -70,8 +70,8 @@ class LeaseTest {
 
   @Test
   void aHeartbeatIsNotAnsweredBeforeTheFirstTermIsDurable() {
-    // A node that has never been in a term does not know after a restart that it has confirmed a lease. So it confirms
-    // none before it is bound to remember.
+    // A node without a stored term would not know after a restart that it may have confirmed a
+    // lease, so it confirms none until its term is durable.
     TestNode node = node(true);
     node.raw().step(new Message.Heartbeat(2, 1, 1, 0, 7));
     Ready first = node.raw().ready();
@@ -167,7 +167,7 @@ class LeaseTest {
     TestNode follower = node(true);
     follower.raw().fixElectionTimeout(20);
     follower.step(new Message.Heartbeat(2, 1, 1, 0, 1));
-    // A late answer to a candidacy of long ago takes this node to term 7, where it knows no leader.
+    // A late response from an old election moves this node to term 7, where it knows no leader.
     follower.step(new Message.VoteResponse(3, 1, 7, false, 0, 0));
     assertThat(follower.status().term()).isEqualTo(7);
     assertThat(follower.step(voteRequest(3, 8, false))).isEmpty();

@@ -32,7 +32,7 @@ class LogScenariosTest {
   void scenario3whatWasAcknowledgedSurvivesTheLossOfAllThatNeedNotBeSynced() {
     TestCluster cluster = TestCluster.of(3);
     cluster.elect(1);
-    // Nobody but the leader hears that the entry is committed, and the leader does not come back.
+    // Only the leader learns that the entry is committed, and it is not restarted.
     cluster.drop(m -> m instanceof Message.AppendRequest append && append.entries().isEmpty());
     cluster.propose(1, "a");
     assertThat(cluster.node(1).applied).containsExactly("a");
@@ -59,7 +59,7 @@ class LogScenariosTest {
     cluster.node(2).crash();
     cluster.node(2).restart();
     cluster.tick(1);
-    // The same context again, in a new life; and the answer to the first one comes at last.
+    // Reuse the context after the restart, and then deliver the response to the first read.
     cluster.raw(2).readIndex(5);
     cluster.node(2).raw().step(late.getFirst());
     cluster.collect();

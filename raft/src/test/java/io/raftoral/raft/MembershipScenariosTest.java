@@ -45,8 +45,9 @@ class MembershipScenariosTest {
 
   @Test
   void scenario10aNodeThatMustRefuseAVoteLearnsFromItThatAChangeIsCommitted() {
-    // Nodes 2 and 3 were left behind by a joint change that is over; node 1 holds it all and does not know. Node 4
-    // knows, but its log is shorter, so node 1 must refuse it, and is the only one who can win.
+    // A completed joint change removed nodes 2 and 3. Node 1 has all entries, but does not know
+    // that the change is committed. Node 4 knows but has a shorter log, so node 1 must reject it,
+    // and only node 1 can win.
     ConfState joint = new ConfState(List.of(1L, 4L), List.of(), THREE.voters(), List.of(), false);
     MemoryLogStorage storage = new MemoryLogStorage(joint);
     storage.append(

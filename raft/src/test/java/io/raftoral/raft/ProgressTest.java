@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import org.junit.jupiter.api.Test;
 
-/** What a leader concludes from a member's answers. */
+/** Tests how a member's responses change its replication progress. */
 class ProgressTest {
   private static final RaftInvariantViolation.Place PLACE =
       (index, rule) -> new RaftInvariantViolation(1, 3, index, rule);

@@ -105,7 +105,10 @@ class PurityTest {
     allowed("trace", List.of("message", "membership"), ROOT + ".RoleName");
   }
 
-  /** Of the root package only {@code words}, which programs know by these names. */
+  /**
+   * Checks that {@code from} uses only the packages {@code to} and the public root classes {@code
+   * words}.
+   */
   private static void allowed(String from, List<String> to, String... words) {
     DescribedPredicate<JavaClass> inside = resideInAPackage(ROOT + "." + from);
     DescribedPredicate<JavaClass> known = inside.or(not(resideInAPackage(ROOT + ".."))).or(named(words));

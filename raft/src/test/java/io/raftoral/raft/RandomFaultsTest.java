@@ -106,7 +106,8 @@ class RandomFaultsTest {
             new AsyncNode(config, founders, new Random(seed * 31 + id), recording.tracer(), this::applied);
         recording.starts(id, List.of());
         node.nextTick = random.nextInt(TICK);
-        // With leases clocks differ by less than the stated bound, without by far more.
+        // With leases, clock drift stays within the documented bound. Without them, it is much
+        // larger.
         node.tickLength = lease ? TICK - 3 + random.nextInt(7) : TICK - 30 + random.nextInt(60);
         nodes.put(id, node);
       }
@@ -217,7 +218,7 @@ class RandomFaultsTest {
               case 1 -> ConfChange.Kind.REMOVE;
               default -> ConfChange.Kind.ADD_VOTER;
             };
-        // Two voters stay at least, so that the group can be expected to go on.
+        // Keep at least two voters, so that the group can be expected to make progress.
         if (kind != ConfChange.Kind.ADD_VOTER && now.voters().size() - count < 2) {
           kind = ConfChange.Kind.ADD_VOTER;
         }

@@ -18,7 +18,10 @@ import java.util.function.UnaryOperator;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
-/** What a change of role starts anew, and what an answer is worth: the small print that larger scenarios pass over. */
+/**
+ * Tests edge cases that larger scenarios miss: the state that a role change resets, and the effects
+ * of individual responses.
+ */
 class RolesAndAnswersTest {
 
   private static RaftConfig plain(RaftConfig config) {
@@ -60,8 +63,6 @@ class RolesAndAnswersTest {
   private static Status.Peer peer(TestNode node, long id) {
     return node.status().peers().stream().filter(peer -> peer.node() == id).findFirst().orElseThrow();
   }
-
-  // ---- Roles.
 
   @Test
   void aNewTermGivesAFollowerItsWholePatience() {
@@ -147,8 +148,6 @@ class RolesAndAnswersTest {
         .hasMessage("node 1, term 4, index 1: the log ends in term 5: the storage lost the term it had acknowledged");
   }
 
-  // ---- Votes.
-
   @Test
   void aRefusalCountsWhateverItSaysOfTheCommitWhichIsNotLearntFromIt() {
     TestNode node = node(3, RolesAndAnswersTest::plain, 1, 1);
@@ -178,8 +177,6 @@ class RolesAndAnswersTest {
     assertThat(node.step(request)).containsExactly(new Message.PreVoteResponse(1, 3, 1, false, 0, 0));
   }
 
-  // ---- A follower's answers.
-
   @Test
   void anEmptyAppendAtTheBeginningOfTheLogIsAccepted() {
     assertThat(node(3, RolesAndAnswersTest::plain).step(new Message.AppendRequest(2, 1, 1, 0, 0, 0, List.of())))
@@ -198,8 +195,6 @@ class RolesAndAnswersTest {
   private static Snapshot snapshot(long index, long term) {
     return new Snapshot(new SnapshotMetadata(index, term, ConfState.ofVoters(List.of(1L, 2L, 3L))), new byte[0]);
   }
-
-  // ---- A leader and the answers.
 
   @Test
   void aCaughtUpMemberThatIsProbedIsStreamedToAgainAfterItsAnswer() {

@@ -12,7 +12,10 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/** A core whose embedder works off one Ready after the other ({@link RaftConfig#asyncStorage()} is off). */
+/**
+ * Tests a core whose Readys are processed sequentially, with {@link RaftConfig#asyncStorage()}
+ * disabled.
+ */
 class SynchronousStorageTest {
   private final MemoryLogStorage storage = new MemoryLogStorage(ConfState.ofVoters(List.of(1L, 2L, 3L)));
 

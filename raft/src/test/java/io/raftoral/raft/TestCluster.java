@@ -73,7 +73,7 @@ final class TestCluster {
     return leader;
   }
 
-  /** Handles Readys and delivers messages until nothing moves any more. */
+  /** Handles Readys and delivers messages until none remain. */
   void settle() {
     for (int i = 0; i < 100_000; i++) {
       collect();
@@ -128,7 +128,7 @@ final class TestCluster {
     return result;
   }
 
-  /** One tick for everybody, after which everything settles. */
+  /** Ticks every running node {@code times} times, settling after each tick. */
   void tick(int times) {
     for (int i = 0; i < times; i++) {
       nodes.values().stream().filter(node -> !node.isDown()).forEach(node -> node.raw().tick());

@@ -62,7 +62,7 @@ final class TestNode {
     return down;
   }
 
-  /** Whatever was written without the wish to sync it is lost: at most a commit index. */
+  /** Crashes the node and loses its unsynced writes, which contain at most a commit index. */
   void crash() {
     down = true;
     storage.hardState(synced);
@@ -74,13 +74,13 @@ final class TestNode {
     raw = start();
   }
 
-  /** A message arrives and is dealt with; returns what is to be sent. */
+  /** Processes a message, and returns the outgoing messages. */
   List<Message> step(Message message) {
     raw.step(message);
     return handleReadys();
   }
 
-  /** So many ticks, each dealt with before the next. */
+  /** Ticks {@code times} times, and handles the Readys after each tick. */
   void tick(int times) {
     for (int i = 0; i < times; i++) {
       raw.tick();

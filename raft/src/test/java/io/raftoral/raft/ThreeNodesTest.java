@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
-/** The life of a small group, end to end in memory. */
+/** End-to-end tests of a small in-memory group. */
 class ThreeNodesTest {
 
   @Test
@@ -50,7 +50,7 @@ class ThreeNodesTest {
     cluster.nodes.values().forEach(node -> assertThat(node.applied).containsExactly("a"));
   }
 
-  /** After how many ticks a cluster has another leader when the one that it has had for a while is cut off. */
+  /** Isolates an established leader, and returns the number of ticks until it is replaced. */
   private static int ticksToReplace(int size, long leader, Consumer<TestCluster> meanwhile) {
     TestCluster cluster = TestCluster.of(size, config -> config.withTicks(50, 5));
     cluster.tick(100);

@@ -1,4 +1,4 @@
-/** Tests of the Raft core through its public face. */
+/** Tests of the Raft core through its public API. */
 @NullMarked
 package io.raftoral.raft;
 

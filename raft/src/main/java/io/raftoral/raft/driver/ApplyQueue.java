@@ -11,21 +11,21 @@ import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one group's state machine has to do, in order and in bounded steps: apply committed entries,
- * and what comes between them.
+ * Queues the work of one group's state machine, in order and in bounded steps: batches of committed
+ * entries, and the tasks between them.
  *
- * <p>At most {@link #MAX_OUTSTANDING} steps are with the host, so that one runs while the next is
- * at hand. Everything else waits here, where entries of several Readys still merge into one batch.
- * What waits is bounded: entries by the core, which hands out no more than twice {@code
- * maxApplyLagBytes} before it is told that they were applied; role changes by {@link #MAX_TASKS};
- * of snapshots there is one of each kind.
+ * <p>At most {@link #MAX_OUTSTANDING} steps are submitted to the host, so that the next is ready
+ * while one runs. The rest wait here, where entries of several Readys can still be merged into one
+ * batch. The queue is bounded: the core hands out at most twice {@code maxApplyLagBytes} of
+ * unapplied entries, {@link #MAX_TASKS} limits role changes, and there is at most one snapshot task
+ * of each kind.
  *
  * <p>Confined to the loop, except for {@link Step#run}.
  */
 final class ApplyQueue {
   private static final int MAX_OUTSTANDING = 2;
 
-  /** A state machine that stands still while the leader changes this often will not move again. */
+  /** A state machine that makes no progress during this many role changes is considered hung. */
   private static final int MAX_TASKS = 4096;
 
   private final GroupLoop group;
@@ -36,24 +36,24 @@ final class ApplyQueue {
 
   private final Deque<Step> waiting = new ArrayDeque<>();
 
-  /** What the membership entries among the waiting ones led to; the core has taken them already. */
+  /** The configurations produced by queued membership entries. The core already uses them. */
   private final Queue<Committed.Configuration> configurations = new ArrayDeque<>();
 
   private int outstanding;
   private int tasks;
 
-  /** Committed entries which were handed in and are not applied yet, in bytes. */
+  /** The size of the committed entries that were queued and are not yet applied. */
   private long lagBytes;
 
   /**
-   * The loop wants to hear at once that a step is done, because more is to follow. Otherwise
-   * nothing depends on it, and waking the loop for every batch that was applied would cost an idle
-   * node a good part of what a command costs. The loop writes this before it looks into the inbox
-   * for the last time, and the apply thread reads it after it has posted, so one of them notices.
+   * Whether a completed step must wake the loop because more work follows. Otherwise nothing
+   * depends on the completion, and a wake-up per batch would be a large part of a command's cost on
+   * an idle node. The loop writes this flag before its last inbox check, and the apply thread reads
+   * it after posting, so at least one sees the other's write.
    */
   private volatile boolean eager;
 
-  /** Something outside waits for the next step to be done. */
+  /** Whether work outside this queue is waiting for the next step to complete. */
   private boolean urged;
 
   /** A step threw; those after it must not run. */
@@ -67,7 +67,7 @@ final class ApplyQueue {
     this.maxLagBytes = driver.config.limits().maxApplyLagBytes();
   }
 
-  /** Whether so much waits for the state machine that commands are refused. */
+  /** Returns whether the apply lag is so large that new commands are rejected. */
   boolean lagsTooMuch() {
     return lagBytes > maxLagBytes;
   }
@@ -76,12 +76,12 @@ final class ApplyQueue {
     return outstanding == 0 && waiting.isEmpty();
   }
 
-  /** The configuration that a membership entry among the next entries leads to. */
+  /** Records the configuration produced by a membership entry that is about to be queued. */
   void configuration(Committed.Configuration configuration) {
     configurations.add(configuration);
   }
 
-  /** Committed entries, following on those before. */
+  /** Queues the next committed entries. */
   void entries(List<Entry> entries) {
     Entries step = new Entries(entries);
     lagBytes += step.bytes;
@@ -90,10 +90,10 @@ final class ApplyQueue {
   }
 
   /**
-   * Anything else, done after the entries that were handed in before. What the loop has to know of
-   * it, it posts itself.
+   * Queues a task to run after the entries queued so far. The task must post any result to the loop
+   * itself.
    *
-   * @param what for the message should it fail
+   * @param what a description of the task, for the error message if it fails
    */
   void task(String what, Runnable action) {
     if (++tasks > MAX_TASKS) {
@@ -117,7 +117,7 @@ final class ApplyQueue {
     chooseEagerness();
   }
 
-  /** Whether the loop has a reason of its own to run as soon as a step is done. */
+  /** Sets whether the caller needs the loop to run as soon as a step completes. */
   void urge(boolean wanted) {
     urged = wanted;
     chooseEagerness();
@@ -130,7 +130,7 @@ final class ApplyQueue {
     }
   }
 
-  /** Entries from the head of the queue, as many as one batch may hold. */
+  /** Removes as many entries from the head of the queue as fit in one batch. */
   private Entries nextBatch() {
     Entries first = (Entries) waiting.remove();
     if (first.bytes > maxBatchBytes && first.entries.size() > 1) {
@@ -170,15 +170,15 @@ final class ApplyQueue {
   }
 
   /**
-   * One thing that the state machine does, off the loop; then it is the input that tells the loop
-   * so.
+   * A state machine operation that runs outside the loop, and then posts itself to the inbox to
+   * report completion.
    */
   private abstract class Step extends Input implements Runnable {
 
-    /** What the state machine does. */
+    /** Runs the operation on the apply thread. */
     abstract void perform();
 
-    /** What the loop does when that is done. */
+    /** Handles the completion on the loop. */
     abstract void performed();
 
     @Override
@@ -240,10 +240,7 @@ final class ApplyQueue {
     private final long bytes;
     private @Nullable Queue<Committed.Configuration> configurations;
 
-    /**
-     * Whether the loop wants to know what the state machine holds durably, and the answer; 0 if it
-     * was not asked.
-     */
+    /** Whether to fetch the state machine's durable index. If not, {@code durableIndex} stays 0. */
     private boolean asksDurable;
 
     private long durableIndex;

@@ -30,7 +30,7 @@ final class CommandPack {
 
   private CommandPack() {}
 
-  /** What a command of this size adds to an entry, in bytes. */
+  /** Returns the number of bytes that a command of this size adds to an entry. */
   static int packedBytes(int commandBytes) {
     return varintBytes(commandBytes) + commandBytes;
   }
@@ -56,18 +56,18 @@ final class CommandPack {
   }
 
   /**
-   * The commands of an entry, which stay where they are until somebody asks for one by itself. For
-   * one thread at a time.
+   * A view of an entry's commands that copies a command only when {@code get} requests it. Not
+   * thread-safe.
    */
   static final class Packed extends AbstractList<byte[]> implements RandomAccess {
     private final byte[] data;
 
-    /** Where each command ends; the first begins where the lengths end. */
+    /** The end offset of each command. The first command starts after the lengths. */
     private final int[] ends;
 
     private final int begin;
 
-    /** Those that were asked for. */
+    /** The cached copies of the commands requested so far. */
     private byte @Nullable [] @Nullable [] copies;
 
     private Packed(byte[] data, int begin, int[] ends) {
@@ -110,9 +110,9 @@ final class CommandPack {
   }
 
   /**
-   * The commands that {@link #pack} packed. They share {@code data}.
+   * Returns the commands encoded by {@link #pack}, as a view of {@code data}.
    *
-   * @throws IllegalArgumentException if {@code data} is nothing that this version can have packed
+   * @throws IllegalArgumentException if {@code data} is malformed or has an unsupported version
    */
   static List<byte[]> unpack(byte[] data) {
     if (data.length == 0) {

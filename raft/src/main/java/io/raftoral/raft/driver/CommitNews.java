@@ -7,29 +7,33 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Appends that hold no entries and tell a follower only how far the log is committed. Where entries follow one another
- * quickly they wait: mostly the next entries come before long, and say the same. For a client that does one thing after the
- * other that is half of all messages, with their answers. Where entries are rare, news leaves at once; so does news of commands
- * for which a follower waits, since it would lose the time with each step.
+ * Delays commit notifications: empty appends that only tell a follower the commit index. When
+ * entries are frequent, the next append usually follows soon and carries the same information. For
+ * a sequential client, notifications and their responses would be half of all messages. A
+ * notification is sent immediately if entries are rare, or if the follower is waiting for the
+ * committed commands, since the delay would add to each of its steps.
  *
- * <p>To Raft this is a network that is slow now and then. Confined to the loop.
+ * <p>To Raft, this looks like an occasionally slow network. Confined to the loop.
  */
 final class CommitNews {
-  /** How long news waits at most. A follower applies so much later what nothing follows. */
+  /**
+   * The maximum delay of a notification, and thus the extra apply lag of a burst's last entry on a
+   * follower.
+   */
   static final long MAX_HELD_NANOS = 4_000_000;
 
-  /** News waits so many times as long as entries take to follow one another. */
+  /** A notification's delay, as a multiple of the average interval between entries. */
   private static final int GAPS = 2;
 
-  /** The weight of the newest gap in their average is one of so many parts. */
+  /** The newest interval has a weight of {@code 1 / SMOOTHING} in the moving average. */
   private static final int SMOOTHING = 4;
 
   private final DriverHost host;
 
-  /** The newest for each follower. */
+  /** The newest delayed notification for each follower. */
   private final SortedMap<Long, Message> held = new TreeMap<>();
 
-  /** Followers that wait for commands, and for which. */
+  /** The entries whose commit each follower is waiting for. */
   private final SortedMap<Long, Awaited> awaited = new TreeMap<>();
 
   /** A follower waits for the entries at these indexes, and perhaps for some between them. */
@@ -37,7 +41,10 @@ final class CommitNews {
 
   private long dueNanos;
 
-  /** How much time there was between entries of late; what is longer than news may wait counts as twice that. */
+  /**
+   * The moving average of the interval between entries. Samples are capped at twice the maximum
+   * delay.
+   */
   private long gapNanos = 2 * MAX_HELD_NANOS;
 
   private long lastEntriesNanos;
@@ -47,17 +54,17 @@ final class CommitNews {
     this.lastEntriesNanos = host.nanoTime() - gapNanos;
   }
 
-  /** A follower waits until the entry at {@code index} is committed. */
+  /** Records that a follower is waiting for the entry at {@code index} to commit. */
   void await(long follower, long index) {
     awaited.merge(follower, new Awaited(index, index), (known, next) -> new Awaited(known.first, next.last));
   }
 
-  /** Another term or another role: nobody waits for what this leader has appended. */
+  /** Forgets the waiting followers after a change of term or role. */
   void reset() {
     awaited.clear();
   }
 
-  /** Whether a follower waits for something that it has not been told and that this append says is committed. */
+  /** Returns whether this append is the first to report a commit that its recipient waits for. */
   private boolean tellsAwaited(Message.AppendRequest append) {
     Awaited waits = awaited.get(append.to());
     return waits != null && append.commit() >= waits.first;
@@ -68,7 +75,7 @@ final class CommitNews {
         append.to(), (ignored, waits) -> append.commit() >= waits.last ? null : new Awaited(append.commit() + 1, waits.last));
   }
 
-  /** Takes messages that the core has for others, and returns those that leave now. */
+  /** Filters the core's outgoing messages, and returns those to send now. */
   List<Message> sift(List<Message> messages) {
     List<Message> leaving = new ArrayList<>(messages.size());
     boolean entries = false;
@@ -109,12 +116,12 @@ final class CommitNews {
     return true;
   }
 
-  /** Whether there is news that waits. */
+  /** Returns whether any notification is being delayed. */
   boolean waits() {
     return !held.isEmpty();
   }
 
-  /** What has waited long enough. Sees to it that the loop comes again for what has not. */
+  /** Removes and returns the delayed notifications if they are due, or else schedules a wake-up. */
   List<Message> due() {
     if (held.isEmpty()) {
       return List.of();

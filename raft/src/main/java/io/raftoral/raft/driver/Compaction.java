@@ -5,21 +5,23 @@ import java.util.Deque;
 import java.util.Iterator;
 
 /**
- * When the log of one group is compacted, and how far: up to the least of where the state machine
- * stood when it was last told to make its state durable, less the tail that is kept for followers
- * that are a little behind; what it does hold durably; and the snapshots that followers are
- * receiving, who need what comes after them. When only the durable index holds it back, the state
- * machine is asked for it again with each batch.
+ * Decides when and how far one group's log is compacted. The limit is the lowest of:
  *
- * <p>The tail has {@code keepEntries} entries, but not more than {@code snapshotBytes}.
+ * <ul>
+ * <li>the applied index at the last flush request, minus a tail for slightly lagging followers;
+ * <li>the state machine's durable index;
+ * <li>the index after which followers that catch up from a snapshot need the log.
+ * </ul>
+ *
+ * <p>While the durable index limits compaction, it is fetched again with every applied batch. The
+ * tail has {@code keepEntries} entries, up to a size of {@code snapshotBytes}.
  */
 final class Compaction {
   /** A log that is held for long has its marks thinned out beyond this number. */
   private static final int MAX_MARKS = 1024;
 
   /**
-   * Marks in so many bytes of log as {@code snapshotBytes}: how exactly the bounds in bytes are
-   * kept.
+   * The number of marks per {@code snapshotBytes} of log, which sets the precision of size limits.
    */
   private static final int MARKS = 16;
 
@@ -27,13 +29,15 @@ final class Compaction {
   private final long snapshotBytes;
   private final long keepEntries;
 
-  /** Where the log stood when it had grown by another step, oldest first; none for what is gone. */
+  /**
+   * Samples of the log's cumulative size, oldest first. Compaction removes those that it passes.
+   */
   private final Deque<Mark> marks = new ArrayDeque<>();
 
   /** Bytes applied since the start. */
   private long bytes;
 
-  /** Entries and bytes applied since the state was last told to become durable. */
+  /** Entries and bytes applied since the last flush request. */
   private long entriesSince;
 
   private long bytesSince;
@@ -42,12 +46,12 @@ final class Compaction {
   private long durableIndex;
   private long compacted;
 
-  /** What was applied up to there, as far as marks tell. */
+  /** The bytes applied up to {@code compacted}, estimated from the marks. */
   private long compactedBytes;
 
   private boolean flushing;
 
-  /** So many bytes were applied up to this index. */
+  /** The total number of bytes applied up to an index. */
   private record Mark(long index, long bytes) {}
 
   Compaction(GroupConfig config, long firstIndex, long applied) {
@@ -59,7 +63,7 @@ final class Compaction {
     this.entriesSince = applied - compacted;
   }
 
-  /** The last entry that is gone. */
+  /** Returns the index of the last compacted entry. */
   long compacted() {
     return compacted;
   }
@@ -93,8 +97,8 @@ final class Compaction {
   }
 
   /**
-   * Whether the state machine is to be told to make its state durable; from then on it has been,
-   * until {@link #flushed}.
+   * Returns whether the caller must request a flush of the state machine. If so, the flush counts
+   * as in flight until {@link #flushed}.
    */
   boolean isDue() {
     if (flushing || entriesSince < snapshotEntries && bytesSince < snapshotBytes) {
@@ -113,15 +117,12 @@ final class Compaction {
     durable(index);
   }
 
-  /** The state machine told what it holds durably. */
+  /** Records the durable index that the state machine reported. */
   void durable(long index) {
     durableIndex = Math.max(durableIndex, index);
   }
 
-  /**
-   * The state was replaced by a snapshot that ends at {@code index}, durably; the log begins anew
-   * after it.
-   */
+  /** Records the durable installation of a snapshot. The log restarts after {@code index}. */
   void restored(long index) {
     durable(index);
     applied = Math.max(applied, index);
@@ -138,14 +139,14 @@ final class Compaction {
   }
 
   /**
-   * Up to where the log may be compacted now; 0 if that would not be worth while.
+   * Advances the compacted index and returns it, or returns 0 if compaction is not worthwhile yet.
    *
-   * @param heldFrom followers need what comes after this index
+   * @param heldFrom the index after which followers need the log
    */
   long compactTo(long heldFrom) {
     long wanted = wanted();
     long to = Math.min(Math.min(wanted, durableIndex), heldFrom);
-    // Small steps are not worth a call; the last one is.
+    // Skip a small step unless it reaches the target.
     if (to <= compacted || to < wanted && !isWorthWhile(to)) {
       return 0;
     }
@@ -164,7 +165,7 @@ final class Compaction {
         || bytesUpTo(to) - compactedBytes >= snapshotBytes / 4;
   }
 
-  /** What was applied up to {@code index}, or to the last mark before it. */
+  /** Returns the bytes applied up to the last mark at or before {@code index}. */
   private long bytesUpTo(long index) {
     long before = compactedBytes;
     for (Mark mark : marks) {
@@ -203,7 +204,8 @@ final class Compaction {
   }
 
   /**
-   * The newest marked index after which at least so many bytes were applied; 0 if there is none.
+   * Returns the newest marked index followed by at least {@code tailBytes} of applied entries, or
+   * 0.
    */
   private long newestBefore(long tailBytes) {
     for (Iterator<Mark> newest = marks.descendingIterator(); newest.hasNext(); ) {

@@ -9,12 +9,12 @@ import java.util.Iterator;
 import java.util.Queue;
 
 /**
- * Questions whether this node still leads, see {@link Group#confirmLeadership}. Unlike reads they are never answered by
- * another node, by a lease, or by a round that began before them. They are not asked twice: an answer to any later heartbeat
- * confirms them as well.
+ * The pending {@link Group#confirmLeadership} requests. Unlike reads, they are never confirmed by
+ * another leader, by a lease, or by a heartbeat round that began earlier. They need no retries,
+ * because responses to any later heartbeat also confirm them.
  */
 final class Confirmations {
-  /** Their contexts are below this and fall; those of reads rise above it. */
+  /** Confirmation contexts count down from this value, and read contexts count up. */
   private static final long FIRST = 0;
 
   private final DriverContext driver;
@@ -25,14 +25,14 @@ final class Confirmations {
 
   private record Question(long context, long term, long deadline, ReadListener listener) {}
 
-  /** Every question that ends gives back its room in {@code quota}. */
+  /** Creates an empty queue. Each request releases its {@code quota} permit when it completes. */
   Confirmations(DriverContext driver, RawNode core, Quota quota) {
     this.driver = driver;
     this.core = core;
     this.quota = quota;
   }
 
-  /** Asks on behalf of {@code term}, which this node leads. */
+  /** Requests confirmation for {@code term}, which this node leads. */
   void ask(long term, ReadListener listener) {
     Question question = new Question(--context, term, driver.clock.now() + driver.config.readTimeoutTicks(), listener);
     asked.add(question);
@@ -42,12 +42,12 @@ final class Confirmations {
     }
   }
 
-  /** Whether the core has answered one of these questions, and not a read. */
+  /** Returns whether {@code state} belongs to a leadership confirmation rather than a read. */
   static boolean isOne(ReadState state) {
     return state.context() < FIRST;
   }
 
-  /** A quorum has answered a round that began after this question, and after all before it. */
+  /** Completes this request and all earlier ones: a quorum has acknowledged a later heartbeat. */
   void confirmed(ReadState state) {
     while (!asked.isEmpty() && asked.element().context >= state.context()) {
       Question question = asked.remove();
@@ -56,19 +56,19 @@ final class Confirmations {
     }
   }
 
-  /** Time passes: what is too old fails. */
+  /** Fails the requests that have timed out. */
   void tick() {
     while (!asked.isEmpty() && asked.element().deadline <= driver.clock.now()) {
       fail(asked.remove());
     }
   }
 
-  /** None of them will be answered any more. */
+  /** Fails all pending requests. */
   void failAll() {
     failAllBut(Group.ANY_TERM);
   }
 
-  /** What was asked on behalf of any other term than {@code term} fails. */
+  /** Fails the requests for any term other than {@code term}. */
   void failAllBut(long term) {
     for (Iterator<Question> each = asked.iterator(); each.hasNext(); ) {
       Question question = each.next();
@@ -83,7 +83,7 @@ final class Confirmations {
     refuse(question.listener);
   }
 
-  /** Answers a question that is not asked. */
+  /** Fails a request that is not in the queue. */
   void refuse(ReadListener listener) {
     quota.release(1, 0);
     driver.tell(listener::failed);

@@ -266,7 +266,7 @@ public record DriverConfig(
    */
   public record SnapshotTransfer(
       int partBytes, long bytesPerTick, int retryTicks, int timeoutTicks) {
-    /** Parts which a receiver has asked for or is about to store. */
+    /** The maximum number of chunks that a receiver has requested but not yet stored. */
     static final int WINDOW_PARTS = 2;
 
     /**

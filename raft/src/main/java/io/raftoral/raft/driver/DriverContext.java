@@ -7,15 +7,15 @@ import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the parts of a driver share: the ways out to disk, network and host, the inbox that leads
- * back to the loop, the clock of ticks, and what is counted.
+ * The state shared by a driver's components: access to the disk, network and host, the loop's
+ * inbox, the tick clock and the counters.
  *
- * <p>One rule stands here: <b>once the driver is halted, nothing leaves</b>. A node that may no
- * longer rely on its disk, or that is being replaced in the same process, must not say another
- * word.
+ * <p>This class enforces that <b>a halted driver produces no output</b>. A node that can no longer
+ * rely on its disk, or is being replaced within the same process, must not send another message.
+ * The output methods may be called on any thread.
  */
 final class DriverContext {
-  /** How many exceptions of listeners are kept; thousands may share one bug. */
+  /** The maximum number of suppressed listener exceptions; one bug may cause thousands. */
   private static final int MAX_KEPT = 8;
 
   final long node;
@@ -30,18 +30,18 @@ final class DriverContext {
   private volatile boolean leaving;
   private volatile boolean halted;
 
-  // What the loop counts.
+  // Counters updated by the loop.
   long entries;
   long commands;
   long writes;
   long refusedProposals;
 
-  /** Refusals that happened on callers' threads, because there was no room. */
+  /** Proposals rejected before the loop processed them, because of overload or shutdown. */
   final LongAdder refusedAtTheDoor = new LongAdder();
 
   /**
-   * Messages of peers that were dropped: no room, no such group, not for this node, or of a kind
-   * that is not used.
+   * Peer messages dropped because of a full inbox, an unknown group, a wrong recipient or an unused
+   * message type.
    */
   final LongAdder droppedMessages = new LongAdder();
 
@@ -66,8 +66,6 @@ final class DriverContext {
         refusedProposals + refusedAtTheDoor.sum(),
         droppedMessages.sum());
   }
-
-  // To the outside. Any thread.
 
   void send(long group, List<Message> messages) {
     if (!messages.isEmpty() && !halted) {
@@ -111,11 +109,9 @@ final class DriverContext {
     }
   }
 
-  // How the driver ends.
-
   /**
-   * Has the loop stop the driver, with a message that says what happened and what to do. Any
-   * thread.
+   * Makes the loop stop the driver. The message must state what happened and what to do. May be
+   * called on any thread.
    */
   void fail(String message, Throwable cause) {
     DriverException failure = new DriverException(message, cause);
@@ -126,7 +122,7 @@ final class DriverContext {
         });
   }
 
-  /** The driver is leaving: from now on it takes nothing new. */
+  /** Begins a graceful shutdown, during which new proposals are rejected. */
   void leave() {
     leaving = true;
   }
@@ -135,7 +131,7 @@ final class DriverContext {
     return leaving;
   }
 
-  /** From now on nothing leaves. */
+  /** Suppresses all further output. */
   void halt() {
     halted = true;
   }
@@ -144,9 +140,8 @@ final class DriverContext {
     return halted;
   }
 
-  // Listeners, which the loop calls. One that throws does not keep the others from being called.
-  // But it is a bug of the
-  // embedder which the driver cannot judge, so the driver stops at the end of the pump.
+  // Calls a listener on the loop. An exception does not prevent calls to other listeners. It is an
+  // application bug with unknown consequences, though, so the driver stops at the end of the pump.
 
   void tell(Runnable listener) {
     try {
@@ -156,7 +151,7 @@ final class DriverContext {
     }
   }
 
-  /** A listener threw. */
+  /** Records an exception thrown by a listener. */
   void threw(Throwable thrown) {
     if (thrownByListeners == null) {
       thrownByListeners = new DriverException("a driver callback threw: " + thrown, thrown);
@@ -165,7 +160,7 @@ final class DriverContext {
     }
   }
 
-  /** Throws what listeners threw since this was called last, if anything. */
+  /** Throws if any listener has thrown since the last call. */
   void rethrow() {
     DriverException failure = thrownByListeners;
     if (failure != null) {

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class DriverThread implements DriverHost, AutoCloseable {
 
-  /** How long {@link #close()} tries to leave in good order. */
+  /** The timeout for a graceful shutdown in {@link #close()}. */
   private static final long LEAVING_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /**
@@ -40,8 +40,8 @@ public final class DriverThread implements DriverHost, AutoCloseable {
   private static final long STOPPING_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   /**
-   * How many turns a lent thread takes one after the other; if the loop has more to do, its own
-   * thread does that.
+   * The maximum number of consecutive loop iterations on a lent thread. The dedicated thread does
+   * any remaining work.
    */
   private static final int MAX_LENT_TURNS = 3;
 
@@ -51,8 +51,8 @@ public final class DriverThread implements DriverHost, AutoCloseable {
   private final List<ThreadPoolExecutor> applyThreads = new ArrayList<>();
 
   /**
-   * Bounded by the driver: two parts of a snapshot received, one read for each follower, one flush,
-   * for each group.
+   * Runs background tasks. The driver bounds them per group: two received snapshot chunks, one read
+   * per follower and one flush.
    */
   private final ThreadPoolExecutor background;
 
@@ -67,7 +67,7 @@ public final class DriverThread implements DriverHost, AutoCloseable {
 
   private volatile boolean asleep;
 
-  /** Until when the loop's thread sleeps unless it is woken. */
+  /** The time at which the dedicated thread wakes up by itself. */
   private volatile long asleepUntil;
 
   /** Held by the thread that runs the driver. */
@@ -75,13 +75,13 @@ public final class DriverThread implements DriverHost, AutoCloseable {
 
   private final Runnable takeTurn = this::takeTurn;
 
-  /** How long the loop may sleep at most. Guarded by the turn. */
+  /** The maximum sleep after the current iteration. Guarded by {@code turn}. */
   private long longestSleepNanos = Long.MAX_VALUE;
 
   /**
-   * How long a turn on a lent thread wanted the loop's thread to sleep at most. What it wanted once
-   * it mostly wants again, and a sleep that is shorter from the start spares waking the thread for
-   * that. Guarded by the turn.
+   * The maximum sleep requested by an iteration on a lent thread. Such requests tend to repeat, so
+   * shortening the dedicated thread's next sleep in advance saves a wake-up. Guarded by {@code
+   * turn}.
    */
   private long lentSleepNanos = Long.MAX_VALUE;
 
@@ -110,9 +110,7 @@ public final class DriverThread implements DriverHost, AutoCloseable {
     this.background = singleThread("raftoral-" + name + "-background");
   }
 
-  /**
-   * The queue needs no bound of its own: the driver gives no more than a few tasks of each group.
-   */
+  /** Creates an executor with an unbounded queue; the driver submits only a few tasks per group. */
   private static ThreadPoolExecutor singleThread(String threadName) {
     return new ThreadPoolExecutor(
         1,
@@ -141,15 +139,15 @@ public final class DriverThread implements DriverHost, AutoCloseable {
   @Override
   public void wake() {
     woken = true;
-    // The thread that has the turn looks again at its end.
+    // The thread that is running the loop rechecks the flag after its iteration.
     if (asleep && !turn.isHeldByCurrentThread() && !LentThread.takesTurn(takeTurn)) {
       LockSupport.unpark(thread);
     }
   }
 
   /**
-   * The loop's turn on a thread that is lent. If another thread has it, that thread sees that it
-   * was woken.
+   * Runs the loop on a lent thread. If another thread holds the lock, that thread sees {@code
+   * woken}.
    */
   private void takeTurn() {
     RaftDriver running = driver;
@@ -269,9 +267,9 @@ public final class DriverThread implements DriverHost, AutoCloseable {
         long now = System.nanoTime();
         if (now - nextTick >= 0) {
           driver.tick();
-          // Ticks keep to a grid as long as they are late by less than their length; then the grid
-          // moves. Even so no two
-          // come closer together than the core may take for a difference between clocks.
+          // Ticks follow a fixed-rate schedule, which shifts when one is late by more than a
+          // period. The interval between two ticks never shrinks by more than the clock drift that
+          // the core tolerates.
           dueNanos = Math.max(dueNanos + tickNanos - now, 0) + now;
           nextTick =
               Math.max(dueNanos - now, tickNanos / 100 * (100 - RawNode.MAX_CLOCK_DRIFT_PERCENT))
@@ -301,16 +299,15 @@ public final class DriverThread implements DriverHost, AutoCloseable {
     long nanos = asleepUntil - System.nanoTime();
     if (!woken && nanos > 0) {
       LockSupport.parkNanos(this, nanos);
-      // Nobody has reason to interrupt this thread; if somebody does, it must not keep it from
-      // sleeping.
+      // Clear any stray interrupt, which would prevent this thread from parking.
       Thread.interrupted();
     }
     asleep = false;
   }
 
   /**
-   * The listener may close this host when it is told of a failure, so it is told without the turn
-   * being held.
+   * Stops the driver. The failure listener is called without the lock, because it may close this
+   * host.
    */
   private void end(RaftDriver driver) {
     turn.lock();
@@ -401,10 +398,10 @@ public final class DriverThread implements DriverHost, AutoCloseable {
     private final List<Runnable> turns = new ArrayList<>(1);
     private boolean lent;
 
-    /** Whose turn is under way on this thread. */
+    /** The driver that this thread is currently pumping. */
     private @Nullable RaftDriver running;
 
-    /** What is to be done after the turns, or is being done. */
+    /** The accepted task, which runs after the loop iterations. It stays set while it runs. */
     private @Nullable Runnable work;
 
     private boolean working;
@@ -427,7 +424,7 @@ public final class DriverThread implements DriverHost, AutoCloseable {
     /** Runs the loop iterations that were requested since {@link #lend()}, and ends the loan. */
     public void giveBack() {
       lent = false;
-      // What a turn wakes from here on gets a thread of its own, so this ends.
+      // Further wake-ups go to the dedicated threads, so the list cannot grow.
       for (int i = 0; i < turns.size(); i++) {
         turns.get(i).run();
       }
@@ -473,7 +470,7 @@ public final class DriverThread implements DriverHost, AutoCloseable {
       return true;
     }
 
-    /** Notes a turn that is needed; false if the calling thread is not lent. */
+    /** Defers a loop iteration to the calling thread. Returns false if that thread is not lent. */
     static boolean takesTurn(Runnable turn) {
       // There may be a million virtual threads, and none of them is lent.
       if (Thread.currentThread().isVirtual()) {

@@ -16,11 +16,11 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The side of a group that any thread may touch: it checks bounds, posts to the inbox, and shows
- * what the loop published.
+ * The thread-safe facade of a group. It checks limits, posts to the inbox, and exposes the state
+ * that the loop has published.
  */
 final class GroupHandle implements Group {
-  /** How many may wait for a view of a group. */
+  /** The maximum number of pending status requests per group. */
   private static final int MAX_STATUS_REQUESTS = 1024;
 
   /** How many membership changes may wait in the inbox. */
@@ -54,18 +54,19 @@ final class GroupHandle implements Group {
   private record Successor(long node, long term) {}
 
   /**
-   * Nobody else leads {@code term} before either moment, see {@link LeaseClock}.
+   * The leader lease for {@code term}, with an expiry time on each clock; see {@link LeaseClock}.
    *
-   * @param untilNanos on the monotonic clock, {@code Long.MIN_VALUE} if there is no lease
-   * @param untilMs on the wall clock
+   * @param untilNanos the expiry on the monotonic clock, or {@code Long.MIN_VALUE} if there is no
+   *     lease
+   * @param untilMs the expiry on the wall clock
    */
   private record Lease(long term, long untilNanos, long untilMs) {}
 
-  /** The lease of a sole voter, on either clock: nobody can be elected without it. */
+  /** The lease expiry of a sole voter on both clocks: no other node can be elected without it. */
   private static final long ENDLESS = Long.MAX_VALUE;
 
   /**
-   * How much of an endless lease is always left: instants are compared by their difference, which
+   * The remaining time reported for an endless lease. Instants are compared by subtraction, which
    * must not overflow.
    */
   private static final long ENDLESS_NANOS = Long.MAX_VALUE / 4;
@@ -249,7 +250,7 @@ final class GroupHandle implements Group {
     listener.refused(reason, leader);
   }
 
-  // What follows is called by the loop.
+  // Only the loop calls the methods below.
 
   void publishLease(long term, long untilNanos, long untilMs) {
     Lease known = lease;

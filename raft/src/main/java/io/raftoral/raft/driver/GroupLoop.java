@@ -25,13 +25,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One group on the loop: feeds its core, and spreads what the core wants done over disk, network
- * and state machine.
+ * Runs one group on the loop: passes inputs to its core, and dispatches the core's output to the
+ * disk, network and state machine.
  *
- * <p>The rule of durability is kept by the core and by the order here: {@code messages} of a Ready
- * go at once, so a leader replicates while its own disk works; {@code messagesAfterPersist}, which
- * carry votes and acknowledgements, go when the {@link LogStore} has said that their Ready is
- * durable, and only then the core hears of it.
+ * <p>Durability depends on the core and on the ordering here. A Ready's {@code messages} are sent
+ * immediately, so a leader replicates in parallel with its own write. Its {@code
+ * messagesAfterPersist} carry votes and acknowledgements, and are sent once the {@link LogStore}
+ * reports that the Ready is durable. Only then is the core notified.
  */
 final class GroupLoop {
   private final long id;
@@ -55,12 +55,12 @@ final class GroupLoop {
   /** The snapshot that this node is receiving. */
   private @Nullable SnapshotReceiver receiver;
 
-  /** What the state machine was told last. */
+  /** The last role change queued for the state machine. */
   private RoleChange role;
 
   /**
-   * In this term this node asked another one to campaign, so its lease is over for good; 0 if in
-   * none.
+   * The last term in which this node asked another to campaign, or 0. It has no lease for the rest
+   * of that term.
    */
   private long transferTerm;
 
@@ -140,7 +140,7 @@ final class GroupLoop {
    * it may have confirmed.
    */
   private void leadIfAlone() {
-    // One that is a candidate already waits for its own vote to be written.
+    // A node that is already a candidate is waiting for its own vote to be persisted.
     if (alone && role.leader() == Message.NOBODY && core.status().role() == RoleName.FOLLOWER) {
       core.campaign();
     }
@@ -153,8 +153,6 @@ final class GroupLoop {
   GroupHandle handle() {
     return handle;
   }
-
-  // Inputs of peers, and of time.
 
   void step(Message message) {
     if (empty) {
@@ -245,8 +243,6 @@ final class GroupLoop {
     }
   }
 
-  // Inputs of applications.
-
   void propose(Proposal proposal) {
     proposals.add(proposal);
   }
@@ -294,25 +290,21 @@ final class GroupLoop {
     if (inTerm != Group.ANY_TERM && inTerm != core.status().term()) {
       return;
     }
-    // What arrived before the wish comes first: while leadership is being transferred the core
-    // takes no commands.
+    // Submit earlier requests first: the core rejects commands during a leadership transfer.
     proposeAll();
     reads.ask();
     if (core.status().role() != RoleName.LEADER) {
-      // The core would ask the leader, whose state machine may have to stop something first.
-      // Whether this node leads is
-      // up to the core: it may have heard of a successor in this very pump.
+      // The core would forward the request to the leader, whose state machine may need to prepare
+      // first. Check the core's role, because it may have learned of a new leader during this pump.
       return;
     }
     if (node != driver.node) {
       endLeaseForThisTerm();
     } else if (transferTerm != role.term()) {
-      return; // It leads, and has a lease: there is nothing to gain.
+      return; // This node already leads and has a lease.
     }
     core.transferLeader(node);
   }
-
-  // Answers of disk and state machine.
 
   /** The oldest write in flight is durable. */
   void written() {
@@ -327,9 +319,9 @@ final class GroupLoop {
   }
 
   /**
-   * The state machine has applied some more entries.
+   * Records that the state machine has applied a batch.
    *
-   * @param durableIndex what it holds durably, 0 if it was not asked
+   * @param durableIndex the state machine's durable index, or 0 if it was not requested
    */
   void applied(long lastIndex, int count, long bytes, long durableIndex) {
     core.applied(lastIndex);
@@ -349,9 +341,7 @@ final class GroupLoop {
     return compaction.wantsDurableIndex();
   }
 
-  // Outputs.
-
-  /** Proposes queued commands, unless they had better wait. */
+  /** Submits queued reads, and proposes queued commands unless {@link RoundPace} delays them. */
   void flush() {
     if (!role.leads() || !proposals.hadBetterWait() || applying.lagsTooMuch()) {
       proposeAll();
@@ -370,7 +360,7 @@ final class GroupLoop {
     }
   }
 
-  /** Hands out one Ready; false if there is none. */
+  /** Processes one Ready. Returns false if there is none. */
   boolean processReady() {
     if (!core.hasReady()) {
       return false;
@@ -402,8 +392,8 @@ final class GroupLoop {
   }
 
   /**
-   * What the pump does last for a group; returns whether the next one has to look after it whatever
-   * comes.
+   * Finishes the pump for this group. Returns whether the next pump must process the group even
+   * without new input.
    */
   boolean finish() {
     driver.send(id, news.due());
@@ -417,9 +407,8 @@ final class GroupLoop {
     if (role.leads() && transferTerm != role.term()) {
       publishLease();
     }
-    // Commands that waited for a round do not leave as soon as it is over, but in the pump after
-    // what it brought was applied:
-    // that mostly has with it what those propose next who waited for that.
+    // Delayed commands are proposed in the pump after the previous round is applied, rather than as
+    // soon as it ends. By then, that round's clients have usually submitted their next commands.
     applying.urge(!proposals.isEmpty());
     return news.waits() || !proposals.isEmpty();
   }
@@ -437,7 +426,7 @@ final class GroupLoop {
     }
   }
 
-  /** Whether the core has more to hand out. */
+  /** Returns whether the core has another Ready. */
   boolean hasMore() {
     return core.hasReady();
   }
@@ -446,13 +435,13 @@ final class GroupLoop {
     return persistence.hasNext();
   }
 
-  /** What is to be written next, null if nothing. */
+  /** Returns the next log write, or null if there is none. */
   @Nullable LogWrite nextWrite() {
     Persistence.Part part = persistence.hasNext() ? persistence.next() : persistence.nextCommit();
     return part == null ? null : part.write;
   }
 
-  /** Whether stopping now would cut nothing off. */
+  /** Returns whether the group can stop without interrupting any work. */
   boolean isQuiet() {
     return proposals.isEmpty()
         && persistence.isIdle()
@@ -470,9 +459,9 @@ final class GroupLoop {
   }
 
   /**
-   * Applies a committed batch. The core learns of membership changes here and now, before it sees
-   * another message: it counts quorums by them. The state machine sees them in their place among
-   * the commands, on its own thread.
+   * Applies a committed batch. The core applies membership changes immediately, before its next
+   * message, because they determine its quorums. The state machine receives them in log order on
+   * its own thread.
    */
   private void apply(List<Entry> committed) {
     for (Entry entry : committed) {
@@ -487,8 +476,8 @@ final class GroupLoop {
   }
 
   /**
-   * Has the state machine install the snapshot that was received; nothing after it is written
-   * before that is done.
+   * Installs the received snapshot in the state machine. Later log writes wait for the
+   * installation.
    */
   private void install(SnapshotMetadata metadata) {
     if (receiver == null || !receiver.isOffered(metadata)) {
@@ -508,7 +497,7 @@ final class GroupLoop {
         });
   }
 
-  /** In the background. */
+  /** Requests a flush of the state machine. Runs in the background. */
   private void makeDurable() {
     machine.requestDurable(this::postDurable);
   }
@@ -523,8 +512,8 @@ final class GroupLoop {
   }
 
   /**
-   * A new role counts before anything else of the Ready: a lease ends before another message
-   * leaves.
+   * Handles a role change. This must precede the rest of the Ready, so that the lease ends before
+   * another message is sent.
    */
   private void noteRole(Ready ready) {
     SoftState soft = ready.softState();
@@ -563,9 +552,8 @@ final class GroupLoop {
   }
 
   /**
-   * A node that is asked to campaign may do so while this node's lease runs, and may get the
-   * request after this node has given the transfer up. So the lease does not come back in this
-   * term.
+   * Gives up the lease for the rest of the term. The target of a leadership transfer may campaign
+   * during the lease, and may receive the request after the transfer was abandoned.
    */
   private void endLeaseForThisTerm() {
     transferTerm = role.term();
@@ -574,8 +562,8 @@ final class GroupLoop {
   }
 
   /**
-   * Whom to hand leadership to: the voter that answers and holds most; nobody if this node does not
-   * lead.
+   * Returns the most up-to-date responsive voter, or {@code NOBODY} if there is none or this node
+   * is not the leader.
    */
   private long bestSuccessor() {
     if (!role.leads()) {

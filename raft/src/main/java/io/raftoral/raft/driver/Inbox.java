@@ -8,17 +8,19 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The one door into the loop: a linked list to which any thread appends without a lock and from which the loop takes
- * (the intrusive queue of Dmitry Vyukov, with a tail that can be shut).
+ * The loop's only input queue: a linked list to which any thread appends without a lock, and which
+ * the loop consumes. It is Dmitry Vyukov's intrusive queue, with a tail that can be closed.
  *
- * <p>The inbox itself has no bound: inputs that other parties can cause without limit need a {@link Quota} first.
+ * <p>The inbox itself is unbounded. Inputs that peers or callers can generate without limit must
+ * acquire a {@link Quota} first.
  *
- * <p><b>Waking.</b> {@code awake} is true from the moment the host was told until the loop found nothing more to take.
- * Only the thread that turns it true tells the host, so a burst of a thousand inputs costs one wake-up, and inputs that
- * arrive while the loop is busy cost none. The loop turns it false and <em>then</em> looks once more: an input is
- * either seen by that look, or its poster finds {@code awake} false.
+ * <p><b>Wake-ups.</b> {@code awake} is true from when the host is notified until the loop ends its
+ * iteration. Only the thread that sets it notifies the host, so a burst of inputs costs one
+ * wake-up, and inputs that arrive while the loop is busy cost none. The loop clears the flag and
+ * <em>then</em> rechecks the queue: either it sees a new input, or the producer sees the cleared
+ * flag.
  */
-@SuppressWarnings("ReferenceEquality") // An input is this very link of the list.
+@SuppressWarnings("ReferenceEquality") // List nodes are compared by identity.
 final class Inbox {
   private static final Input SHUT = new Call(null, Inbox::nothing, Inbox::nothing);
 
@@ -35,8 +37,8 @@ final class Inbox {
   }
 
   /**
-   * Something that the loop has to deal with. Inputs are the links of the list themselves, so that posting one costs no
-   * further object; each can be posted once.
+   * An event for the loop to process. Each input is its own list node, so posting allocates
+   * nothing, and an input can be posted only once.
    */
   abstract static class Input {
     private static final VarHandle NEXT;
@@ -49,13 +51,15 @@ final class Inbox {
       }
     }
 
-    /** The input posted after this one, if its poster has come that far. */
+    /** The next input, once its producer has linked it. */
     private volatile @Nullable Input next;
 
-    /** Deals with it, on the loop; returns the group that may have something to hand out after it, if it is one. */
+    /** Processes this input on the loop. Returns the group that may now have output, or null. */
     abstract @Nullable GroupLoop take();
 
-    /** In place of {@link #take()} when the driver has stopped: whoever waits for an answer is refused. */
+    /**
+     * Rejects any waiting caller. Called instead of {@link #take()} when the driver has stopped.
+     */
     void refuse() {}
   }
 
@@ -85,19 +89,24 @@ final class Inbox {
 
   private static void nothing() {}
 
-  /** Has the loop run {@code action}, and then see what {@code group} has to hand out; not if the driver has stopped. */
+  /**
+   * Runs {@code action} on the loop, which then processes the output of {@code group}. Does nothing
+   * if the driver has stopped.
+   */
   void call(@Nullable GroupLoop group, Runnable action) {
     post(new Call(group, action, Inbox::nothing));
   }
 
-  /** The same for whoever waits for an answer: if the driver stops first, or has stopped, {@code refusal} runs instead. */
+  /** Runs {@code action} on the loop, or {@code refusal} if the driver stops before that. */
   void call(GroupLoop group, Runnable action, Runnable refusal) {
     if (!post(new Call(group, action, refusal))) {
       refusal.run();
     }
   }
 
-  /** Appends an input and sees to it that the loop runs; false if the inbox is shut and the input was not taken. */
+  /**
+   * Appends an input and wakes the loop. Returns false, without appending, if the inbox is closed.
+   */
   boolean post(Input input) {
     boolean taken = postQuietly(input);
     if (taken) {
@@ -106,7 +115,7 @@ final class Inbox {
     return taken;
   }
 
-  /** Appends an input that can wait until the loop runs for another reason, or looks once more before it rests. */
+  /** Appends an input without waking the loop, which sees it in its current or next iteration. */
   boolean postQuietly(Input input) {
     Input before;
     do {
@@ -115,13 +124,13 @@ final class Inbox {
         return false;
       }
     } while (!tail.compareAndSet(before, input));
-    // Between the line above and the one below the list is interrupted: poll() takes that for the end of the list, and
-    // hasMore() does not. The poster's release pairs with the loop's volatile read.
+    // Until the next line, the new tail is not linked: poll() sees the end of the list, but
+    // hasMore() returns true. This release write pairs with the loop's volatile read.
     Input.NEXT.setRelease(before, input);
     return true;
   }
 
-  /** Takes the next input, null if none can be had right now. */
+  /** Removes and returns the next input, or null if none is available yet. */
   @Nullable Input poll() {
     Input next = head.next;
     if (next != null) {
@@ -133,14 +142,14 @@ final class Inbox {
     return next;
   }
 
-  /** The loop has to run again. */
+  /** Requests another loop iteration. */
   void signal() {
     if (!awake.get() && awake.compareAndSet(false, true)) {
       wake.run();
     }
   }
 
-  /** The loop ends its turn; it gets another one if inputs are left. */
+  /** Ends a loop iteration, and requests another if inputs remain. */
   void rest() {
     awake.set(false);
     if (hasMore()) {
@@ -154,7 +163,7 @@ final class Inbox {
     return last != head && last != SHUT;
   }
 
-  /** Refuses everything from now on; what was posted before can still be taken, all of it. */
+  /** Closes the inbox to new inputs. All inputs posted earlier can still be polled. */
   void shut() {
     Input last = tail.getAndSet(SHUT);
     if (last == SHUT) {
@@ -172,10 +181,10 @@ final class Inbox {
   }
 
   /**
-   * A bound on how much may wait, by count and by bytes. Many threads acquire, the loop releases.
+   * A limit on the number and size of pending items. Any thread acquires, and the loop releases.
    *
-   * <p>Both numbers live in one long, so that admitting costs one atomic addition: the count in the upper 24 bits, the
-   * bytes in the lower 40.
+   * <p>Both counters share one long, so that admission costs one atomic addition: the count is in
+   * the upper 24 bits, and the bytes are in the lower 40.
    */
   static final class Quota {
     private static final int BYTES_BITS = 40;
@@ -186,13 +195,19 @@ final class Inbox {
     private final long maxCount;
     private final long maxBytes;
 
-    /** Half of what the fields can hold is the most, so that acquiring beyond a bound and undoing it cannot overflow. */
+    /**
+     * Caps the limits at no more than half of each counter's range, so that temporarily exceeding a
+     * limit cannot overflow.
+     */
     Quota(long maxCount, long maxBytes) {
       this.maxCount = Math.min(maxCount, 1L << 22);
       this.maxBytes = Math.min(maxBytes, BYTES_MASK / 2);
     }
 
-    /** Takes room for one thing of {@code bytes}; something too large for the bound is let in when no bytes wait. */
+    /**
+     * Tries to reserve capacity for one item. An oversized item is admitted if no bytes are
+     * pending.
+     */
     boolean tryAcquire(long bytes) {
       long before = used.getAndAdd(ONE + bytes);
       long waiting = before & BYTES_MASK;
@@ -203,7 +218,7 @@ final class Inbox {
       return false;
     }
 
-    /** Gives room back. */
+    /** Releases reserved capacity. */
     void release(int count, long bytes) {
       used.getAndAdd(-(count * ONE + bytes));
     }

@@ -4,35 +4,36 @@ import io.raftoral.raft.RawNode;
 import java.util.Arrays;
 
 /**
- * Turns a leader's lease, which the core counts in ticks, into a moment on the node's clock. Never too late a moment:
- * that is what a lease is worth.
+ * Converts a leader lease, which the core counts in ticks, into an expiry time on the node's clock.
+ * Safety requires that this time is never too late.
  *
- * <p><b>Why it holds.</b> Let a quorum have answered the heartbeats that left after the leader's tick {@code s}, which
- * was given at the moment {@code T(s)}. Each of these followers got its heartbeat later than {@code T(s)}, and votes
- * for nobody before its {@code electionTicks}-th tick after that. Hosts give no tick before its time and make up for no
- * more than one ({@link RaftDriver#tick()}): after any moment, two ticks may come at once, and every other takes the
- * length of a tick. So nobody else leads before {@code electionTicks - 2} tick lengths have passed since {@code T(s)}
- * on a follower's clock, and {@link RawNode#leaseDurationTicks()} is shorter than that by what clocks may drift apart:
+ * <p><b>Correctness.</b> Suppose that a quorum has acknowledged heartbeats sent after the leader's
+ * tick {@code s}, which occurred at time {@code T(s)}. Each of these followers received its
+ * heartbeat after {@code T(s)}, and grants no vote for the next {@code electionTicks} ticks. Hosts
+ * never tick early and deliver at most one missed tick ({@link RaftDriver#tick()}), so two ticks
+ * may occur at once, but each further one takes a full period. No other node can therefore lead
+ * until {@code electionTicks - 2} periods after {@code T(s)} on a follower's clock. {@link
+ * RawNode#leaseDurationTicks()} is shorter than that by the permitted clock drift, and the lease
+ * expires at {@code T(s) + leaseDurationTicks * tickNanos}.
  *
- * <pre>  T(s) + leaseDurationTicks * tickNanos</pre>
+ * <p>{@code T(s)} must be recorded, not calculated backwards from the current time. A leader that
+ * was paused, or whose ticks are late under load, underestimates the elapsed time and would publish
+ * a lease that has long expired.
  *
- * <p>What matters is that {@code T(s)} is looked up here, not reckoned back from now: a leader that was paused, or
- * whose ticks come late under load, believes that little time has passed, and would otherwise publish a lease that is
- * long over.
- *
- * <p><b>A machine that is suspended.</b> The monotonic clock stands still meanwhile, the wall clock does not. So a lease
- * has an end on each, and is over with the first. A wall clock that is set forward ends a lease for nothing, until a quorum
- * has answered the next heartbeat; one that is set back changes nothing, since the other clock still counts.
+ * <p><b>Suspended machines.</b> The monotonic clock stops during suspension, but the wall clock
+ * does not. A lease therefore has an expiry on each, and ends when either is reached. Setting the
+ * wall clock forward ends a lease needlessly, until a quorum acknowledges the next heartbeat.
+ * Setting it back has no effect, because the monotonic expiry still applies.
  */
 final class LeaseClock {
   private static final long NANOS_PER_MS = 1_000_000;
 
   private final long tickNanos;
 
-  /** When the last ticks were given, the tick {@code n} at {@code n} modulo the length. */
+  /** A ring buffer of the monotonic times of recent ticks, indexed by tick number. */
   private long[] times;
 
-  /** What the wall clock said then, in milliseconds. */
+  /** The wall-clock times of the same ticks, in milliseconds. */
   private long[] wallTimes;
 
   private long tick;
@@ -43,7 +44,7 @@ final class LeaseClock {
     this.wallTimes = new long[] {nowMs};
   }
 
-  /** Makes room for the leases of a group. Before the first tick. */
+  /** Grows the buffers to cover a group's leases. Must be called before the first tick. */
   void prepare(int electionTicks) {
     if (times.length <= electionTicks) {
       long start = times[0];
@@ -56,9 +57,10 @@ final class LeaseClock {
   }
 
   /**
-   * A tick is given.
+   * Records a tick.
    *
-   * @param nowMs asked for before {@code nowNanos}: should the machine be suspended in between, the lease is too short
+   * @param nowMs must be read before {@code nowNanos}, so that a suspension in between can only
+   *     shorten the lease
    */
   void tick(long nowMs, long nowNanos) {
     tick++;
@@ -66,21 +68,23 @@ final class LeaseClock {
     wallTimes[slot(tick)] = nowMs;
   }
 
-  /** How many ticks were given. */
+  /** Returns the number of ticks so far. */
   long now() {
     return tick;
   }
 
   /**
-   * Until when nobody else leads, on the monotonic clock; {@code Long.MIN_VALUE} if there is no lease.
+   * Returns the lease expiry on the monotonic clock, or {@code Long.MIN_VALUE} if there is no
+   * lease.
    *
-   * @param startTick the tick after which the heartbeats left that a quorum has answered, or {@link RawNode#NO_LEASE}
+   * @param startTick the tick preceding the heartbeats that a quorum has acknowledged, or {@link
+   *     RawNode#NO_LEASE}
    */
   long leaseUntilNanos(long startTick, int durationTicks) {
     return isOver(startTick, durationTicks) ? Long.MIN_VALUE : times[slot(startTick)] + durationTicks * tickNanos;
   }
 
-  /** The same on the wall clock. */
+  /** Returns the lease expiry on the wall clock, or {@code Long.MIN_VALUE} if there is no lease. */
   long leaseUntilMs(long startTick, int durationTicks) {
     return isOver(startTick, durationTicks)
         ? Long.MIN_VALUE

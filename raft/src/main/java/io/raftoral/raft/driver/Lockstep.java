@@ -1,27 +1,32 @@
 package io.raftoral.raft.driver;
 
 /**
- * Whether the next round waits for the clients of the last one. Sixteen workflows that each take one step after the other hear of a round's
- * end within a moment, and one after the other. If the first to come back began the next round, they would fall into three or four parties
- * that wait for each other's rounds. Together they need one round a step.
+ * Decides whether the next replication round waits for the previous round's clients to submit
+ * again. For example, sixteen sequential workflows receive a round's results in quick succession.
+ * If the first to submit started the next round, they would split into three or four cohorts that
+ * wait for each other's rounds. Batched together, they need one round per step.
  *
- * <p>Nobody tells the leader which clients come back, and to wait for others only delays them. So it tries now and then, and goes on as
- * long as that pays: all have come, soon after one another, and hardly anybody else during the round that followed. Confined to the loop.
+ * <p>The leader cannot know which clients will submit again, and waiting in vain only adds latency.
+ * It therefore probes periodically, and keeps waiting while that succeeds: all expected commands
+ * arrive in quick succession, and few others arrive during the following round. Confined to the
+ * loop.
  */
 final class Lockstep {
-  /** After so many rounds that could have waited it is tried again. */
+  /** The probe interval, counted in rounds that could have waited. */
   static final int TRY_EVERY = 100;
 
-  /** Waits that have paid count up to so many. */
+  /** The maximum credit. Each successful wait earns one. */
   static final int MAX_CREDIT = 8;
 
-  /** A wait in vain costs as much time as so many save. */
+  /**
+   * The credit lost by a failed wait, which costs as much time as this many successful waits save.
+   */
   static final int LOSS = 2;
 
-  /** Hardly anybody: one for so many in the round. */
+  /** A wait succeeds only with at most one late command per this many commands in the round. */
   private static final int FEW = 4;
 
-  /** Which part of a round's time its commands may have waited on average. */
+  /** The maximum average delay per command in a successful wait, relative to the round duration. */
   private static final int MAX_WAITED_PERCENT = 75;
 
   private enum Next {
@@ -34,22 +39,31 @@ final class Lockstep {
   private int credit;
   private int untilTry = TRY_EVERY;
 
-  /** How many the round under way has waited for, who have all come; 0 if it has not waited, or in vain. */
+  /**
+   * The number of commands that the in-flight round gathered by waiting, or 0 if it did not wait or
+   * the wait failed.
+   */
   private int gathered;
 
-  /** How many commands have waited since when, and for how long all of them together before that. */
+  /**
+   * The number of commands waiting since {@code seenNanos}. {@code waitedNanos} is the sum of all
+   * delays before that.
+   */
   private int waiting;
 
   private long seenNanos;
   private long waitedNanos;
 
-  /** Some have yet to come back. Whether so many commands wait for them; the same until their round has begun. */
+  /**
+   * Returns whether the queued commands should wait for clients that have not submitted yet. The
+   * decision holds until the round starts.
+   */
   boolean waits(int commands, long nowNanos) {
     see(commands, nowNanos);
     if (next == Next.UNDECIDED) {
       if (credit == 0 && --untilTry == 0) {
         untilTry = TRY_EVERY;
-        // Enough for one failure: it may take two rounds until all parties are one.
+        // Allow one failure: the cohorts may need two rounds to merge.
         credit = LOSS + 1;
       }
       next = credit > 0 ? Next.WAITS : Next.BEGINS;
@@ -58,11 +72,11 @@ final class Lockstep {
   }
 
   /**
-   * The next round begins.
+   * Records the start of a round.
    *
-   * @param expected how many commands it would have if all had come back
-   * @param meanwhile how many have come during the last one
-   * @param roundNanos how long rounds take
+   * @param expected the number of commands if all clients had submitted again
+   * @param meanwhile the number of commands that arrived during the previous round
+   * @param roundNanos the average round duration
    */
   void proposed(int commands, int expected, int meanwhile, long roundNanos, long nowNanos) {
     see(0, nowNanos);

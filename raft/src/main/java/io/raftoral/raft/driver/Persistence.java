@@ -19,50 +19,43 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One group's log between its core and the disk: what the core reads of it, and the Readys on their
- * way there, in order. All that wait are merged into one write.
+ * Connects one group's core to its log on disk. It serves the core's reads and queues Readys for
+ * writing, in order. Queued Readys are merged into one write.
  *
- * <p>Three kinds of Readys ask for special care:
+ * <p>Three kinds of Ready need special handling:
  *
  * <ul>
- *   <li>One that installs a snapshot has to wait until the state machine holds the snapshot
- *       durably; everything after it waits too. The other order could lose the log and have no
- *       state yet.
- *   <li>One whose only news is the commit index costs no write of its own. It rides on the next
- *       write, or is written unsynced at a later tick.
- *   <li>One that writes nothing but has messages to send after what came before joins the last
- *       write under way.
+ * <li>A Ready with a snapshot, and all after it, wait until the state machine has durably installed
+ * the snapshot. Otherwise a crash could leave neither the log nor the state.
+ * <li>A Ready that changes only the commit index needs no write of its own. The index is included
+ * in the next write, or written without a sync at a later tick.
+ * <li>A Ready that writes nothing, but whose messages must follow earlier writes, is attached to
+ * the last write in flight.
  * </ul>
  *
- * <p><b>The commit index may come late, but never after an entry that rests on it.</b> A leader
- * appends a change of members only when the one before it is committed, and a node that restarts
- * takes the newest configuration that it knows to be committed. Were the second change durable and
- * the commit of the first forgotten, the node would count by the members before both, and two
- * majorities without a common member could elect and commit:
+ * <p><b>The commit index may be written late, but never after an entry that depends on it.</b> A
+ * leader appends a membership change only after the previous one is committed, and a restarting
+ * node uses the newest configuration that it knows to be committed. If the second change were
+ * durable but the commit of the first were lost, the node would use the configuration from before
+ * both, and two disjoint majorities could elect leaders and commit. For example, committed entry 7
+ * enters the joint configuration of {1 2 3} and {1 2 3 4 5}, and durable entry 8 leaves it. With a
+ * stored commit index of 6, nodes 2 and 3 could elect one leader while 1, 4 and 5 have another.
+ * Every write therefore includes the newest commit index, capped at the end of the log that the
+ * write leaves on disk.
  *
- * <pre>
- *   entry 7   enter the joint configuration {1 2 3} and {1 2 3 4 5}    committed
- *   entry 8   leave it, for {1 2 3 4 5}                                durable here
- *   commit 6  what the disk knows: 2 and 3 elect a leader; 1, 4 and 5 have another
- * </pre>
- *
- * So every write has the newest commit index with it, as far as the log reaches that it leaves on
- * the disk.
- *
- * <p><b>Where log and state meet.</b> The state is written on its own, so after a crash the two can
- * disagree:
+ * <p><b>Recovery.</b> The state is written independently of the log, so they can disagree after a
+ * crash:
  *
  * <ul>
- *   <li>The state is behind the log, the usual case: the log is applied again from there.
- *   <li>The state is ahead of the commit index on disk, which may be written later: what was
- *       applied was committed, so the index is raised.
- *   <li>The log ends before the state, or holds another entry at its index: a crash fell between
- *       the durable installation of a snapshot and the log write after it. The log is restarted
- *       from the state, by a write that goes before all others; until it is done this class shows
- *       the core the log as it is going to be. Whatever the core promises meanwhile waits for
- *       writes that come later, so it never promises more than is on disk.
- *   <li>The log begins after the state: entries are gone that only the log had. Nothing can be made
- *       of that.
+ * <li>Usually the state is behind the log, and the missing entries are applied again.
+ * <li>If the state is ahead of the stored commit index, the index is raised, because applied
+ * entries were committed.
+ * <li>If the log ends before the state or has a different entry at its index, the node crashed
+ * between installing a snapshot and the following log write. The first write then resets the log to
+ * the state's index. Until it completes, this class shows the core the log as if it had been reset.
+ * The core's votes and acknowledgements wait for later writes, so they never promise more than is
+ * on disk.
+ * <li>If the log begins after the state, entries are lost and recovery is impossible.
  * </ul>
  */
 final class Persistence implements LogStorage {
@@ -72,37 +65,44 @@ final class Persistence implements LogStorage {
   private final GroupLog log;
   private final Supplier<@Nullable Snapshot> snapshots;
 
-  /** What the core starts from. */
+  /** The core's initial state. */
   private final HardState hardState;
 
   private final ConfState confState;
 
-  /** From where the log is to be restarted, until that is durable; null if it needs not be. */
+  /**
+   * The position to which the log is being reset. Null if no reset is needed, or once it is
+   * durable.
+   */
   private @Nullable SnapshotMetadata restart;
 
-  /** That write, until it is under way. */
+  /** The write that resets the log, until it is submitted. */
   private @Nullable LogWrite restartWrite;
 
   private final Deque<Ready> waiting = new ArrayDeque<>();
   private final Deque<Part> inFlight = new ArrayDeque<>();
 
-  /** What the disk has once everything in flight is written. */
+  /** The hard state on disk once all in-flight writes complete. */
   private HardState written;
 
-  /** After all Readys that do not wait: {@link #written}, or a higher commit index. */
+  /**
+   * The hard state of the last Ready that is not queued: {@link #written}, possibly with a higher
+   * commit index.
+   */
   private HardState newest;
 
-  /** Up to which index the state machine holds a snapshot that was received. */
+  /** The index of the last received snapshot that the state machine has installed. */
   private long restoredIndex;
 
   /**
-   * For a group that is being opened.
+   * Reconciles the log and state of a group that is being opened.
    *
-   * @param applied what the state machine holds
-   * @param founders the members before the first entry
+   * @param applied the state machine's position
+   * @param founders the initial members
    * @param mayHaveLostData see {@link GroupConfig}
-   * @param nowMs the wall clock
-   * @param snapshots the newest snapshot for followers, null if one has to be made
+   * @param nowMs the wall-clock time
+   * @param snapshots supplies the newest snapshot for followers, or null if one must be created
+   *     first
    */
   Persistence(
       DriverConfig config,
@@ -131,12 +131,11 @@ final class Persistence implements LogStorage {
     }
     boolean fits =
         log.lastIndex() >= applied.index() && log.term(applied.index()) == applied.term();
-    // An empty disk may be a new one in the place of one that has voted.
+    // An empty disk may have replaced one that held a vote.
     boolean amnesic = mayHaveLostData && log.hardState().equals(HardState.EMPTY);
     HardState stored = amnesic ? HardState.EMPTY.withAmnesia() : log.hardState();
-    // A snapshot can be of a later term than the one that reached the disk. No vote was given in a
-    // term that is not
-    // there.
+    // A snapshot's term can be later than the stored term. This node cannot have voted in a term
+    // that it never stored.
     HardState known =
         new HardState(
             Math.max(stored.term(), applied.term()),
@@ -149,13 +148,11 @@ final class Persistence implements LogStorage {
     this.confState = applied.index() == 0 ? founders : applied.confState();
     this.restart = fits ? null : applied;
     this.restartWrite = fits ? null : new LogWrite(group, hardState, applied, List.of(), true);
-    // An empty log may yet be founded later.
+    // A group with an empty log may still be bootstrapped later.
     long founding = log.lastIndex() == 0 ? hardState.founding() : stored.founding();
     this.written = hardState.withCommit(log.hardState().commit()).withFounding(founding);
     this.newest = hardState;
   }
-
-  // What the core reads.
 
   @Override
   public HardState hardState() {
@@ -213,11 +210,9 @@ final class Persistence implements LogStorage {
     return snapshot;
   }
 
-  // What the core wants written.
-
   /**
-   * Takes a Ready; true if there is nothing to wait for, so that its messages can go and the core
-   * can be told.
+   * Adds a Ready. Returns true if it depends on no write, so that the caller can send its messages
+   * and acknowledge it immediately.
    */
   boolean add(Ready ready) {
     if (writesMoreThanCommit(ready) || !waiting.isEmpty() || restartWrite != null) {
@@ -237,7 +232,7 @@ final class Persistence implements LogStorage {
   }
 
   private static boolean writesMoreThanCommit(Ready ready) {
-    // A new term or vote has to be synced, a commit index has not.
+    // A new term or vote needs a sync, but a commit index does not.
     return ready.mustSync() || !ready.entries().isEmpty() || ready.snapshot() != null;
   }
 
@@ -246,7 +241,7 @@ final class Persistence implements LogStorage {
     restoredIndex = index;
   }
 
-  /** Whether {@link #next()} has something. */
+  /** Returns whether {@link #next()} has a write to return. */
   boolean hasNext() {
     if (restartWrite != null) {
       return true;
@@ -255,13 +250,13 @@ final class Persistence implements LogStorage {
     return first != null && !isHeldBack(first);
   }
 
-  /** Whether nothing waits and nothing is being written. */
+  /** Returns whether no write is queued or in flight. */
   boolean isIdle() {
     return waiting.isEmpty() && inFlight.isEmpty() && restartWrite == null;
   }
 
   /**
-   * Takes what to write next, which is then in flight until {@link #written()}. Only if {@link
+   * Returns the next write, which is then in flight until {@link #written()}. Requires {@link
    * #hasNext()}.
    */
   Part next() {
@@ -278,8 +273,8 @@ final class Persistence implements LogStorage {
   }
 
   /**
-   * The commit index alone, if it was not written and nothing else will carry it; null if there is
-   * none.
+   * Returns a write of only the commit index, or null if it is unchanged or other writes are
+   * pending.
    */
   @Nullable Part nextCommit() {
     if (!isIdle()) {
@@ -294,7 +289,7 @@ final class Persistence implements LogStorage {
     return part;
   }
 
-  /** The oldest write in flight is durable: from now on the core reads what it wrote. */
+  /** Completes the oldest in-flight write, and makes it visible to the core. */
   Part written() {
     Part part = inFlight.remove();
     log.persisted(part.write);
@@ -337,7 +332,7 @@ final class Persistence implements LogStorage {
         new LogWrite(group, takeHardState(), snapshot, entries.list, sync), number, messages);
   }
 
-  /** Null if the disk has it, or is about to. */
+  /** Returns the hard state to write, or null if it is already on disk or in flight. */
   private @Nullable HardState takeHardState() {
     if (newest.equals(written)) {
       return null;
@@ -347,9 +342,8 @@ final class Persistence implements LogStorage {
   }
 
   /**
-   * How far the log is known to be committed that the disk has without the Readys that wait. They
-   * may tell more than those that were taken, but only of entries which none of them adds or
-   * replaces.
+   * Returns the highest commit index that is valid for the log without the queued Readys. Their
+   * commit indexes count too, but only for entries that they do not add or replace.
    */
   private long committedNow() {
     long commit = newest.commit();
@@ -376,12 +370,12 @@ final class Persistence implements LogStorage {
     return bytes;
   }
 
-  /** What one group has in a write, and what is to be done when it is durable. */
+  /** One group's part of a write, with the messages to send once it is durable. */
   static final class Part {
     final LogWrite write;
     final List<Message> messages;
 
-    /** The newest Ready in it, 0 if none. */
+    /** The number of the newest Ready in this write, or 0 if there is none. */
     long number;
 
     Part(LogWrite write, long number, List<Message> messages) {

@@ -10,12 +10,12 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The commands of one group that the loop took from the inbox, and their way into the core: as few entries as the limits
- * allow, so that one entry, one append and one fsync serve many.
+ * Batches one group's commands from the inbox into as few entries as the limits allow, so that many
+ * commands share one append and one fsync.
  *
- * <p>What arrives while the loop is busy is found together when it looks again, and what arrives during a round of a
- * majority may wait for the next one, see {@link RoundPace}. The busier the node, the larger the batches; the first command
- * on an idle node does not wait.
+ * <p>Commands that arrive while the loop is busy form one batch. Those that arrive during a
+ * replication round may wait for the next round; see {@link RoundPace}. Batches grow with the load,
+ * and the first command on an idle node is not delayed.
  */
 final class Proposals {
 
@@ -29,10 +29,12 @@ final class Proposals {
 
   private long bytes;
 
-  /** Whether some of what waits may be appended in one term alone. */
+  /** Whether any queued command is restricted to one term. */
   private boolean ofOneTerm;
 
-  /** Whatever is proposed or refused gives back the room in {@code quota} that it held in the inbox. */
+  /**
+   * Creates an empty queue. A command releases its {@code quota} when it is proposed or rejected.
+   */
   Proposals(DriverContext driver, RawNode core, CommitNews news, Quota quota) {
     this.driver = driver;
     this.core = core;
@@ -69,14 +71,14 @@ final class Proposals {
       return group;
     }
 
-    /** The group refuses it with all others that wait. */
+    /** Queues the command, so that the stopping group rejects it with the others. */
     @Override
     void refuse() {
       group.propose(this);
     }
   }
 
-  /** Commands that are taken together, so that nothing comes between them. */
+  /** Commands that are queued atomically, so that no other command comes between them. */
   static final class Bundle extends Input {
     private final GroupLoop group;
     private final List<Proposal> proposals;
@@ -93,7 +95,7 @@ final class Proposals {
       return group;
     }
 
-    /** The group refuses them with all others that wait. */
+    /** Queues the commands, so that the stopping group rejects them with the others. */
     @Override
     void refuse() {
       proposals.forEach(group::propose);
@@ -111,14 +113,14 @@ final class Proposals {
     return waiting.isEmpty();
   }
 
-  /** Whether they had better wait for the end of a round. Enough for an entry of the size that entries may have does not. */
+  /** Returns whether the commands should wait for the next round. A full entry never waits. */
   boolean hadBetterWait() {
     return bytes < maxEntryBytes && !waiting.isEmpty() && rounds.holds();
   }
 
   /**
-   * Proposes everything, entry by entry. What comes after an entry that is refused is refused too, and nothing is left: a
-   * caller's commands are not reordered, and hardly ever have gaps.
+   * Proposes all queued commands, entry by entry. Once an entry is rejected, so are all remaining
+   * commands. A caller's commands are therefore never reordered, and rarely have gaps.
    */
   void propose() {
     quota.release(waiting.size(), bytes);
@@ -136,7 +138,7 @@ final class Proposals {
           appended(appended.term(), last, next, end);
           next = end;
         }
-        case ProposalResult.Refused refused -> refuseFrom(next, refused); // After that none waits.
+        case ProposalResult.Refused refused -> refuseFrom(next, refused); // Empties the queue.
         case ProposalResult.Forwarded forwarded ->
             throw new DriverException(
                 "the core forwarded a proposal to " + forwarded.leader() + " although it must not");
@@ -148,7 +150,7 @@ final class Proposals {
     }
   }
 
-  /** A bundle is of one term, so of each bundle all are refused or none. */
+  /** Rejects commands restricted to another term. A bundle has one term, so it is never split. */
   private void refuseOfOtherTerms() {
     long term = core.term();
     List<Proposal> late =
@@ -160,7 +162,7 @@ final class Proposals {
     }
   }
 
-  /** Refuses everything. */
+  /** Rejects all queued commands. */
   void refuse(ProposalResult.Reason reason, long leader) {
     quota.release(waiting.size(), bytes);
     refuseFrom(0, new ProposalResult.Refused(reason, leader));
@@ -200,7 +202,9 @@ final class Proposals {
     }
   }
 
-  /** Where the entry ends that starts with the command at {@code from}. */
+  /**
+   * Returns the exclusive end of the range of commands, starting at {@code from}, for one entry.
+   */
   private int entryEnd(int from) {
     int end = from + 1;
     long size = CommandPack.packedBytes(waiting.get(from).command.length);

@@ -34,10 +34,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RaftDriver implements Transport.Receiver {
 
-  /**
-   * How often one pump goes round the groups for Readys; what is left after that waits for the next
-   * pump.
-   */
+  /** The maximum number of Readys per group in one pump. The rest wait for the next pump. */
   private static final int MAX_ROUNDS = 16;
 
   private final DriverContext context;
@@ -46,19 +43,19 @@ public final class RaftDriver implements Transport.Receiver {
   private final int maxInputs;
   private final int maxWritesInFlight;
 
-  /** For what comes from peers. */
+  /** Limits the peer messages and connection events in the inbox. */
   private final Quota peers;
 
-  /** By id; written before the loop runs, then read by all threads. */
+  /** The groups, sorted by ID. Written before the loop starts, then read by all threads. */
   private volatile GroupLoop[] groups = {};
 
-  /** Groups that something happened to and that may have something to hand out. */
+  /** Groups that have received input and may have output. */
   private List<GroupLoop> active = new ArrayList<>();
 
-  /** Empty, to take turns with {@code active}. */
+  /** An empty list that is swapped with {@code active} in each pump. */
   private List<GroupLoop> spare = new ArrayList<>();
 
-  /** Groups that have something to write, in the order in which they got it. */
+  /** Groups with pending writes, in FIFO order. */
   private final Deque<GroupLoop> writing = new ArrayDeque<>();
 
   private final Deque<GroupCommit> writesInFlight = new ArrayDeque<>();
@@ -249,8 +246,8 @@ public final class RaftDriver implements Transport.Receiver {
   }
 
   /**
-   * From now on nothing leaves; the pump under way, if any, ends soon. {@link #stop()} has to
-   * follow. Any thread.
+   * Suppresses all further output; a running pump ends soon. May be called on any thread, and must
+   * be followed by {@link #stop()}.
    */
   void halt() {
     context.halt();
@@ -277,9 +274,8 @@ public final class RaftDriver implements Transport.Receiver {
     context.host.failed(told);
   }
 
-  // The network. Any thread. Messages for unknown groups, of kinds that no driver sends, or beyond
-  // the inbox's bounds are
-  // dropped and counted; Raft repeats what matters.
+  // The transport callbacks run on any thread. Messages for unknown groups, of types that no driver
+  // sends, or over the inbox limits are dropped and counted. Raft resends those that it needs.
 
   @Override
   public void received(long group, Message message) {
@@ -319,9 +315,9 @@ public final class RaftDriver implements Transport.Receiver {
 
   @Override
   public void congested(long node, boolean congested) {
-    // Never dropped, or a node might be sent nothing for ever. No flood either: only what the loop
-    // itself has sent
-    // makes a way congested, so that each says this twice at most between two turns of the loop.
+    // Dropping this event could block sends to the node forever. It needs no quota: only the loop's
+    // own sends cause congestion, so a connection reports at most two changes between loop
+    // iterations.
     inbox.call(null, () -> forAll(group -> group.congested(node, congested)));
   }
 
@@ -376,7 +372,7 @@ public final class RaftDriver implements Transport.Receiver {
     };
   }
 
-  /** A message of a peer. */
+  /** A message received from a peer. */
   private static final class PeerMessage extends Input {
     private final GroupLoop group;
     private final Message message;
@@ -394,8 +390,6 @@ public final class RaftDriver implements Transport.Receiver {
       return group;
     }
   }
-
-  // The pump.
 
   private void takeInputs() {
     int messages = 0;
@@ -431,10 +425,7 @@ public final class RaftDriver implements Transport.Receiver {
     }
   }
 
-  /**
-   * Goes round the active groups until they have nothing more to hand out; true if some still had
-   * at the end.
-   */
+  /** Processes the Readys of the active groups round-robin. Returns true if any remain. */
   private boolean processReady() {
     context.rounds.decide();
     for (GroupLoop group : active) {
@@ -471,8 +462,6 @@ public final class RaftDriver implements Transport.Receiver {
     return again;
   }
 
-  // The disk.
-
   private void willWrite(GroupLoop group) {
     if (!group.waitsToWrite) {
       group.waitsToWrite = true;
@@ -481,14 +470,12 @@ public final class RaftDriver implements Transport.Receiver {
   }
 
   /**
-   * Gives the log store what waits, if it may have more: one call carries what all groups have to
-   * write.
+   * Submits the pending writes of all groups in one log store call, if the in-flight limit allows.
    *
    * <p>Up to {@link DriverConfig.DriverLimits#maxWritesInFlight()} calls are outstanding, two by
-   * default. With one, the disk would idle from the end of an fsync until the loop has come round;
-   * with two, it always has the next batch at hand, and what arrives during an fsync still
-   * accumulates into one batch. More than two would cut the same work into smaller batches, which
-   * means more fsyncs.
+   * default. With one, the disk would be idle from the end of an fsync until the next pump. With
+   * two, the next batch is always ready, and writes that arrive during an fsync still accumulate
+   * into one batch. More than two would split the same work into smaller batches with more fsyncs.
    */
   private void write() {
     while (writesInFlight.size() < maxWritesInFlight && !writing.isEmpty()) {

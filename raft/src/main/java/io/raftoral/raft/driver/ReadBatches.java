@@ -10,12 +10,12 @@ import java.util.List;
 import java.util.Queue;
 
 /**
- * The linearizable reads of one group: asked of the core in batches, asked again while nobody answers, failed in time.
+ * Batches, retries and times out the linearizable reads of one group.
  *
- * <p>All reads that the loop finds together share one question. That is sound because the core is asked after all of them
- * arrived: the index it confirms covers everything that was acknowledged before any of them began. The reverse, an answer
- * for reads that arrived after the question, is the classical mistake (tikv/tikv#7971) and cannot happen here: a batch
- * takes no further reads once it was asked.
+ * <p>All reads in one pump share a read index request. This is safe because the request is made
+ * after they all arrived, so the confirmed index covers everything acknowledged before any of them
+ * began. Using the response for reads that arrived after the request is a well-known bug
+ * (tikv/tikv#7971). It cannot happen here, because a submitted batch accepts no more reads.
  */
 final class ReadBatches {
   private final DriverContext driver;
@@ -25,10 +25,10 @@ final class ReadBatches {
   private List<ReadListener> arrived = new ArrayList<>();
   private final Queue<Batch> asked = new ArrayDeque<>();
 
-  /** The context of the newest question to the core. */
+  /** The context of the newest read index request. */
   private long context;
 
-  /** Every read that ends gives back its room in {@code quota}. */
+  /** Creates an empty queue. Each read releases its {@code quota} permit when it completes. */
   ReadBatches(DriverContext driver, RawNode core, Quota quota) {
     this.driver = driver;
     this.core = core;
@@ -39,7 +39,7 @@ final class ReadBatches {
     arrived.add(listener);
   }
 
-  /** Asks for those that have arrived. */
+  /** Requests a read index for the reads that have arrived since the last call. */
   void ask() {
     if (arrived.isEmpty()) {
       return;
@@ -51,7 +51,9 @@ final class ReadBatches {
     asked(batch, question, core.readIndex(question));
   }
 
-  /** The core confirmed a question, and with it every earlier one: what was asked before then began before then. */
+  /**
+   * Completes the confirmed batch and all earlier ones, whose reads also began before the request.
+   */
   void confirmed(ReadState state) {
     asked.removeIf(
         batch -> {
@@ -66,7 +68,7 @@ final class ReadBatches {
         });
   }
 
-  /** Time passes: what is too old fails, what nobody answered is asked again. */
+  /** Fails the batches that have timed out, and retries those that are due. */
   void tick() {
     if (asked.isEmpty()) {
       return;
@@ -80,7 +82,7 @@ final class ReadBatches {
       due |= batch.retryAt <= tick;
     }
     if (due) {
-      // One question for all of them: they all arrived before it.
+      // One request serves all batches, because they all arrived before it.
       long question = ++context;
       boolean taken = core.readIndex(question);
       for (Batch batch : asked) {
@@ -91,7 +93,7 @@ final class ReadBatches {
     }
   }
 
-  /** No read will be answered any more. */
+  /** Fails all pending reads. */
   void failAll() {
     if (!arrived.isEmpty()) {
       asked.add(new Batch(arrived, 0));
@@ -115,7 +117,7 @@ final class ReadBatches {
     }
   }
 
-  /** Reads that share a question. */
+  /** Reads that share a read index request. */
   private static final class Batch {
     static final long NOT_ASKED = Long.MAX_VALUE;
 
@@ -124,9 +126,9 @@ final class ReadBatches {
     long retryAt;
 
     /**
-     * The first question that was asked for them. An answer to any later one counts too, and the first is kept when
-     * it is repeated: where answers take longer than the time to the next repetition, only answers to old questions
-     * arrive.
+     * The context of this batch's first request. A response to any later request also confirms the
+     * batch. Retries keep the first context: if latency exceeds the retry interval, every response
+     * belongs to an older request.
      */
     long context = NOT_ASKED;
 

@@ -1,45 +1,60 @@
 package io.raftoral.raft.driver;
 
 /**
- * Whether commands that have arrived wait for others, or go into an entry of their own at once. A <em>round</em> lasts until its entries
- * are committed and durable on the leader, so that they can be applied there.
+ * Decides whether queued commands are proposed immediately or delayed to form a larger batch. A
+ * replication <em>round</em> lasts until its entries are committed and durable on the leader, which
+ * can then apply them.
  *
- * <p><b>Until the round is over.</b> An entry costs each node a sync, and a disk takes one sync after the other. Where the network to a
- * majority is fast compared with a sync, a command that is sent during a round would only queue in front of a disk and delay the
- * commands after it: it waits here, and shares an entry with them. It could not be committed before the round under way in any case.
- * (The idea is Nagle's, RFC 896, with entries for packets.) Where the network is slow, such as between data centres, commands leave at
- * once and rounds overlap. The quickest round of late tells the distance: the others have also waited for busy processors. They
- * also overlap when many commands wait, and no fewer than are under way: then processors work on one entry while disks sync the other.
+ * <p><b>During a round.</b> An entry costs each node one sync, and a disk performs syncs
+ * sequentially. If network latency to a majority is low compared with a sync, a command sent during
+ * a round would only queue at a disk and delay later commands. It could not commit before the
+ * in-flight round anyway, so it waits here and shares an entry with them. This is Nagle's algorithm
+ * (RFC 896) applied to entries. If latency is high, as between data centres, commands are sent
+ * immediately and rounds overlap. Latency is estimated from the fastest recent round, because the
+ * others include time spent waiting for a CPU. Rounds also overlap when many commands are queued,
+ * and at least as many as are in flight: the CPUs then process one entry while the disks sync the
+ * other.
  *
- * <p><b>A little longer, under load.</b> A round costs every node about as much processor time with three commands as with thirty. When
- * rounds take twice as long as the quickest one, they are waiting for processors or disks, and fewer of them leave more for the work. So
- * the next one begins later, by as much as rounds have waited. It does not wait for commands that are unlikely to come: not if none came
- * during the last round, and not once there are as many as were in it and came meanwhile, which is all clients that wait for answers.
+ * <p><b>After a round, under load.</b> A round costs each node about the same CPU time with three
+ * commands as with thirty. When rounds take twice as long as the fastest one, they are queueing for
+ * CPUs or disks, and fewer rounds leave more capacity for useful work. The next round is then
+ * delayed by the average queueing time, unless more commands are unlikely to arrive. That is the
+ * case if none arrived during the last round, or if every active client already has one queued. The
+ * number of active clients is estimated as the last round's commands plus those that arrived during
+ * it.
  *
- * <p><b>For clients that come back at once</b> the next round also waits without load, as long as that pays: see {@link Lockstep}.
+ * <p><b>For clients that submit again immediately,</b> the next round is also delayed without load,
+ * as long as that helps; see {@link Lockstep}.
  *
- * <p>Measured on the leader, by its own clock, for all of its groups together: {@link Rounds} numbers the rounds. Confined to the loop.
+ * <p>The leader measures all of its groups together on its own clock, and {@link Rounds} numbers
+ * the rounds. Confined to the loop.
  */
 final class RoundPace {
-  /** So many commands are worth a round of their own. */
+  /** The number of commands that justifies a separate round. */
   static final int ENOUGH_COMMANDS = 64;
 
-  /** How long after a round the next one begins at the latest. */
+  /** The maximum delay between the end of a round and the start of the next. */
   static final long MAX_PAUSE_NANOS = 5_000_000;
 
-  /** The quickest round is looked for among so many, and as many before them. */
+  /** The number of rounds per window. The fastest round is taken from the last two windows. */
   static final int WINDOW_ROUNDS = 128;
 
-  /** Or among fewer that have taken so long together: the near follower may have died, and the majority be far away. */
+  /**
+   * The total round time that ends a window early: a nearby follower may have failed, leaving only
+   * a distant majority.
+   */
   static final long WINDOW_NANOS = 1_000_000_000;
 
-  /** Rounds are short if they can take less than so many times what the leader's own disk takes. */
+  /** Latency counts as low if the fastest round takes less than this many local disk writes. */
   private static final int SHORT_ROUND_WRITES = 2;
 
-  /** The weight of the newest measurement in the average is one of so many parts. */
+  /** The newest sample has a weight of {@code 1 / SMOOTHING} in the moving averages. */
   private static final int SMOOTHING = 8;
 
-  /** Clients that come back are waited for as long as so many rounds take, within {@link #MAX_PAUSE_NANOS}. */
+  /**
+   * How long to wait for clients to submit again, in round durations. Capped at {@link
+   * #MAX_PAUSE_NANOS}.
+   */
   static final int PATIENCE_ROUNDS = 2;
 
   private final DriverHost host;
@@ -48,10 +63,10 @@ final class RoundPace {
   /** The number of the newest round. */
   private long proposed;
 
-  /** Up to which round entries are durable here. */
+  /** The newest round whose entries are durable on this node. */
   private long written;
 
-  /** Up to which one rounds are over. */
+  /** The round up to which all rounds have ended. */
   private long ended;
 
   /** The round that is being timed, 0 if none is. */
@@ -60,19 +75,27 @@ final class RoundPace {
   private long begunNanos;
   private long endedNanos;
 
-  /** How long entries of late took until they were durable here, and until their round was over. */
+  /**
+   * Moving averages of the time from a proposal until it is durable locally, and until its round
+   * ends.
+   */
   private long writeNanos;
 
   private long roundNanos;
 
-  /** The quickest round of this window and of the one before, and how many this one has had in what time. */
+  /**
+   * The fastest round of the current and previous windows, and the current window's round count and
+   * total time.
+   */
   private long quickestNanos = Long.MAX_VALUE;
 
   private long quickestBeforeNanos = Long.MAX_VALUE;
   private int rounds;
   private long windowNanos;
 
-  /** How many commands the newest round has, and how many have come while it was under way. */
+  /**
+   * The number of commands in the newest round, and the number that arrived while it was in flight.
+   */
   private int inRound;
 
   private int meanwhile;
@@ -81,7 +104,10 @@ final class RoundPace {
     this.host = host;
   }
 
-  /** Whether so many commands had better wait. If so, {@link #ended} or the host brings the end of it. */
+  /**
+   * Returns whether the queued commands should be delayed. A delay ends with {@link #ended} or a
+   * wake-up from the host.
+   */
   boolean holds(int waiting) {
     long quickest = Math.min(quickestNanos, quickestBeforeNanos);
     if (quickest >= SHORT_ROUND_WRITES * writeNanos) {
@@ -108,12 +134,12 @@ final class RoundPace {
     return sinceNanos < pauseNanos;
   }
 
-  /** How many commands are worth waiting for: all clients that wait for answers have one then. */
+  /** Returns the batch size worth waiting for: one command from each active client. */
   private int expected() {
     return Math.min(ENOUGH_COMMANDS, inRound + meanwhile);
   }
 
-  /** So many commands were proposed in a round. */
+  /** Records the start of a round with the given number of commands. */
   void proposed(long round, int commands) {
     lockstep.proposed(commands, expected(), meanwhile, roundNanos, host.nanoTime());
     proposed = round;
@@ -155,7 +181,7 @@ final class RoundPace {
     }
   }
 
-  /** The round that is being timed may never end as it should. */
+  /** Discards the current measurement, because its round may never complete normally. */
   void forgetTime() {
     timed = 0;
     meanwhile = 0;

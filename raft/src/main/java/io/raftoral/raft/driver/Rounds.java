@@ -4,11 +4,13 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 
 /**
- * The rounds of all groups that a node leads. They begin together, so their entries share one write here and on each follower, and one
- * frame to each. With a pace for each group, sixteen would keep disks and network busy with sixteen small rounds at a time.
+ * Aligns the replication rounds of all groups that a node leads. Their entries then share one write
+ * on each node, and one frame to each follower. If they were paced separately, sixteen groups would
+ * occupy the disks and network with sixteen small concurrent rounds.
  *
- * <p>A round is over when it is for all groups that have a {@link Share} in it. A group waits for the others' round for {@link
- * #MAX_WAIT_FOR_OTHERS_NANOS} at most: their followers may be far away, or gone. Confined to the loop.
+ * <p>A round ends when it has ended for every group with a {@link Share} in it. A group waits at
+ * most {@link #MAX_WAIT_FOR_OTHERS_NANOS} for other groups, whose followers may be distant or down.
+ * Confined to the loop.
  */
 final class Rounds {
   static final long MAX_WAIT_FOR_OTHERS_NANOS = 5_000_000;
@@ -16,16 +18,16 @@ final class Rounds {
   private final DriverHost host;
   private final RoundPace pace;
 
-  /** Those that are not over, the oldest first. */
+  /** The rounds in flight, oldest first. */
   private final Deque<Round> open = new ArrayDeque<>();
 
-  /** Gathers what is proposed until the pump has been to all groups. */
+  /** Collects the proposals of all groups during the current pump. */
   private Round next = new Round(1);
 
   /** How many commands wait in all groups. */
   private int waiting;
 
-  /** What the pace has said in this pump. */
+  /** Whether {@code pace} decided to delay commands in this pump. */
   private boolean holds;
 
   private static final class Round {
@@ -33,7 +35,7 @@ final class Rounds {
     long begunNanos;
     int commands;
 
-    /** Of its entries, one or several of each group. */
+    /** The number of parts that are not yet durable. A group may have several parts in a round. */
     int unwritten;
 
     int unended;
@@ -43,7 +45,7 @@ final class Rounds {
     }
   }
 
-  /** What a group has proposed in a round, up to an index. */
+  /** One group's entries in a round, ending at {@code index}. */
   private record Part(Round round, long index) {}
 
   Rounds(DriverHost host) {
@@ -51,12 +53,12 @@ final class Rounds {
     pace = new RoundPace(host);
   }
 
-  /** Before groups propose what waits. */
+  /** Decides whether to delay commands in this pump. Called before the groups propose. */
   void decide() {
     holds = waiting > 0 && pace.holds(waiting);
   }
 
-  /** After they have. */
+  /** Starts a round if anything was proposed. Called after the groups propose. */
   void begin() {
     // A group may have changed its role since it has proposed.
     if (next.unended > 0) {
@@ -67,24 +69,27 @@ final class Rounds {
     }
   }
 
-  /** The pace hears of it when those before it are over too. */
+  /** Ends a round. It is reported to {@code pace} once all earlier rounds have ended too. */
   private void ended(Round round) {
     open.remove(round);
     pace.ended(open.isEmpty() ? next.number - 1 : open.getFirst().number - 1);
   }
 
-  /** One group's. */
+  /** Tracks one group's part in the rounds. */
   final class Share {
     private final Deque<Part> unwritten = new ArrayDeque<>();
     private final Deque<Part> unended = new ArrayDeque<>();
 
-    /** How many of its commands wait; whether they have for other groups, and since when. */
+    /**
+     * The number of this group's queued commands, and whether and since when other groups have
+     * delayed them.
+     */
     private int own;
 
     private boolean isHeld;
     private long heldNanos;
 
-    /** So many more of its commands wait; fewer if that is negative. */
+    /** Adjusts the number of queued commands by {@code more}, which may be negative. */
     void waits(int more) {
       if (own == 0 && more > 0) {
         isHeld = false;
@@ -93,13 +98,17 @@ final class Rounds {
       waiting += more;
     }
 
-    /** Whether its commands had better wait. If so, the end of a round or the host brings the end of that. */
+    /**
+     * Returns whether this group's commands should be delayed. A delay lasts until a round ends or
+     * the host wakes the loop.
+     */
     boolean holds() {
       if (!holds || open.isEmpty() || !unended.isEmpty()) {
         return holds;
       }
       if (!isHeld) {
-        // Not from each round anew: a group with full entries begins one after the other.
+        // Do not restart the timeout with each round: a group with full entries starts rounds
+        // continuously.
         isHeld = true;
         heldNanos = open.getLast().begunNanos;
       }
@@ -110,7 +119,7 @@ final class Rounds {
       return leftNanos > 0;
     }
 
-    /** So many commands were proposed; {@code index} is that of their last entry. */
+    /** Adds proposed commands, whose last entry is at {@code index}, to the next round. */
     void proposed(long index, int commands) {
       Part part = new Part(next, index);
       next.commands += commands;
@@ -140,7 +149,10 @@ final class Rounds {
       }
     }
 
-    /** Another term, or another role: what was proposed may never be committed, and says nothing of how long rounds take. */
+    /**
+     * Ends this group's parts after a change of term or role. They may never commit, so their
+     * duration is not measured.
+     */
     void reset() {
       if (!unended.isEmpty()) {
         pace.forgetTime();

@@ -14,20 +14,19 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A snapshot that one group is receiving. When a leader tells of one, the message is held back from the core; the parts
- * are fetched and gathered in the state machine's staging; and only when all are there the core hears of the snapshot, so
- * that for the core it still arrives in one piece.
+ * Receives one snapshot for a group. The leader's announcement is withheld from the core until all
+ * chunks are in the state machine's staging area, so the core sees the snapshot arrive in one
+ * message.
  *
- * <pre>
- *    announced            last part stored          core takes it           installed
- *   ----------> FETCHING ------------> COMPLETE <--> OFFERED ---> INSTALLING ------->
- * </pre>
+ * <p>The transfer is {@code FETCHING} until the last chunk is stored, and is then {@code OFFERED}
+ * to the core. It becomes {@code INSTALLING} if the core accepts it, and otherwise stays {@code
+ * COMPLETE} until the next announcement.
  *
- * <p>A leader that tells of the same snapshot again, after a connection broke, finds the transfer where it stood. Another
- * snapshot, or another leader's, begins anew. While the core holds a snapshot or the state machine installs one, what
- * leaders tell of is dropped; they do it again.
+ * <p>If the leader announces the same snapshot after a reconnection, the transfer resumes. A
+ * different snapshot or leader restarts it. Announcements are dropped while the core holds a
+ * snapshot or the state machine installs one; the leader repeats them.
  *
- * <p>Confined to the loop, except for what it gives to {@link DriverContext#runBackground}.
+ * <p>Confined to the loop, except for the tasks passed to {@link DriverContext#runBackground}.
  */
 final class SnapshotReceiver {
   private final GroupLoop group;
@@ -43,10 +42,10 @@ final class SnapshotReceiver {
   private byte[] cursor = SnapshotView.START;
   private boolean lastArrived;
 
-  /** A part was asked for and has not come. */
+  /** Whether a chunk request is outstanding. */
   private boolean asked;
 
-  /** Parts that came and are not stored yet. */
+  /** The number of chunks received but not yet stored. */
   private int storing;
 
   private long askAgainAt;
@@ -63,7 +62,7 @@ final class SnapshotReceiver {
     DISCARDED
   }
 
-  /** Nothing happens before {@link #announced}. */
+  /** Creates a receiver, which is idle until {@link #announced} is called. */
   SnapshotReceiver(
       GroupLoop group, DriverContext driver, StateMachine machine, RawNode core, Message.InstallSnapshot announcement) {
     this.group = group;
@@ -76,7 +75,9 @@ final class SnapshotReceiver {
     this.announcement = announcement;
   }
 
-  /** Whether the core would take the snapshot if it were here; if not, it answers at once. */
+  /**
+   * Returns whether the core would accept this snapshot. If not, it can respond without the data.
+   */
   static boolean isWorthFetching(Message.InstallSnapshot install, Status status, LogStorage log) {
     SnapshotMetadata metadata = install.snapshot().metadata();
     return install.from() != install.to()
@@ -92,19 +93,19 @@ final class SnapshotReceiver {
     return stage == Stage.OFFERED || stage == Stage.INSTALLING;
   }
 
-  /** Whether {@code message} tells of this snapshot. */
+  /** Returns whether {@code message} announces this snapshot. */
   boolean isOf(Message.InstallSnapshot message) {
     return from == message.from() && metadata.equals(message.snapshot().metadata());
   }
 
-  /** The leader tells of this snapshot, for the first time or again. */
+  /** Handles the first or a repeated announcement of this snapshot. */
   void announced(Message.InstallSnapshot message) {
     announcement = message;
     progressed();
     if (stage == Stage.COMPLETE) {
       offer();
     } else {
-      // What was asked for before may have been lost with the connection.
+      // The previous request may have been lost with the connection.
       asked = false;
       ask();
     }
@@ -126,7 +127,7 @@ final class SnapshotReceiver {
             new Message.SnapshotRequest(driver.node, from, metadata.index(), metadata.term(), cursor)));
   }
 
-  /** A part arrived. One that was not asked for, or came twice, is dropped. */
+  /** Handles a chunk. Unrequested, duplicate and corrupt chunks are dropped. */
   void arrived(Message.SnapshotPart part) {
     if (stage != Stage.FETCHING
         || !asked
@@ -156,7 +157,7 @@ final class SnapshotReceiver {
     ask();
   }
 
-  /** A part was stored. */
+  /** Continues the transfer after a chunk has been stored. */
   private void stored() {
     storing--;
     if (stage != Stage.FETCHING) {
@@ -180,7 +181,10 @@ final class SnapshotReceiver {
     return stage == Stage.OFFERED && metadata.equals(wanted);
   }
 
-  /** The core took it: now the state machine does, and {@code installed} runs on the loop when it holds it durably. */
+  /**
+   * Installs the snapshot that the core has accepted. Runs {@code installed} on the loop once the
+   * state is durable.
+   */
   void install(ApplyQueue applying, Runnable installed) {
     stage = Stage.INSTALLING;
     SnapshotStaging complete = Objects.requireNonNull(staging);
@@ -192,14 +196,18 @@ final class SnapshotReceiver {
         });
   }
 
-  /** The core has handed out everything: what it was offered and did not take, it may take later. */
+  /**
+   * Called after the core's Readys are processed. A snapshot that it declined can be offered again.
+   */
   void coreIsDone() {
     if (stage == Stage.OFFERED) {
       stage = Stage.COMPLETE;
     }
   }
 
-  /** Time passes: a part that does not come is asked for again. False if the snapshot got nowhere and was given up. */
+  /**
+   * Retries an overdue chunk request. Returns false if the transfer timed out and was abandoned.
+   */
   boolean tick() {
     if (isTaken()) {
       return true;
@@ -215,7 +223,7 @@ final class SnapshotReceiver {
     return true;
   }
 
-  /** Lets go of what was received. */
+  /** Discards the received chunks. */
   void discard() {
     stage = Stage.DISCARDED;
     driver.runBackground(

@@ -16,11 +16,11 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The snapshots that one group sends to its followers: a view of the state, opened when the core
- * first asks, and closed when no follower needs it or has asked for it for a while.
+ * Sends one group's snapshots to its followers. A view of the state is opened when the core first
+ * requests a snapshot, and closed once no follower needs it or has recently requested a chunk.
  *
- * <p>Parts are read off the loop, at most one for each follower at a time, and no faster than
- * {@link SnapshotTransfer#bytesPerTick()}. Confined to the loop, except for what it gives to {@link
+ * <p>Chunks are read outside the loop, one at a time per follower, and no faster than {@link
+ * SnapshotTransfer#bytesPerTick()}. Confined to the loop, except for the tasks passed to {@link
  * DriverContext#runBackground}.
  */
 final class SnapshotSender {
@@ -34,7 +34,7 @@ final class SnapshotSender {
   private final Compaction compaction;
   private final LogHolds holds;
 
-  /** Followers that are being sent a snapshot; the one that was served last stands last. */
+  /** The followers that are receiving a snapshot, least recently served first. */
   private final Map<Long, Sent> sent = new LinkedHashMap<>();
 
   private @Nullable SnapshotView view;
@@ -43,10 +43,10 @@ final class SnapshotSender {
   /** The core asked for a snapshot when there was none. */
   private boolean wanted;
 
-  /** When the view is closed unless a follower asks for a part by then. */
+  /** The tick at which an unneeded view is closed. Each chunk request extends it. */
   private long viewDeadline;
 
-  /** What may still be sent in this tick, in bytes. */
+  /** The number of bytes that may still be sent in this tick. */
   private long budget;
 
   /**
@@ -72,7 +72,7 @@ final class SnapshotSender {
     this.transfer = driver.config.transfer();
   }
 
-  /** A follower's share in the transfer. */
+  /** The state of the transfer to one follower. */
   private static final class Sent {
     final long index;
     long deadline;
@@ -86,8 +86,8 @@ final class SnapshotSender {
   }
 
   /**
-   * The snapshot that followers get; null if there is none, which is an order: {@link #openView}
-   * has one made.
+   * Returns the snapshot for followers. If there is none, returns null and makes {@link #openView}
+   * create one.
    */
   @Nullable Snapshot viewOrOrder() {
     viewDeadline = deadline();
@@ -125,7 +125,7 @@ final class SnapshotSender {
     return driver.clock.now() + transfer.timeoutTicks();
   }
 
-  /** From which index on followers need the log. */
+  /** Returns the index after which followers need the log. */
   long heldFrom() {
     return Math.min(reservedFrom, holds.heldFrom());
   }
@@ -144,7 +144,7 @@ final class SnapshotSender {
     return view == null && reservedFrom == NONE && sent.isEmpty() && holds.isIdle();
   }
 
-  /** The core told {@code node} of a snapshot. */
+  /** Records that the core has announced a snapshot to {@code node}. */
   void sent(long node, long index) {
     viewDeadline = deadline();
     sent.put(node, new Sent(index, viewDeadline));
@@ -152,7 +152,7 @@ final class SnapshotSender {
     reservedFrom = NONE;
   }
 
-  /** A follower asks for a part. What it asked for before is void. */
+  /** Handles a follower's chunk request, which supersedes its previous one. */
   void requested(Message.SnapshotRequest request) {
     Sent one = sent.get(request.from());
     SnapshotView current = view;
@@ -160,8 +160,7 @@ final class SnapshotSender {
         || current == null
         || current.metadata().index() != request.index()
         || current.metadata().term() != request.indexTerm()) {
-      // Not under way, or not any more: the core sends another one when it finds that the follower
-      // needs it.
+      // No such transfer is active. The core announces another snapshot if the follower needs one.
       driver.droppedMessages.increment();
       return;
     }
@@ -206,7 +205,9 @@ final class SnapshotSender {
     }
   }
 
-  /** In the background. Requests for positions that no part has named get no answer. */
+  /**
+   * Reads a chunk in the background. Returns null for an invalid cursor, which gets no response.
+   */
   private Message.@Nullable SnapshotPart read(SnapshotView from, long node, byte[] cursor) {
     SnapshotView.Part part;
     try {
@@ -235,8 +236,8 @@ final class SnapshotSender {
     return (int) crc.getValue();
   }
 
-  /** A part was read; null if there is none where it was asked for. */
-  @SuppressWarnings("ReferenceEquality") // Of this very view, not of one that is like it.
+  /** Sends a chunk that has been read. {@code part} is null if the cursor was invalid. */
+  @SuppressWarnings("ReferenceEquality") // Views are compared by identity.
   private void wasRead(SnapshotView from, long node, Message.@Nullable SnapshotPart part) {
     Sent one = sent.get(node);
     if (one == null || from != view) {
@@ -246,7 +247,7 @@ final class SnapshotSender {
     if (part == null) {
       driver.droppedMessages.increment();
     } else {
-      // Values larger than a part are paid for by those who come after.
+      // Charge the excess of an oversized chunk to the budget, which delays later chunks.
       budget -= Math.max(0, part.data().length - transfer.partBytes());
       driver.send(group.id(), List.of(part));
     }
@@ -254,8 +255,8 @@ final class SnapshotSender {
   }
 
   /**
-   * The snapshot to {@code node} is lost; the core tells it again. What was received is not lost
-   * with it.
+   * Reports a failed transfer, so that the core announces the snapshot again. The follower keeps
+   * the chunks that it has received.
    */
   void lost(long node) {
     if (!sent.isEmpty() && sent.remove(node) != null) {
@@ -263,7 +264,10 @@ final class SnapshotSender {
     }
   }
 
-  /** Time passes: a follower that is silent for too long is told again. */
+  /**
+   * Refills the budget and checks timeouts. The core repeats its announcement to an unresponsive
+   * follower.
+   */
   void tick() {
     long tick = driver.clock.now();
     budget = Math.min(budget, 0) + transfer.bytesPerTick();
@@ -323,7 +327,7 @@ final class SnapshotSender {
     }
   }
 
-  /** This node does not lead any more; what it sent is no concern of its core. */
+  /** Drops all transfers without reporting them, because the core no longer tracks followers. */
   void leadershipLost() {
     sent.clear();
     // The next tick releases the log.
@@ -331,7 +335,7 @@ final class SnapshotSender {
     closeView();
   }
 
-  /** Lets go of the state. */
+  /** Closes the current view, if any, in the background. */
   private void closeView() {
     SnapshotView current = view;
     view = null;

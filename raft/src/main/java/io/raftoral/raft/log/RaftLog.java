@@ -46,8 +46,8 @@ public final class RaftLog {
   private final boolean appliesOnlyDurable;
   private long committed;
   private long applied;
-  // What was handed out to be applied: bounded, so that a slow state machine holds back the
-  // hand-out and not the log.
+  // The entries being applied. They are bounded, so that a slow state machine delays further
+  // batches but not the log.
   private final InFlights applying = new InFlights();
   private final long maxApplyingBytes;
   private long lastApplying;
@@ -355,9 +355,8 @@ public final class RaftLog {
         entries(lastApplying + 1, appliable() + 1, maxApplyingBytes - applying.bytes());
     lastApplying = next.getLast().index();
     applying.add(lastApplying, sizeOf(next));
-    // If the hand-out was cut short, wait for an acknowledgement instead of dribbling one entry at
-    // a time into what
-    // little room is left.
+    // If the batch was truncated, wait for an acknowledgement instead of filling the remaining
+    // capacity one entry at a time.
     pausesApplying = applying.bytes() >= maxApplyingBytes || lastApplying < appliable();
     return next;
   }

@@ -11,23 +11,25 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The end of the log that is not known to be durable: perhaps a snapshot, then entries from {@code offset} on. Parts of
- * it may have been handed out to be written.
+ * The part of the log that is not known to be durable: an optional snapshot, followed by the
+ * entries from {@code offset}. Writes for some of it may be in flight.
  *
- * <p>Each hand-out has a number, and acknowledgements come by number. What an acknowledgement vouches for is decided
- * here and now, not by looking at terms: when entries are overwritten, the writes under way stop vouching for them.
- * Otherwise the following could happen (the ABA race of etcd/raft's asynchronous writes):
+ * <p>Writes are acknowledged by Ready number, not by index and term. When entries are overwritten,
+ * the writes in flight no longer cover them. This prevents the ABA race of etcd/raft's asynchronous
+ * writes:
  *
  * <pre>
- *   write 1: 5@1            overwritten by a new leader
- *   write 2: 5@2            overwritten by a third leader, which holds 5@1
- *   write 3: 5@1
- *   acknowledged: write 1   the disk holds 5@1, but write 2 is about to replace it: 5@1 is not safe before write 3 is
+ * write 1: 5@1     overwritten by a new leader
+ * write 2: 5@2     overwritten by a third leader, which has 5@1
+ * write 3: 5@1
  * </pre>
+ *
+ * <p>When write 1 is acknowledged, the disk has 5@1, but write 2 is about to replace it. The entry
+ * is not durable until write 3 is.
  */
 final class UnstableTail {
 
-  /** A hand-out that is not acknowledged; it vouches for entries up to {@code lastIndex}. */
+  /** An unacknowledged write, which covers the entries up to {@code lastIndex}. */
   private static final class Write {
     final long number;
     long lastIndex;
@@ -46,11 +48,11 @@ final class UnstableTail {
   private long handedOut;
   private @Nullable Snapshot snapshot;
   private long snapshotWrite;
-  // What was copied last, and where it begins: a leader sends the same entries to its followers and to its own disk.
+  // Caches the last copied range: a leader sends the same entries to its followers and its disk.
   private List<Entry> copied = List.of();
   private long copiedFrom;
 
-  /** Nothing; the first entry to come is {@code offset}. */
+  /** Creates an empty tail whose first entry will have index {@code offset}. */
   UnstableTail(long offset) {
     this.offset = offset;
     this.handedOut = offset - 1;
@@ -73,7 +75,9 @@ final class UnstableTail {
     return snapshot;
   }
 
-  /** Puts entries in place of everything from the first one's index on; returns false if they leave a gap. */
+  /**
+   * Replaces all entries from index {@code first} onward. Returns false if that would leave a gap.
+   */
   boolean replaceFrom(long first, List<? extends Entry> replacement) {
     if (first > lastIndex() + 1) {
       return false;
@@ -103,7 +107,7 @@ final class UnstableTail {
     }
   }
 
-  /** Forgets everything in favour of {@code newSnapshot}. */
+  /** Replaces the whole tail with {@code newSnapshot}. */
   void restore(Snapshot newSnapshot) {
     snapshot = newSnapshot;
     snapshotWrite = 0;
@@ -127,14 +131,14 @@ final class UnstableTail {
     return hasNewEntries() ? copy(handedOut + 1, lastIndex() + 1) : List.of();
   }
 
-  /** Entries {@code [from, to)}, which lie in this tail; a copy that does not change. */
+  /** Returns an immutable copy of the entries {@code [from, to)}, which must be in this tail. */
   List<Entry> copy(long from, long to) {
     int start = (int) (from - offset);
     if (to == from + 1) {
       return List.of(entries.get(start));
     }
     if (from != copiedFrom || to - from != copied.size()) {
-      // Unlike List.copyOf, which copies the array of a list that is not its own once more.
+      // List.copyOf would copy the array a second time.
       Entry[] part = entries.subList(start, (int) (to - offset)).toArray(NO_ENTRIES);
       copied = Collections.unmodifiableList(Arrays.asList(part));
       copiedFrom = from;
@@ -142,7 +146,7 @@ final class UnstableTail {
     return copied;
   }
 
-  /** Everything new has been handed out to be written, under this number. */
+  /** Marks the new entries and snapshot as being written by the Ready with this number. */
   void handOut(long number) {
     if (hasNewSnapshot()) {
       snapshotWrite = number;
@@ -153,7 +157,7 @@ final class UnstableTail {
     }
   }
 
-  /** The hand-outs up to {@code number} are durable; returns the snapshot that thereby became durable, if one did. */
+  /** Marks the writes up to {@code number} as durable. Returns the snapshot among them, or null. */
   @Nullable Snapshot persisted(long number) {
     Snapshot installed = null;
     if (snapshot != null && snapshotWrite != 0 && snapshotWrite <= number) {

@@ -139,12 +139,12 @@ public final class ConfChanger {
     return new ConfState(from.voters(), learners, List.of(), List.of(), false);
   }
 
-  /** Whether two halves must agree. */
+  /** Returns whether the configuration is joint. */
   private static boolean isJoint(ConfState confState) {
     return !confState.votersOutgoing().isEmpty();
   }
 
-  /** A configuration in the making. */
+  /** A mutable configuration to which changes are applied. */
   private static final class Draft {
     final SortedSet<Long> voters;
     final SortedSet<Long> learners;
@@ -165,8 +165,7 @@ public final class ConfChanger {
           throw new InvalidChangeException("node IDs must be positive: " + change);
         }
         if (node == 0) {
-          continue; // Changes nothing: what is left of a change that the applying side has
-          // rejected.
+          continue; // A no-op, left in place of a change that the application rejected.
         }
         switch (change.kind()) {
           case ADD_VOTER -> {

@@ -92,7 +92,7 @@ public final class TlaTrace implements Tracer {
           fields
               .number("index", m.snapshot().metadata().index())
               .number("indexTerm", m.snapshot().metadata().term());
-      // Nothing in them is a matter of the specification.
+      // The specification does not model the fields of these messages.
       case Message.TimeoutNow ignored -> {}
       case Message.SnapshotRequest ignored -> {}
       case Message.SnapshotPart ignored -> {}
@@ -117,7 +117,7 @@ public final class TlaTrace implements Tracer {
     return set.toString();
   }
 
-  /** A record in the making. */
+  /** A builder for a TLA+ record. */
   private static final class Fields {
     private final StringJoiner fields = new StringJoiner(", ", "[", "]");
 

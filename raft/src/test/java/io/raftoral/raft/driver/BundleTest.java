@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 
 /** Commands that are proposed together for one term. */
 class BundleTest {
-  /** What was told of each command, in turn. */
+  /** Records the result of each command, in order. */
   private static class Told implements ProposalListener {
     final List<String> each = new ArrayList<>();
 
@@ -40,7 +40,7 @@ class BundleTest {
     Node leader = cluster.elect(1);
     long term = leader.status().term();
     for (int i = 0; i < 100; i++) {
-      // Entries that follow one another quickly: then news waits for the next ones.
+      // Frequent entries make the leader delay its commit notifications.
       leader.propose("step " + i);
     }
     Told told =

@@ -24,7 +24,7 @@ class CommitNewsTest {
     return new Entry.Normal(5, 10, new byte[3]);
   }
 
-  /** Entries that follow one another every {@code gapNanos}. */
+  /** Sends entries at intervals of {@code gapNanos}. */
   private void entriesEvery(long gapNanos) {
     for (int i = 0; i < 100; i++) {
       clock.nanos += gapNanos;

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.Test;
 
-/** How much of the log is kept, whichever follower still needs it. */
+/** Tests how much of the log compaction retains. */
 class CompactionTest {
   private static final long NOBODY = Long.MAX_VALUE;
 

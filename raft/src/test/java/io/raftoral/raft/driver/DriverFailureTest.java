@@ -17,7 +17,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * What makes a driver stop, and what everybody is told then. The test cluster checks that a stopped node sends nothing.
+ * Tests the failures that stop a driver, and how they are reported. The test cluster checks that a
+ * stopped node sends nothing.
  */
 @Timeout(60)
 class DriverFailureTest {

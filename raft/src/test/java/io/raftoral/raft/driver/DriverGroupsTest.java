@@ -15,7 +15,7 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Many groups on one node: shared writes, no starvation, nothing mixed up. */
+/** Tests that many groups on one node share writes, stay isolated and do not starve each other. */
 @Timeout(60)
 class DriverGroupsTest {
   private static final List<Long> GROUPS = LongStream.rangeClosed(1, 20).boxed().toList();

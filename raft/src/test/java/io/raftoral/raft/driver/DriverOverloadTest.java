@@ -15,7 +15,9 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Every bound is reached here: what is refused, what is dropped, and how things go on afterwards. */
+/**
+ * Reaches each driver limit, and checks what is rejected or dropped and that the driver recovers.
+ */
 @Timeout(60)
 class DriverOverloadTest {
 
@@ -75,7 +77,7 @@ class DriverOverloadTest {
                 .withCompaction(1000, 1 << 20, 10);
     Node leader = cluster.start().elect(1);
     cluster.ticks(2);
-    // The core lets anything in when it holds nothing.
+    // The core accepts a proposal of any size if no other is pending.
     leader.applyStalled = true;
     leader.propose("x".repeat(90));
     List<Outcome> outcomes = IntStream.range(0, 4).mapToObj(i -> leader.submit(i + "x".repeat(90))).toList();

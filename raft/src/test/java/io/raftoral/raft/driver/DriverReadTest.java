@@ -84,7 +84,7 @@ class DriverReadTest {
     TestCluster cluster = new TestCluster(3);
     cluster.drivers = config -> config.withReads(100, 2);
     cluster.start().elect(1);
-    // Every answer takes five ticks, and by then the question has been asked again twice.
+    // Each response takes five ticks, during which the request is retried twice.
     List<Message> late = new ArrayList<>();
     cluster.lost = message -> message instanceof Message.ReadIndexResponse && late.add(message);
     ReadOutcome read = cluster.node(2).read();
@@ -103,7 +103,7 @@ class DriverReadTest {
     Node leader = cluster.elect(1);
     cluster.ticks(3);
     assertThat(leader.leaseUntilNanos()).isGreaterThan(leader.nanos);
-    // Ten ticks of an election time-out, less two for the grain of ticks and one for the drift of clocks.
+    // The election timeout of ten ticks, minus two for tick granularity and one for clock drift.
     assertThat(leader.leaseUntilNanos()).isLessThanOrEqualTo(leader.nanos + 7 * TICK);
     assertThat(cluster.node(2).leaseUntilNanos()).isEqualTo(Long.MIN_VALUE);
   }
@@ -199,7 +199,8 @@ class DriverReadTest {
     }
     Node successor = cluster.node(2).leads() ? cluster.node(2) : cluster.node(3);
     cluster.ticks(2);
-    // In the same pump in which it hears of its successor, and before it has reported that.
+    // The request arrives in the pump in which the node learns of its successor, before it reports
+    // the role change.
     old.group().transferLeadership(successor.id == 2 ? 3 : 2);
     old.paused = false;
     cluster.ticks(5);
@@ -242,7 +243,7 @@ class DriverReadTest {
     Node leader = cluster.elect(1);
     cluster.ticks(3);
     long lease = leader.leaseUntilNanos();
-    // The process stands still for a second; then its next tick comes, before any answer to new heartbeats.
+    // The process pauses for a second, and then ticks before any new heartbeat is acknowledged.
     leader.nanos += 100 * TICK;
     cluster.lost = _ -> true;
     leader.tick();
@@ -286,8 +287,6 @@ class DriverReadTest {
     assertThat(cluster.all()).anyMatch(Node::leads);
   }
 
-  // Whether it still leads.
-
   private static ReadOutcome confirm(Node node, long term) {
     ReadOutcome outcome = new ReadOutcome();
     node.group().confirmLeadership(term, outcome);
@@ -325,7 +324,7 @@ class DriverReadTest {
   @Test
   void anAnswerFromBeforeTheQuestionConfirmsNoLeader() {
     TestCluster cluster = new TestCluster(3);
-    // Reads trust the lease, and this question does not.
+    // Reads may use the lease, but a leadership confirmation may not.
     cluster.groups =
         config ->
             GroupConfig.of(

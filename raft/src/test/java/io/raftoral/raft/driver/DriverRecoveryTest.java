@@ -11,7 +11,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What a node finds after power was cut, and how followers that are far behind catch up. */
+/** Tests recovery after a power failure, and how lagging followers catch up. */
 @Timeout(60)
 class DriverRecoveryTest {
 
@@ -166,7 +166,7 @@ class DriverRecoveryTest {
     leader.driver().snapshotLost(TestCluster.GROUP, 3);
     cluster.ticks(5);
     assertThat(late.machine().events).anyMatch(event -> event.startsWith("restored "));
-    // The state is there, the log write after it is not.
+    // The snapshot is installed, but the following log write is not durable.
     late.crash();
     late.disk.stalled = false;
     long restored = late.machine().appliedIndex();
@@ -177,7 +177,7 @@ class DriverRecoveryTest {
     leader.propose("afterwards");
     cluster.ticks(5);
     assertThat(late.machine().commands()).isEqualTo(leader.machine().commands()).endsWith("afterwards");
-    // And it is as good as any other node from now on.
+    // The recovered node counts towards a quorum again.
     cluster.node(2).crash();
     leader.propose("needs the late one");
     cluster.ticks(1);

@@ -106,7 +106,7 @@ class DriverThreadTest {
     awaitLeader();
     Set<Thread> appendedOn = ConcurrentHashMap.newKeySet();
     LentThread lent = LentThread.current();
-    // The loop's own thread may have the turn, for a tick.
+    // Retry, because the dedicated thread may be running the loop for a tick.
     await(
         () -> {
           lent.lend();
@@ -154,9 +154,9 @@ class DriverThreadTest {
   }
 
   /**
-   * Starts all nodes, and waits until each has its vote. A founder that has not voted for the first
-   * leader gets it only when that leader has taken it in, and the other two can commit thousands of
-   * commands before that.
+   * Starts all nodes, and waits until each may vote. An initial member that did not vote for the
+   * first leader must be readmitted first, and the other two can commit thousands of commands
+   * before that.
    */
   private void startAll() throws InterruptedException {
     for (long id : MEMBERS) {
@@ -180,10 +180,7 @@ class DriverThreadTest {
     return leader[0];
   }
 
-  /**
-   * Proposes numbers as commands, again where they were refused, and waits until they are applied
-   * here.
-   */
+  /** Proposes numbers as commands, and waits until the node has applied them. */
   private static void proposeAndAwait(Live node, int from, int to) throws Exception {
     for (int i = from; i < to; i++) {
       CompletableFuture<ProposalResult.Reason> refused = new CompletableFuture<>();

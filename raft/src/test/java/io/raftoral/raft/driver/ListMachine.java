@@ -33,7 +33,7 @@ final class ListMachine implements StateMachine {
    */
   final List<String> events = new ArrayList<>();
 
-  /** How many entries each call of apply brought. */
+  /** The number of entries in each call of {@code apply}. */
   final List<Integer> batches = new ArrayList<>();
 
   /** Whether everything it applies is durable at once. */
@@ -73,12 +73,12 @@ final class ListMachine implements StateMachine {
     return state.at.confState();
   }
 
-  /** What it applied so far survives a power cut. */
+  /** Makes the applied state durable. */
   void flush() {
     durable = state;
   }
 
-  /** Power is cut. */
+  /** Simulates a power failure by reverting to the durable state. */
   void powerCut() {
     state = durable;
     events.clear();

@@ -11,7 +11,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Clients of a leader whose rounds all take the same time, most of it for the disk. */
+/**
+ * Simulates the clients of a leader whose rounds have a constant duration, dominated by the disk.
+ */
 class LockstepTest {
   private static final long WRITE_NANOS = 300_000;
   private static final long ROUND_NANOS = 400_000;
@@ -23,20 +25,23 @@ class LockstepTest {
   private final RoundPace pace = new RoundPace(clock);
   private final Random random = new Random(1);
 
-  /** When commands come that are not there yet. */
+  /** The arrival times of the commands that have not been proposed yet. */
   private final PriorityQueue<Long> coming = new PriorityQueue<>();
 
   private long number;
 
-  /** It is delayed if commands have waited for it while no round was under way. */
+  /** A completed round. It was delayed if its commands waited while no round was in flight. */
   private record Round(int commands, boolean delayed) {}
 
-  /** The first hears of a round's end after a tenth of a millisecond, the others soon after it. */
+  /**
+   * Returns a fast client's delay after a round: 0.1 ms for the first, and slightly more for each
+   * further one.
+   */
   private static long atOnce(int place) {
     return 100_000 + place * 15_000L;
   }
 
-  /** So many rounds; {@code back} says how long after a round's end each of its clients comes again. */
+  /** Runs {@code count} rounds. {@code back} gives each client's delay until it submits again. */
   private List<Round> rounds(int count, IntToLongFunction back) {
     List<Round> rounds = new ArrayList<>();
     while (rounds.size() < count) {
@@ -59,7 +64,9 @@ class LockstepTest {
     return rounds;
   }
 
-  /** Between rounds nothing else wakes the loop. */
+  /**
+   * Checks that every delay schedules a wake-up, since nothing else wakes the loop between rounds.
+   */
   private boolean holds() {
     clock.wakesWithinNanos = 0;
     boolean holds = pace.holds(waiting());

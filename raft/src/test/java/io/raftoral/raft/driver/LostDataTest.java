@@ -15,7 +15,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Nodes that come back with an empty disk, under the number that others know them by. */
+/** Tests nodes that restart with an empty disk and their previous node ID. */
 @Timeout(60)
 class LostDataTest {
 
@@ -234,7 +234,7 @@ class LostDataTest {
   @Test
   void theOthersGoOnIfTheFirstLeaderIsLostAtOnce() {
     TestCluster cluster = new TestCluster(3).start();
-    // Its first entry reaches one of them alone, and then it is gone.
+    // The leader's first entry reaches only one follower before the leader crashes.
     cluster.lost = message -> message.from() == 1 && message.to() == 3 && !(message instanceof Message.PreVoteRequest)
         && !(message instanceof Message.VoteRequest);
     cluster.elect(1).crash();
@@ -242,12 +242,12 @@ class LostDataTest {
     assertThat(cluster.elect().propose("one").index).isPositive();
   }
 
-  /** It cannot tell this from having lost its data, and with them a promise to that leader. */
+  /** The loser cannot rule out that it has lost its data, including a promise to that leader. */
   @Test
   void aFounderThatLostTheFirstElectionHasNoVoteUntilTheWinnerHasTakenItIn() {
     TestCluster cluster = new TestCluster(3).start();
     Node rival = cluster.node(3);
-    // It campaigns too, but nobody hears that, nor its question to the winner.
+    // Node 3 campaigns too, but its vote requests and readmission request are lost.
     cluster.lost = message -> message.from() == 3 && !(message instanceof Message.PreVoteRequest);
     while (rival.status().term() == 0) {
       rival.tick();
@@ -276,7 +276,7 @@ class LostDataTest {
     assertThat(outcome.index).isPositive();
   }
 
-  /** Nodes 1 and 2 lose their disks and found the group anew, before they hear of node 3, which has everything. */
+  /** Wipes nodes 1 and 2, which bootstrap again while node 3 is partitioned with all the data. */
   private static TestCluster foundedAnew(TestCluster cluster) {
     cluster.elect(1).propose("payment");
     cluster.node(1).propose("invoice");

@@ -13,8 +13,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Any number of disks is lost, at any time, while nodes die, come back and are cut off. Whatever becomes of the data, nodes that
- * run do not mix them; and nobody stops without need.
+ * Wipes random disks while nodes crash, restart and are partitioned. Running nodes must never mix
+ * data from different bootstraps, and no node may stop unnecessarily.
  */
 @Timeout(300)
 class LostDisksTest {
@@ -39,7 +39,7 @@ class LostDisksTest {
     /** Whether most nodes had a log once. */
     private boolean begun;
 
-    /** Whether most had none later, so that the group may have been founded again. */
+    /** Whether a majority later had no log, so that the group may have been bootstrapped again. */
     private boolean lostMost;
 
     Trial(int seed) {
@@ -120,7 +120,7 @@ class LostDisksTest {
       history.append(' ').append(what).append(' ').append(node.id);
     }
 
-    /** All who believe that they lead get a command. */
+    /** Submits a command to every node that considers itself the leader. */
     private void propose() {
       for (Node node : cluster.all()) {
         if (isUp(node) && node.leads()) {
@@ -136,8 +136,8 @@ class LostDisksTest {
     }
 
     /**
-     * What one node has applied begins with what any other has. Those that have not met, or have no leader, may have nothing in
-     * common.
+     * Checks that, of any two nodes, one has applied a prefix of the other's commands. Before they
+     * have reconnected, or without a leader, their commands may instead be disjoint.
      */
     private void check(boolean met) {
       long blank = cluster.all().stream().filter(node -> node.disk.image(TestCluster.GROUP).lastIndex() == 0).count();
@@ -160,7 +160,9 @@ class LostDisksTest {
       }
     }
 
-    /** Whether a majority has data of one founding, and remembers what it has promised. */
+    /**
+     * Returns whether a majority has data from one bootstrap and is not recovering from data loss.
+     */
     private boolean canDecide() {
       Map<Long, Integer> nodes = new HashMap<>();
       for (Node node : cluster.all()) {

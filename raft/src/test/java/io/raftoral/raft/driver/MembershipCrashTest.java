@@ -44,7 +44,7 @@ class MembershipCrashTest {
     Node crashing = cluster.node(3);
     leader.propose("before");
     cluster.ticks(5);
-    // Its disk stands still from here on: what follows waits.
+    // Stall node 3's disk, so that the following writes queue up.
     crashing.disk.stalled = true;
     leader.propose("in flight");
     leader.change(new ConfChange(Transition.JOINT_IMPLICIT, List.of(changes)));

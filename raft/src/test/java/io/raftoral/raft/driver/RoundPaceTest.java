@@ -9,7 +9,7 @@ class RoundPaceTest {
   private final RoundPace pace = new RoundPace(clock);
   private long index;
 
-  /** Entries that took so long, one after the other. */
+  /** Runs 100 sequential rounds with the given durations. */
   private void rounds(long writeNanos, long roundNanos) {
     for (int i = 0; i < 100; i++) {
       round(writeNanos, roundNanos);
@@ -97,7 +97,7 @@ class RoundPaceTest {
     assertThat(pace.holds(1)).isFalse();
   }
 
-  /** Rounds could take 0.3 ms and take {@code roundNanos}; one of them is just over. */
+  /** Completes a round under load: rounds take {@code roundNanos}, but the fastest took 0.3 ms. */
   private void endRoundUnderLoad(long roundNanos, int commands, int meanwhile) {
     rounds(200_000, 300_000);
     rounds(200_000, roundNanos);

@@ -43,7 +43,7 @@ class RoundsTest {
     group.ended(index);
   }
 
-  /** Whether a command that comes for a group waits. */
+  /** Returns whether a new command for the group would be delayed. */
   private boolean holds(Rounds.Share group) {
     group.waits(1);
     rounds.decide();

@@ -9,11 +9,13 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Snapshots on their way: in parts, at a bounded pace, on through broken connections and changes of leader. */
+/**
+ * Tests chunked, rate-limited snapshot transfers, including broken connections and leader changes.
+ */
 class SnapshotTransferTest {
   private static final int COMMANDS = 200;
 
-  /** Node 1 leads, node 3 is down and needs a snapshot of several dozen parts. */
+  /** Node 1 leads; node 3 is down and needs a snapshot of several dozen chunks. */
   private final TestCluster cluster = new TestCluster(3);
 
   private final Node late = cluster.node(3);
@@ -131,7 +133,7 @@ class SnapshotTransferTest {
     cluster.ticks(100);
     assertThat(damaged).hasSize(3);
     assertThat(late.machine().commands()).isEqualTo(leader.machine().commands());
-    // One that comes late does no harm.
+    // Late chunks and invalid requests are harmless.
     late.driver().received(TestCluster.GROUP, damaged.getFirst());
     leader.driver().received(
         TestCluster.GROUP, new Message.SnapshotRequest(3, 1, damaged.getFirst().index(), 99, new byte[] {1}));

@@ -1,6 +1,6 @@
 package io.raftoral.raft.driver;
 
-/** A host whose clock stands still until a test moves it, and that notes how soon it was asked to wake the loop. */
+/** A host with a manually advanced clock, which records the last requested wake-up delay. */
 final class StillHost implements DriverHost {
   long nanos = -3;
   long wakesWithinNanos;

@@ -28,15 +28,15 @@ import java.util.random.RandomGeneratorFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Nodes that run real drivers on one thread, over disks, a network and a clock that the test holds in its hands.
+ * Runs real drivers on one thread, with disks, a network and clocks that the test controls.
  *
- * <p>{@link #settle()} lets everything happen that has been set going; {@link #ticks(int)} lets time pass. Nothing else
- * moves, so tests are deterministic and can stop the world wherever they like.
+ * <p>{@link #settle()} completes all pending work, and {@link #ticks(int)} advances time. Nothing
+ * runs in the background, so tests are deterministic and can pause at any point.
  */
 final class TestCluster {
   static final long GROUP = 1;
 
-  /** Small, so that every snapshot travels in several parts. */
+  /** A small chunk size, so that every snapshot has several chunks. */
   static final int PART_BYTES = 64;
 
   /** Enough ticks for an election to be over. */
@@ -46,10 +46,10 @@ final class TestCluster {
   private final Queue<Sent> network = new ArrayDeque<>();
   private final List<Long> members = new ArrayList<>();
 
-  /** Messages for which this holds get lost. */
+  /** Selects the messages to drop. */
   Predicate<Message> lost = _ -> false;
 
-  /** Nodes of release 0.1.0, which does not know that a member can ask to be forgotten. */
+  /** Nodes that emulate release 0.1.0, which does not support readmission after data loss. */
   final Set<Long> oldRelease = new LinkedHashSet<>();
 
   /** Everything that was handed to the network. */
@@ -61,13 +61,13 @@ final class TestCluster {
   /** How drivers are configured. */
   UnaryOperator<DriverConfig> drivers = config -> config.withTransfer(transfer(1000));
 
-  /** Whether state machines make durable at once what they apply. */
+  /** Whether state machines make every applied batch durable immediately. */
   boolean statesWriteThrough;
 
   /** Which groups every node has. */
   List<Long> groupIds = List.of(GROUP);
 
-  /** Snapshots travel in small parts, and are given up after {@code timeoutTicks} without progress. */
+  /** Returns transfer settings with small chunks and the given timeout. */
   static SnapshotTransfer transfer(int timeoutTicks) {
     return new SnapshotTransfer(PART_BYTES, 10 * PART_BYTES, 5, timeoutTicks);
   }
@@ -81,7 +81,9 @@ final class TestCluster {
     this(size, size);
   }
 
-  /** Likewise; the first {@code founders} of them are the group's first voters. */
+  /**
+   * Creates nodes 1 to {@code size}, of which the first {@code founders} are the initial voters.
+   */
   TestCluster(int size, int founders) {
     for (long id = 1; id <= size; id++) {
       nodes.put(id, new Node(id));
@@ -132,7 +134,7 @@ final class TestCluster {
     throw new AssertionError("node " + id + " was not elected");
   }
 
-  /** Who leads in the highest term, and can be reached. */
+  /** Returns the reachable leader with the highest term, or null. */
   @Nullable Node leader() {
     Node leader = null;
     for (Node node : nodes.values()) {
@@ -153,7 +155,7 @@ final class TestCluster {
     return nodes.values();
   }
 
-  /** Time passes on all nodes alike. */
+  /** Advances all nodes by {@code count} ticks, settling after each. */
   void ticks(int count) {
     for (int i = 0; i < count; i++) {
       nodes.values().forEach(Node::tick);
@@ -161,19 +163,19 @@ final class TestCluster {
     }
   }
 
-  /** Everything that has been set going comes to an end: messages arrive, disks write, state machines apply. */
+  /** Runs until all messages are delivered and all writes and apply tasks have completed. */
   void settle() {
     for (int steps = 0; moved(); steps++) {
       assertThat(steps).as("steps until the cluster settles").isLessThan(100_000);
     }
   }
 
-  /** Every node and every message that waits moves on once. */
+  /** Runs one step on each node and delivers the queued messages. Fails if no work was pending. */
   void step() {
     assertThat(moved()).as("something is under way").isTrue();
   }
 
-  /** The same if anything is under way; returns whether it was. */
+  /** Runs one step, and returns whether any work was pending. */
   boolean moved() {
     boolean moved = false;
     for (Node node : nodes.values()) {
@@ -211,7 +213,7 @@ final class TestCluster {
 
     boolean running;
 
-    /** While true it neither hears nor is heard. */
+    /** While true, all messages to and from this node are dropped. */
     boolean isolated;
 
     /** While true its state machines do nothing. */
@@ -225,7 +227,7 @@ final class TestCluster {
 
     long nanos;
 
-    /** By how much the wall clock has gone further than the monotonic one. */
+    /** The offset of the wall clock from the monotonic clock. */
     long wallAheadMs;
 
     int wakeUps;
@@ -252,14 +254,14 @@ final class TestCluster {
       running = true;
     }
 
-    /** Power is cut, and comes back at once. */
+    /** Simulates a power failure and an immediate restart. */
     void crashAndRestart() {
       crash();
       start();
       settle();
     }
 
-    /** Power is cut: what was not durable is gone. The others see their connections break. */
+    /** Simulates a power failure, which loses unsynced data and breaks the peers' connections. */
     void crash() {
       running = false;
       for (Node other : nodes.values()) {
@@ -273,7 +275,7 @@ final class TestCluster {
       machines.values().forEach(ListMachine::powerCut);
     }
 
-    /** It stops, and its disk is replaced by an empty one. What was sent to it before does not reach its next life. */
+    /** Crashes the node, wipes its disk, and drops the messages in flight to it. */
     void loseData() {
       crash();
       network.removeIf(waiting -> waiting.message.to() == id);
@@ -305,7 +307,7 @@ final class TestCluster {
       return status(GROUP);
     }
 
-    /** The lease of the term that it is in. */
+    /** Returns the lease expiry for the node's current term. */
     long leaseUntilNanos() {
       return group().leaseUntilNanos(status().term());
     }
@@ -334,7 +336,7 @@ final class TestCluster {
       return outcome;
     }
 
-    /** Proposes without letting anything happen. */
+    /** Queues a proposal without running the cluster. */
     Outcome submit(String command) {
       return submit(GROUP, command);
     }
@@ -395,7 +397,7 @@ final class TestCluster {
       return false;
     }
 
-    /** Nothing is worth waiting for here: the clock moves on at once. */
+    /** Advances the clock immediately instead of waiting. */
     @Override
     public void wakeWithin(long atMost) {
       nanos += atMost;
@@ -440,7 +442,7 @@ final class TestCluster {
     }
   }
 
-  /** What a proposer was told. */
+  /** Records the result of a proposal. */
   static final class Outcome implements ProposalListener {
     int timesTold;
     long index;
@@ -459,7 +461,7 @@ final class TestCluster {
     }
   }
 
-  /** What a reader was told. */
+  /** Records the result of a read. */
   static final class ReadOutcome implements ReadListener {
     int timesTold;
     boolean failed;

@@ -36,10 +36,10 @@ final class TestDisk implements LogStore {
   /** If not null, the next write fails with it. */
   @Nullable RuntimeException failure;
 
-  /** Breaks the contract. */
+  /** Whether each write completes twice, which violates the log store's contract. */
   boolean answersTwice;
 
-  /** How often something was written, and how many groups took part in the last write. */
+  /** The number of write calls, and the number of groups in the last one. */
   int writes;
 
   int groupsInLastWrite;
@@ -97,13 +97,13 @@ final class TestDisk implements LogStore {
     }
   }
 
-  /** Power is cut: what was not synced is gone, and is not reported. */
+  /** Simulates a power failure: unsynced writes are lost, and pending ones never complete. */
   void powerCut() {
     pending = new ArrayDeque<>();
     unsynced.clear();
   }
 
-  /** Everything is gone. */
+  /** Erases the disk. */
   void wipe() {
     powerCut();
     synced.clear();

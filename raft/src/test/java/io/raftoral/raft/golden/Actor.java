@@ -87,7 +87,7 @@ final class Actor {
     return !toWrite.isEmpty();
   }
 
-  /** The oldest write is done; returns what may leave now. */
+  /** Completes the oldest write, and returns the messages that waited for it. */
   List<Message> persist() {
     Ready ready = toWrite.pollFirst();
     if (ready == null) {

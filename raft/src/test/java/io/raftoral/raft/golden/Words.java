@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
 
-/** How the golden files write things down. An entry of term 2 at index 5 is {@code 5@2}. */
+/** Formats values for the golden files. An entry of term 2 at index 5 is {@code 5@2}. */
 final class Words {
 
   private Words() {}

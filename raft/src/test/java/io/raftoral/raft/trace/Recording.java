@@ -28,12 +28,12 @@ public final class Recording {
     return DIRECTORY == null ? Tracer.NONE : new TlaTrace(events::add);
   }
 
-  /** A node starts; the terms of what its log holds, if that was there before the play began. */
+  /** Records the terms in a node's initial log. Restarts are ignored. */
   public void starts(long node, List<Long> terms) {
     firstLogs.putIfAbsent(node, terms);
   }
 
-  /** Writes the module, if modules are wanted. */
+  /** Writes the module if tracing is enabled. */
   public void write(String name) throws IOException {
     if (DIRECTORY != null) {
       Path run = Files.createDirectories(Path.of(DIRECTORY, name));

@@ -1,4 +1,4 @@
-/** Tests of what a core tells of its transitions. */
+/** Tests of the core's trace output. */
 @NullMarked
 package io.raftoral.raft.trace;
 
