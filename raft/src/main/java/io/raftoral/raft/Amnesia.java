@@ -9,17 +9,17 @@ import io.raftoral.raft.message.Message;
  * instance of this class. {@link Reads} implements the leader's side. There are three phases:
  *
  * <ul>
- * <li>Blank: the node's log is empty, and it votes for candidates whose log is empty too. Such a
- * candidate can win only if a majority has no data, which bootstraps the group. Recovery ends when
- * this node's candidate is elected, and no earlier, because a node with older data might win
- * instead. Contact with any other leader starts the next phase.
- * <li>Awaiting readmission: the node does not participate, and asks the leader to discard its
- * earlier acknowledgements. The response names an entry that was appended after the request and
- * committed without this node. From then on its earlier promises are harmless, and nothing that it
- * helped to commit follows that entry.
- * <li>Catching up: the node replicates and acknowledges the log, but does not vote. Recovery ends
- * when it has committed that entry. If the leader still relies on lost entries, the node requests
- * readmission again.
+ *   <li>Blank: the node's log is empty, and it votes for candidates whose log is empty too. Such a
+ *       candidate can win only if a majority has no data, which bootstraps the group. Recovery ends
+ *       when this node's candidate is elected, and no earlier, because a node with older data might
+ *       win instead. Contact with any other leader starts the next phase.
+ *   <li>Awaiting readmission: the node does not participate, and asks the leader to discard its
+ *       earlier acknowledgements. The response names an entry that was appended after the request
+ *       and committed without this node. From then on its earlier promises are harmless, and
+ *       nothing that it helped to commit follows that entry.
+ *   <li>Catching up: the node replicates and acknowledges the log, but does not vote. Recovery ends
+ *       when it has committed that entry. If the leader still relies on lost entries, the node
+ *       requests readmission again.
  * </ul>
  *
  * <p>The sign of the stored vote records that recovery is incomplete; see {@link

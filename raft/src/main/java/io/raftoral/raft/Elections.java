@@ -67,7 +67,8 @@ final class Elections {
   // The tick at which this node learned that its leader had exited. Reset on contact with a leader.
   private long goneAtTick = NEVER;
   private boolean leaseless;
-  // The grace period that this node requests when it leads, and the one that its leader requested last.
+  // The grace period that this node requests when it leads, and the one that its leader requested
+  // last.
   private int requestedGraceTicks;
   private int leaderGraceTicks;
   // The tick at which this node was last a leader.
@@ -92,7 +93,8 @@ final class Elections {
     elapsed = 0;
     randomPatience = electionTicks + random.nextInt(electionTicks);
     if (isHurried()) {
-      int shortest = Math.max(2, electionTicks / 8); // A candidate that has won needs time to announce itself.
+      int shortest =
+          Math.max(2, electionTicks / 8); // A candidate that has won needs time to announce itself.
       hurriedPatience = shortest + random.nextInt(shortest);
     }
   }
@@ -183,7 +185,10 @@ final class Elections {
     return leaseless;
   }
 
-  /** While this node leads, its heartbeats ask followers to wait {@code ticks} longer before they campaign. */
+  /**
+   * While this node leads, its heartbeats ask followers to wait {@code ticks} longer before they
+   * campaign.
+   */
   void requestGrace(int ticks) {
     requestedGraceTicks = ticks;
   }
@@ -278,7 +283,13 @@ final class Elections {
           voter == core.id()
               ? new Message.PreVoteResponse(voter, voter, futureTerm, true, 0, 0)
               : new Message.PreVoteRequest(
-                  core.id(), voter, futureTerm, lastIndex, lastTerm, commit, core.termOrZero(commit),
+                  core.id(),
+                  voter,
+                  futureTerm,
+                  lastIndex,
+                  lastTerm,
+                  commit,
+                  core.termOrZero(commit),
                   core.founding().number()));
     }
   }
@@ -297,7 +308,14 @@ final class Elections {
           voter == core.id()
               ? new Message.VoteResponse(voter, voter, core.term(), true, 0, 0, quietTicks())
               : new Message.VoteRequest(
-                  core.id(), voter, core.term(), lastIndex, lastTerm, commit, core.termOrZero(commit), transfer,
+                  core.id(),
+                  voter,
+                  core.term(),
+                  lastIndex,
+                  lastTerm,
+                  commit,
+                  core.termOrZero(commit),
+                  transfer,
                   core.founding().number()));
     }
   }
@@ -330,22 +348,26 @@ final class Elections {
     if (!core.config().checkQuorum()) {
       return false;
     }
-    boolean leaderIsAlive = core.leader() != Message.NOBODY && elapsed < core.config().electionTicks();
+    boolean leaderIsAlive =
+        core.leader() != Message.NOBODY && elapsed < core.config().electionTicks();
     return leaderIsAlive || isBoundByLease();
   }
 
   /** Whether a leader may hold a lease that this node has confirmed. */
   boolean isBoundByLease() {
-    return core.config().usesLease() && core.ticks() - promisedAtTick < core.config().electionTicks();
+    return core.config().usesLease()
+        && core.ticks() - promisedAtTick < core.config().electionTicks();
   }
 
   /** Handles a vote request for the current term. */
   void answer(Message.VoteRequest request) {
-    if (isBoundByLease() && !request.transfer() || !remembersEnoughFor(request.lastIndex(), request.founding())) {
+    if (isBoundByLease() && !request.transfer()
+        || !remembersEnoughFor(request.lastIndex(), request.founding())) {
       return;
     }
     boolean free =
-        core.vote() == request.from() || (core.vote() == Message.NOBODY && core.leader() == Message.NOBODY);
+        core.vote() == request.from()
+            || (core.vote() == Message.NOBODY && core.leader() == Message.NOBODY);
     if (free && core.log().isUpToDate(request.lastIndex(), request.lastTerm())) {
       elapsed = 0;
       if (isHurried()) {
@@ -355,12 +377,15 @@ final class Elections {
       if (core.amnesia() != null) {
         core.founding().learn(request.founding(), true);
       }
-      core.send(new Message.VoteResponse(core.id(), request.from(), core.term(), true, 0, 0, quietTicks()));
+      core.send(
+          new Message.VoteResponse(
+              core.id(), request.from(), core.term(), true, 0, 0, quietTicks()));
       return;
     }
     long commit = core.log().committed();
     core.send(
-        new Message.VoteResponse(core.id(), request.from(), core.term(), false, commit, core.termOrZero(commit)));
+        new Message.VoteResponse(
+            core.id(), request.from(), core.term(), false, commit, core.termOrZero(commit)));
     learnCommit(request.commit(), request.commitTerm());
   }
 
@@ -409,10 +434,14 @@ final class Elections {
     return amnesia == null || amnesia.allowsVoteFor(candidatesLastIndex, founding);
   }
 
-  /** Refuses; the answer carries this node's term, so that a candidate that has fallen behind catches up. */
+  /**
+   * Refuses; the answer carries this node's term, so that a candidate that has fallen behind
+   * catches up.
+   */
   void refuse(Message.PreVoteRequest request) {
     long commit = core.log().committed();
     core.send(
-        new Message.PreVoteResponse(core.id(), request.from(), core.term(), false, commit, core.termOrZero(commit)));
+        new Message.PreVoteResponse(
+            core.id(), request.from(), core.term(), false, commit, core.termOrZero(commit)));
   }
 }

@@ -78,11 +78,14 @@ final class Follower implements Role {
           readConfirmed(m);
         }
       }
-      case Message.ForwardedProposal m -> passOn(new Message.ForwardedProposal(m.from(), leader, m.data()));
-      case Message.ForwardedConfChange m -> passOn(new Message.ForwardedConfChange(m.from(), leader, m.change()));
+      case Message.ForwardedProposal m ->
+          passOn(new Message.ForwardedProposal(m.from(), leader, m.data()));
+      case Message.ForwardedConfChange m ->
+          passOn(new Message.ForwardedConfChange(m.from(), leader, m.change()));
       case Message.ReadIndexRequest m ->
           passOn(new Message.ReadIndexRequest(m.from(), leader, m.context(), m.withoutData()));
-      case Message.ForwardedTransfer m -> passOn(new Message.ForwardedTransfer(m.from(), leader, m.transferee()));
+      case Message.ForwardedTransfer m ->
+          passOn(new Message.ForwardedTransfer(m.from(), leader, m.transferee()));
       // Ignore responses meant for a previous role. Elections handles vote requests, and the driver
       // handles snapshot chunks.
       case Message.AppendAccepted ignored -> {}
@@ -147,9 +150,11 @@ final class Follower implements Role {
       core.founding().learn(m.founding(), true);
     }
     // Replication explains how the leader uses the hint.
-    long hint = core.log().lastIndexNotAbove(Math.min(m.prevIndex(), core.log().lastIndex()), m.prevTerm());
+    long hint =
+        core.log().lastIndexNotAbove(Math.min(m.prevIndex(), core.log().lastIndex()), m.prevTerm());
     core.send(
-        new Message.AppendRejected(core.id(), m.from(), core.term(), m.prevIndex(), hint, core.termOrZero(hint)));
+        new Message.AppendRejected(
+            core.id(), m.from(), core.term(), m.prevIndex(), hint, core.termOrZero(hint)));
   }
 
   private void receive(Message.InstallSnapshot m) {
@@ -161,7 +166,9 @@ final class Follower implements Role {
 
   private void passOn(Message message) {
     boolean knowsBetter = leader != Message.NOBODY && leader != message.from();
-    boolean proposal = message instanceof Message.ForwardedProposal || message instanceof Message.ForwardedConfChange;
+    boolean proposal =
+        message instanceof Message.ForwardedProposal
+            || message instanceof Message.ForwardedConfChange;
     if (knowsBetter && (!proposal || core.config().forwardProposals())) {
       core.send(message);
     }

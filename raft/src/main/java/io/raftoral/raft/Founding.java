@@ -23,12 +23,13 @@ import io.raftoral.raft.message.Message;
  * their logs conflict. They ignore each other's messages, and one of them stops:
  *
  * <ul>
- * <li>The node with the older log stops on a message from a leader of the later bootstrap, unless
- * its own leader is alive. Most initial members have lost its data, and an operator must choose
- * which to keep. It keeps running if the members have changed, because the rest may be a quorum.
- * <li>The node with the later log stops if a leader of the older bootstrap stays active for longer
- * than it could without a quorum. The original group has then grown since its bootstrap, and works
- * without this node.
+ *   <li>The node with the older log stops on a message from a leader of the later bootstrap, unless
+ *       its own leader is alive. Most initial members have lost its data, and an operator must
+ *       choose which to keep. It keeps running if the members have changed, because the rest may be
+ *       a quorum.
+ *   <li>The node with the later log stops if a leader of the older bootstrap stays active for
+ *       longer than it could without a quorum. The original group has then grown since its
+ *       bootstrap, and works without this node.
  * </ul>
  *
  * <p>A log from a release without bootstrap IDs counts as bootstrapped no later than when a newer

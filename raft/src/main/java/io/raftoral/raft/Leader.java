@@ -42,7 +42,10 @@ final class Leader implements Role {
     this.pendingConfIndex = core.log().lastIndex();
   }
 
-  /** Begins the term with a blank entry, whose commit commits everything before it (Raft paper, section 8). */
+  /**
+   * Begins the term with a blank entry, whose commit commits everything before it (Raft paper,
+   * section 8).
+   */
   void begin() {
     core.endAmnesia(); // If this node had no data, its election has bootstrapped the group.
     append(List.of(Entry.Normal.blank(core.term(), core.log().lastIndex() + 1)));
@@ -89,7 +92,8 @@ final class Leader implements Role {
         core.becomeFollower(core.term(), Message.NOBODY);
         return;
       }
-      // A transfer that takes an election timeout has failed; proposals must not be held back any longer.
+      // A transfer that takes an election timeout has failed; proposals must not be held back any
+      // longer.
       abortTransfer();
     }
     ticksSinceHeartbeat++;
@@ -100,7 +104,8 @@ final class Leader implements Role {
   }
 
   private boolean heardFromQuorum() {
-    boolean heard = core.membership().agree(id -> id == core.id() || replication.isRecentlyActive(id));
+    boolean heard =
+        core.membership().agree(id -> id == core.id() || replication.isRecentlyActive(id));
     replication.clearRecentlyActive();
     return heard;
   }
@@ -180,7 +185,8 @@ final class Leader implements Role {
         return new ProposalResult.Refused(Reason.INVALID_CHANGE, core.id());
       }
     }
-    ProposalResult result = appendAndSend(List.of(new Entry.Membership(core.term(), index, change)));
+    ProposalResult result =
+        appendAndSend(List.of(new Entry.Membership(core.term(), index, change)));
     if (result instanceof ProposalResult.Appended) {
       pendingConfIndex = index;
     }
@@ -210,7 +216,9 @@ final class Leader implements Role {
     if (!core.membership().contains(core.id())) {
       return new ProposalResult.Refused(Reason.NOT_A_MEMBER, core.id());
     }
-    return transferee == Message.NOBODY ? null : new ProposalResult.Refused(Reason.TRANSFERRING, core.id());
+    return transferee == Message.NOBODY
+        ? null
+        : new ProposalResult.Refused(Reason.TRANSFERRING, core.id());
   }
 
   /** Appends a blank entry; returns whether it was possible. */
@@ -224,7 +232,8 @@ final class Leader implements Role {
       return new ProposalResult.Refused(Reason.OVERLOADED, core.id());
     }
     replication.broadcastAppend();
-    return new ProposalResult.Appended(core.term(), entries.getFirst().index(), entries.getLast().index());
+    return new ProposalResult.Appended(
+        core.term(), entries.getFirst().index(), entries.getLast().index());
   }
 
   private boolean append(List<Entry> entries) {
@@ -234,7 +243,9 @@ final class Leader implements Role {
     }
     // An oversized proposal is accepted if no other is pending. Entries without a payload, such as
     // the one that leaves a joint configuration, are always accepted.
-    if (uncommitted.bytes() > 0 && size > 0 && uncommitted.bytes() + size > core.config().maxUncommittedSizeBytes()) {
+    if (uncommitted.bytes() > 0
+        && size > 0
+        && uncommitted.bytes() + size > core.config().maxUncommittedSizeBytes()) {
       return false;
     }
     if (size > 0) {
@@ -242,14 +253,16 @@ final class Leader implements Role {
     }
     core.appendOwn(entries);
     // The leader's own acknowledgement is delivered once the entries are durable.
-    core.send(new Message.AppendAccepted(core.id(), core.id(), core.term(), core.log().lastIndex()));
+    core.send(
+        new Message.AppendAccepted(core.id(), core.id(), core.term(), core.log().lastIndex()));
     return true;
   }
 
   private static long payloadBytes(Entry entry) {
     return switch (entry) {
       case Entry.Normal normal -> normal.data().length;
-      case Entry.Membership membership -> membership.change().changes().isEmpty() ? 0 : membership.change().sizeBytes();
+      case Entry.Membership membership ->
+          membership.change().changes().isEmpty() ? 0 : membership.change().sizeBytes();
     };
   }
 

@@ -31,7 +31,9 @@ final class MessageGate {
       core.rejectMessage();
       return;
     }
-    if (isAnswer(message) && !core.membership().contains(message.from()) && core.amnesia() == null) {
+    if (isAnswer(message)
+        && !core.membership().contains(message.from())
+        && core.amnesia() == null) {
       // Ignore responses from non-members, which may have been removed since responding. A node
       // that lost its data is exempt: it contacts any leader, and does not know who has joined.
       return;
@@ -100,8 +102,10 @@ final class MessageGate {
    */
   private void answerFromThePast(Message message) {
     switch (message) {
-      case Message.AppendRequest ignored -> core.send(new Message.AppendAccepted(core.id(), message.from(), core.term(), 0));
-      case Message.Heartbeat ignored -> core.send(new Message.AppendAccepted(core.id(), message.from(), core.term(), 0));
+      case Message.AppendRequest ignored ->
+          core.send(new Message.AppendAccepted(core.id(), message.from(), core.term(), 0));
+      case Message.Heartbeat ignored ->
+          core.send(new Message.AppendAccepted(core.id(), message.from(), core.term(), 0));
       case Message.PreVoteRequest request -> core.elections().refuse(request);
       default -> {}
     }
@@ -119,11 +123,15 @@ final class MessageGate {
       // The driver handles these.
       case Message.SnapshotRequest ignored -> false;
       case Message.SnapshotPart ignored -> false;
-      case Message.ForwardedConfChange m -> m.change().changes().stream().allMatch(change -> change.nodeId() >= 0);
+      case Message.ForwardedConfChange m ->
+          m.change().changes().stream().allMatch(change -> change.nodeId() >= 0);
       case Message.ReadIndexRequest ignored -> true;
       case Message.ForwardedTransfer m -> m.transferee() > 0;
       case Message.AppendRequest m ->
-          m.term() > 0 && isCount(m.commit()) && isPosition(m.prevIndex(), m.prevTerm(), m.term()) && continues(m);
+          m.term() > 0
+              && isCount(m.commit())
+              && isPosition(m.prevIndex(), m.prevTerm(), m.term())
+              && continues(m);
       case Message.AppendAccepted m -> m.term() > 0 && isCount(m.matchIndex());
       case Message.AppendRejected m ->
           m.term() > 0
@@ -145,7 +153,8 @@ final class MessageGate {
               && isCount(m.commit())
               && isCount(m.commitTerm());
       case Message.VoteResponse m -> m.term() > 0 && isCount(m.commit()) && isCount(m.commitTerm());
-      case Message.PreVoteResponse m -> m.term() > 0 && isCount(m.commit()) && isCount(m.commitTerm());
+      case Message.PreVoteResponse m ->
+          m.term() > 0 && isCount(m.commit()) && isCount(m.commitTerm());
       case Message.InstallSnapshot m ->
           m.term() > 0
               && m.snapshot().metadata().index() > 0

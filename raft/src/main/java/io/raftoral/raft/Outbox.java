@@ -91,7 +91,10 @@ final class Outbox {
 
   /** Returns whether there is no output for a Ready. */
   boolean isEmpty() {
-    return promptly.isEmpty() && afterPersist.isEmpty() && toSelf.isEmpty() && confirmedReads.isEmpty();
+    return promptly.isEmpty()
+        && afterPersist.isEmpty()
+        && toSelf.isEmpty()
+        && confirmedReads.isEmpty();
   }
 
   /** Takes the reads that are confirmed. */
@@ -140,7 +143,9 @@ final class Outbox {
       remembersTerm = true;
     }
     List<Message> due = List.of();
-    for (Pledge pledge = pledges.peekFirst(); pledge != null && pledge.number <= number; pledge = pledges.peekFirst()) {
+    for (Pledge pledge = pledges.peekFirst();
+        pledge != null && pledge.number <= number;
+        pledge = pledges.peekFirst()) {
       pledges.removeFirst();
       if (due.isEmpty()) {
         due = pledge.messages;

@@ -25,7 +25,10 @@ final class Reads {
   /** The maximum number of pending reads, including parked ones. Further reads are rejected. */
   static final int MAX_WAITING_READS = 1 << 16;
 
-  /** Additional capacity for confirmations of leadership: leases depend on them, so reads must not crowd them out. */
+  /**
+   * Additional capacity for confirmations of leadership: leases depend on them, so reads must not
+   * crowd them out.
+   */
   private static final int RESERVED_CONFIRMATIONS = 1 << 10;
 
   /** A read request. If {@code byRound} is true, the lease cannot confirm it. */
@@ -88,7 +91,8 @@ final class Reads {
   }
 
   private boolean request(Request request) {
-    if (parked.size() + waiting.size() >= MAX_WAITING_READS + (request.byRound ? RESERVED_CONFIRMATIONS : 0)) {
+    if (parked.size() + waiting.size()
+        >= MAX_WAITING_READS + (request.byRound ? RESERVED_CONFIRMATIONS : 0)) {
       return false;
     }
     if (!core.hasCommittedInTerm()) {
@@ -113,7 +117,8 @@ final class Reads {
 
   private void ask(Request request) {
     long index = core.log().committed();
-    boolean byLease = !request.byRound && core.config().readMode() == ReadMode.LEASE && leaseTicks() > 0;
+    boolean byLease =
+        !request.byRound && core.config().readMode() == ReadMode.LEASE && leaseTicks() > 0;
     if (byLease || core.membership().isOnlyVoter(core.id())) {
       answer(request, index);
       return;
@@ -138,7 +143,9 @@ final class Reads {
     if (request.from == core.id()) {
       core.confirmRead(new ReadState(request.context, index));
     } else {
-      core.send(new Message.ReadIndexResponse(core.id(), request.from, core.term(), request.context, index));
+      core.send(
+          new Message.ReadIndexResponse(
+              core.id(), request.from, core.term(), request.context, index));
     }
   }
 
@@ -167,7 +174,8 @@ final class Reads {
       if (waits.index <= heldWithout(member.getKey())) {
         members.remove();
         core.send(
-            new Message.ReadIndexResponse(core.id(), member.getKey(), core.term(), waits.context, waits.index, true));
+            new Message.ReadIndexResponse(
+                core.id(), member.getKey(), core.term(), waits.context, waits.index, true));
       }
     }
   }
@@ -183,7 +191,8 @@ final class Reads {
       all = voter == member ? all : Math.min(all, leader.replication().match(voter));
     }
     long byAll = all;
-    return core.membership().committed(voter -> voter == member ? byAll : leader.replication().match(voter));
+    return core.membership()
+        .committed(voter -> voter == member ? byAll : leader.replication().match(voter));
   }
 
   /** Returns the last round that a quorum has acknowledged. */
@@ -194,7 +203,9 @@ final class Reads {
 
   /** See {@link RawNode#leaseStartTick()}. */
   long leaseStartTick() {
-    if (!core.config().usesLease() || core.elections().isLeaseless() || leader.transferEndsLease()) {
+    if (!core.config().usesLease()
+        || core.elections().isLeaseless()
+        || leader.transferEndsLease()) {
       return RawNode.NO_LEASE;
     }
     long confirmed = confirmedRound();
@@ -211,7 +222,9 @@ final class Reads {
   /** See {@link RawNode#leaseTicks()}. */
   long leaseTicks() {
     long start = leaseStartTick();
-    return start == RawNode.NO_LEASE ? 0 : Math.max(0, start + leaseDurationTicks(core.config().electionTicks()) - core.ticks());
+    return start == RawNode.NO_LEASE
+        ? 0
+        : Math.max(0, start + leaseDurationTicks(core.config().electionTicks()) - core.ticks());
   }
 
   /**

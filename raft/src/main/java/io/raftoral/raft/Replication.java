@@ -56,7 +56,8 @@ final class Replication {
   /** Returns the progress of all members, sorted by ID. */
   List<Status.Peer> peers() {
     List<Status.Peer> peers = new ArrayList<>();
-    members.forEach((node, progress) -> peers.add(progress.status(node, core.membership().isLearner(node))));
+    members.forEach(
+        (node, progress) -> peers.add(progress.status(node, core.membership().isLearner(node))));
     return List.copyOf(peers);
   }
 
@@ -73,11 +74,18 @@ final class Replication {
     for (var member : members.entrySet()) {
       long to = member.getKey();
       if (to != core.id()) {
-        // A follower must not be told of commits beyond what it is known to hold: the rest of its log may conflict.
+        // A follower must not be told of commits beyond what it is known to hold: the rest of its
+        // log may conflict.
         long commit = Math.min(member.getValue().match(), core.log().committed());
         core.send(
             new Message.Heartbeat(
-                core.id(), to, core.term(), commit, round, core.founding().certain(), core.elections().isLeaseless(),
+                core.id(),
+                to,
+                core.term(),
+                commit,
+                round,
+                core.founding().certain(),
+                core.elections().isLeaseless(),
                 core.elections().requestedGraceTicks()));
         member.getValue().sentCommit(commit);
       }
@@ -119,7 +127,9 @@ final class Replication {
     }
     long commit = core.log().committed();
     long founding = core.founding().number();
-    core.send(new Message.AppendRequest(core.id(), to, core.term(), prevIndex, prevTerm, commit, entries, founding));
+    core.send(
+        new Message.AppendRequest(
+            core.id(), to, core.term(), prevIndex, prevTerm, commit, entries, founding));
     progress.sentEntries(entries.size(), RaftLog.sizeOf(entries));
     progress.sentCommit(commit);
     return true;
@@ -136,7 +146,9 @@ final class Replication {
       return false; // Still being created. The next heartbeat response triggers a retry.
     }
     progress.becomeSnapshot(snapshot.metadata().index());
-    core.send(new Message.InstallSnapshot(core.id(), to, core.term(), snapshot, core.founding().number()));
+    core.send(
+        new Message.InstallSnapshot(
+            core.id(), to, core.term(), snapshot, core.founding().number()));
     return true;
   }
 
@@ -152,7 +164,8 @@ final class Replication {
     }
     progress.recentlyActive(true);
     // A probe that does not advance the match index still proves that the logs match.
-    boolean probeMatched = progress.state() == Status.Replication.PROBE && progress.match() == m.matchIndex();
+    boolean probeMatched =
+        progress.state() == Status.Replication.PROBE && progress.match() == m.matchIndex();
     if (!progress.maybeUpdate(m.matchIndex()) && !probeMatched) {
       return false;
     }

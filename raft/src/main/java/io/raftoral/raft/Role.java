@@ -12,7 +12,10 @@ sealed interface Role permits Follower, Candidate, Leader {
 
   RoleName name();
 
-  /** The leader of the present term as far as this role knows, {@link Message#NOBODY} if it does not. */
+  /**
+   * The leader of the present term as far as this role knows, {@link Message#NOBODY} if it does
+   * not.
+   */
   long leader();
 
   /** One tick passed. */

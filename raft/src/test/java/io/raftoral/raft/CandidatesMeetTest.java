@@ -25,7 +25,7 @@ class CandidatesMeetTest {
 
   @ParameterizedTest
   @CsvSource({"3, 1, 2", "3, 2, 1", "5, 1, 3", "5, 4, 2"})
-  void ofTwoThatAskAtTheSameTimeTheOneWithTheSmallerIdWins(int size, long first, long second) {
+  void lowerIdWinsBetweenSimultaneousCandidates(int size, long first, long second) {
     TestCluster cluster = leaderless(size);
     long term = cluster.raw(first).status().term();
     cluster.raw(first).campaign();
@@ -37,7 +37,7 @@ class CandidatesMeetTest {
   }
 
   @Test
-  void whoeverPromisesItsVoteLetsTheOtherTryFirst() {
+  void grantingAPreVoteDelaysTheVotersOwnCampaign() {
     TestCluster cluster = leaderless(3);
     RawNode second = cluster.raw(2);
     second.fixElectionTimeout(ELECTION_TICKS);
@@ -46,7 +46,8 @@ class CandidatesMeetTest {
     }
     cluster.raw(1).campaign();
     cluster.collect();
-    Message question = cluster.wire.stream().filter(message -> message.to() == 2).findFirst().orElseThrow();
+    Message question =
+        cluster.wire.stream().filter(message -> message.to() == 2).findFirst().orElseThrow();
     cluster.wire.clear();
     cluster.deliver(question);
     second.tick();
@@ -55,16 +56,19 @@ class CandidatesMeetTest {
     cluster.isolate(1);
     second.tick();
     second.tick();
-    assertThat(second.status().role()).as("the other one has had its time").isEqualTo(RoleName.PRE_CANDIDATE);
+    assertThat(second.status().role())
+        .as("the other one has had its time")
+        .isEqualTo(RoleName.PRE_CANDIDATE);
   }
 
   @Test
-  void whoeverStoodBackCampaignsWhenTheOtherOneFails() {
+  void anotherNodeIsElectedIfThePreferredCandidateFails() {
     TestCluster cluster = leaderless(5);
     cluster.raw(1).campaign();
     cluster.raw(2).campaign();
     cluster.collect();
-    cluster.wire.removeIf(message -> message.from() == 1 && !(message instanceof Message.PreVoteRequest));
+    cluster.wire.removeIf(
+        message -> message.from() == 1 && !(message instanceof Message.PreVoteRequest));
     cluster.isolate(1);
     cluster.tick(2 * ELECTION_TICKS);
     assertThat(cluster.leader()).isBetween(2L, 4L);
@@ -72,7 +76,7 @@ class CandidatesMeetTest {
 
   @ParameterizedTest
   @ValueSource(ints = {0, 3, 4, 5, 6, 7, 9})
-  void whoeverPromisesItsVoteGivesItThoughItHeardTheLeaderLast(int ticksLonger) {
+  void grantedPreVoteLeadsToAVoteDespiteMoreRecentLeaderContact(int ticksLonger) {
     TestCluster cluster = TestCluster.of(3, config -> config.withTicks(ELECTION_TICKS, 5));
     cluster.elect(3);
     cluster.tick(7);

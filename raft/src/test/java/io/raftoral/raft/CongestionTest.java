@@ -17,7 +17,8 @@ class CongestionTest {
         new TestNode(
             1,
             new MemoryLogStorage(ConfState.ofVoters(List.of(1L, 2L, 3L))),
-            config -> config.withPreVote(false).withCheckQuorum(false).withMaxSizePerMessageBytes(1));
+            config ->
+                config.withPreVote(false).withCheckQuorum(false).withMaxSizePerMessageBytes(1));
     node.raw().campaign();
     node.handleReadys();
     return node;
@@ -35,7 +36,7 @@ class CongestionTest {
   }
 
   @Test
-  void itGetsHeartbeatsAndNoAppends() {
+  void congestedFollowerGetsHeartbeatsButNoAppends() {
     TestNode leader = elected(candidate());
     leader.step(new Message.AppendAccepted(3, 1, 1, 1));
     leader.raw().reportCongestion(3, true);
@@ -43,26 +44,31 @@ class CongestionTest {
     assertThat(toThree(leader.handleReadys())).isEmpty();
     leader.raw().tick();
     assertThat(toThree(leader.handleReadys())).containsExactly("Heartbeat");
-    assertThat(toThree(leader.step(new Message.AppendAccepted(2, 1, 1, 2)))).as("news of a commit").isEmpty();
+    assertThat(toThree(leader.step(new Message.AppendAccepted(2, 1, 1, 2))))
+        .as("news of a commit")
+        .isEmpty();
     assertThat(leader.status().commit()).isEqualTo(2);
   }
 
   @Test
-  void itIsSentAllThatHasGatheredOnceTheWayIsFree() {
+  void backlogIsSentWhenCongestionEnds() {
     TestNode leader = elected(candidate());
     leader.step(new Message.AppendAccepted(3, 1, 1, 1));
     leader.raw().reportCongestion(3, true);
     leader.raw().propose(List.of(DATA, DATA, DATA));
     leader.handleReadys();
     leader.raw().reportCongestion(3, false);
-    assertThat(leader.handleReadys().stream().filter(m -> m.to() == 3).map(m -> ((Message.AppendRequest) m).prevIndex()))
+    assertThat(
+            leader.handleReadys().stream()
+                .filter(m -> m.to() == 3)
+                .map(m -> ((Message.AppendRequest) m).prevIndex()))
         .containsExactly(1L, 2L, 3L);
     leader.raw().reportCongestion(3, false);
     assertThat(leader.handleReadys()).as("it was free already").isEmpty();
   }
 
   @Test
-  void whoeverIsElectedKnowsOfIt() {
+  void newLeaderRespectsCongestionReportedBeforeItsElection() {
     TestNode candidate = candidate();
     candidate.raw().reportCongestion(3, true);
     assertThat(toThree(candidate.step(new Message.VoteResponse(2, 1, 1, true, 0, 0)))).isEmpty();

@@ -33,8 +33,10 @@ class Figure2Test {
     return entries;
   }
 
-  private static Message.AppendRequest append(long term, long prevIndex, long prevTerm, long commit, long... terms) {
-    return new Message.AppendRequest(2, 1, term, prevIndex, prevTerm, commit, entries(prevIndex + 1, terms));
+  private static Message.AppendRequest append(
+      long term, long prevIndex, long prevTerm, long commit, long... terms) {
+    return new Message.AppendRequest(
+        2, 1, term, prevIndex, prevTerm, commit, entries(prevIndex + 1, terms));
   }
 
   private static TestNode leader(long term, long... terms) {
@@ -51,36 +53,42 @@ class Figure2Test {
     @Test
     void rule1RepliesWithItsTermIfTheLeadersTermIsOlder() {
       TestNode node = new TestNode(1, node(5, 0, 1).storage, config -> config);
-      assertThat(node.step(append(4, 1, 1, 0))).containsExactly(new Message.AppendAccepted(1, 2, 5, 0));
+      assertThat(node.step(append(4, 1, 1, 0)))
+          .containsExactly(new Message.AppendAccepted(1, 2, 5, 0));
       assertThat(node.status().leader()).isZero();
     }
 
     @Test
     void rule2RefusesIfItLacksThePreviousEntry() {
       TestNode node = node(2, 0, 1, 1);
-      assertThat(node.step(append(2, 3, 2, 0, 2))).containsExactly(new Message.AppendRejected(1, 2, 2, 3, 2, 1));
-      assertThat(node.step(append(2, 2, 2, 0, 2))).containsExactly(new Message.AppendRejected(1, 2, 2, 2, 2, 1));
+      assertThat(node.step(append(2, 3, 2, 0, 2)))
+          .containsExactly(new Message.AppendRejected(1, 2, 2, 3, 2, 1));
+      assertThat(node.step(append(2, 2, 2, 0, 2)))
+          .containsExactly(new Message.AppendRejected(1, 2, 2, 2, 2, 1));
       assertThat(node.terms()).containsExactly(1L, 1L);
     }
 
     @Test
     void rule3DeletesAConflictingEntryAndAllThatFollow() {
       TestNode node = node(3, 0, 1, 2, 2, 2);
-      assertThat(node.step(append(3, 1, 1, 0, 3))).containsExactly(new Message.AppendAccepted(1, 2, 3, 2));
+      assertThat(node.step(append(3, 1, 1, 0, 3)))
+          .containsExactly(new Message.AppendAccepted(1, 2, 3, 2));
       assertThat(node.terms()).containsExactly(1L, 3L);
     }
 
     @Test
     void rule3LeavesWhatFollowsAMatchingEntry() {
       TestNode node = node(2, 0, 1, 2, 2, 2);
-      assertThat(node.step(append(2, 1, 1, 0, 2))).containsExactly(new Message.AppendAccepted(1, 2, 2, 2));
+      assertThat(node.step(append(2, 1, 1, 0, 2)))
+          .containsExactly(new Message.AppendAccepted(1, 2, 2, 2));
       assertThat(node.terms()).containsExactly(1L, 2L, 2L, 2L);
     }
 
     @Test
     void rule4AppendsWhatIsNew() {
       TestNode node = node(2, 0, 1);
-      assertThat(node.step(append(2, 1, 1, 0, 2, 2))).containsExactly(new Message.AppendAccepted(1, 2, 2, 3));
+      assertThat(node.step(append(2, 1, 1, 0, 2, 2)))
+          .containsExactly(new Message.AppendAccepted(1, 2, 2, 3));
       assertThat(node.terms()).containsExactly(1L, 2L, 2L);
     }
 
@@ -96,20 +104,21 @@ class Figure2Test {
     void anAppendBeforeTheCommitIndexIsAnsweredWithTheCommitIndex() {
       TestNode node = node(2, 0, 1, 2, 2);
       node.step(append(2, 3, 2, 3));
-      assertThat(node.step(append(2, 1, 1, 0, 2))).containsExactly(new Message.AppendAccepted(1, 2, 2, 3));
+      assertThat(node.step(append(2, 1, 1, 0, 2)))
+          .containsExactly(new Message.AppendAccepted(1, 2, 2, 3));
     }
   }
 
   @Nested
   class RequestVoteReceiver {
     @Test
-    void rule1RefusesNobodyButIgnoresAnOldTerm() {
+    void rule1IgnoresAVoteRequestFromAnOlderTerm() {
       assertThat(node(5, 0, 1).step(new Message.VoteRequest(2, 1, 4, 9, 4, 0, 0, false))).isEmpty();
     }
 
     @ParameterizedTest
     @CsvSource({"0, true", "2, true", "3, false"})
-    void rule2VotesForOneCandidateATerm(long votedFor, boolean granted) {
+    void rule2VotesForOneCandidatePerTerm(long votedFor, boolean granted) {
       TestNode node = node(5, votedFor, 1);
       List<Message> answers = node.step(new Message.VoteRequest(2, 1, 5, 1, 1, 0, 0, false));
       assertThat(answers).containsExactly(new Message.VoteResponse(1, 2, 5, granted, 0, 0));
@@ -117,10 +126,19 @@ class Figure2Test {
     }
 
     @ParameterizedTest
-    @CsvSource({"3, 1, false", "3, 2, true", "2, 2, false", "4, 2, true", "1, 3, true", "9, 1, false"})
-    void rule2VotesOnlyForALogThatIsAtLeastAsUpToDate(long lastIndex, long lastTerm, boolean granted) {
+    @CsvSource({
+      "3, 1, false",
+      "3, 2, true",
+      "2, 2, false",
+      "4, 2, true",
+      "1, 3, true",
+      "9, 1, false"
+    })
+    void rule2VotesOnlyForALogThatIsAtLeastAsUpToDate(
+        long lastIndex, long lastTerm, boolean granted) {
       TestNode node = node(5, 0, 1, 1, 2);
-      Message answer = node.step(new Message.VoteRequest(2, 1, 6, lastIndex, lastTerm, 0, 0, false)).getFirst();
+      Message answer =
+          node.step(new Message.VoteRequest(2, 1, 6, lastIndex, lastTerm, 0, 0, false)).getFirst();
       assertThat(((Message.VoteResponse) answer).granted()).isEqualTo(granted);
       assertThat(node.status().term()).isEqualTo(6);
     }
@@ -143,7 +161,7 @@ class Figure2Test {
   class AllServers {
     @ParameterizedTest
     @CsvSource({"FOLLOWER", "CANDIDATE", "LEADER"})
-    void followWhoeverHasANewerTerm(RoleName role) {
+    void becomeFollowersOnANewerTerm(RoleName role) {
       TestNode node = role == RoleName.LEADER ? leader(3, 1) : node(3, 0, 1);
       if (role == RoleName.CANDIDATE) {
         node.raw().campaign();
@@ -169,7 +187,7 @@ class Figure2Test {
   @Nested
   class Followers {
     @Test
-    void campaignWhenTheElectionTimeoutPassesInSilence() {
+    void campaignWhenTheElectionTimeoutExpires() {
       TestNode node = node(1, 0, 1);
       node.raw().fixElectionTimeout(10);
       node.tick(9);
@@ -179,7 +197,7 @@ class Figure2Test {
     }
 
     @Test
-    void stayQuietWhileTheyHearFromALeader() {
+    void doNotCampaignWhileReceivingHeartbeats() {
       TestNode node = node(1, 0, 1);
       node.raw().fixElectionTimeout(10);
       for (int i = 0; i < 10; i++) {
@@ -190,7 +208,7 @@ class Figure2Test {
     }
 
     @Test
-    void withoutALeaderDrawTheirPatienceBetweenOneAndTwoElectionTimeouts() {
+    void waitRandomlyForOneToTwoElectionTimeoutsWithoutALeader() {
       List<Integer> patience = new ArrayList<>();
       TestNode node = node(1, 0, 1);
       for (int i = 0; i < 200; i++) {
@@ -211,12 +229,13 @@ class Figure2Test {
   @Nested
   class Candidates {
     @Test
-    void raiseTheTermVoteForThemselvesAndAskEverybody() {
+    void incrementTheTermVoteForThemselvesAndRequestVotes() {
       TestNode node = node(4, 2, 1, 3);
       node.raw().campaign();
       assertThat(node.handleReadys())
           .containsExactly(
-              new Message.VoteRequest(1, 2, 5, 2, 3, 0, 0, false), new Message.VoteRequest(1, 3, 5, 2, 3, 0, 0, false));
+              new Message.VoteRequest(1, 2, 5, 2, 3, 0, 0, false),
+              new Message.VoteRequest(1, 3, 5, 2, 3, 0, 0, false));
       assertThat(node.storage.hardState()).isEqualTo(new HardState(5, 1, 0));
     }
 
@@ -246,7 +265,8 @@ class Figure2Test {
       TestNode node = node(0, 0);
       node.raw().campaign();
       node.handleReadys();
-      assertThat(node.step(append(1, 0, 0, 0, 1))).containsExactly(new Message.AppendAccepted(1, 2, 1, 1));
+      assertThat(node.step(append(1, 0, 0, 0, 1)))
+          .containsExactly(new Message.AppendAccepted(1, 2, 1, 1));
       assertThat(node.status().leader()).isEqualTo(2);
     }
 
@@ -264,7 +284,7 @@ class Figure2Test {
   @Nested
   class Leaders {
     @Test
-    void makeThemselvesHeardAtOnceAndEveryHeartbeat() {
+    void sendAppendsOnElectionAndThenPeriodicHeartbeats() {
       TestNode node = node(0, 0);
       node.raw().campaign();
       node.handleReadys();
@@ -273,7 +293,8 @@ class Figure2Test {
           .allMatch(m -> m instanceof Message.AppendRequest);
       node.raw().tick();
       assertThat(node.handleReadys())
-          .containsExactly(new Message.Heartbeat(1, 2, 1, 0, 2), new Message.Heartbeat(1, 3, 1, 0, 2));
+          .containsExactly(
+              new Message.Heartbeat(1, 2, 1, 0, 2), new Message.Heartbeat(1, 3, 1, 0, 2));
     }
 
     @Test
@@ -283,11 +304,12 @@ class Figure2Test {
       node.raw().propose(List.of(new byte[] {7}));
       assertThat(node.handleReadys())
           .contains(
-              new Message.AppendRequest(1, 2, 2, 2, 2, 2, List.of(new Entry.Normal(2, 3, new byte[] {7}))));
+              new Message.AppendRequest(
+                  1, 2, 2, 2, 2, 2, List.of(new Entry.Normal(2, 3, new byte[] {7}))));
     }
 
     @Test
-    void stepBackWhenAFollowerRefusesUntilTheLogsMatch() {
+    void backtrackAfterARejectedAppend() {
       TestNode node = leader(5, 1, 2, 4, 4);
       List<Message> sent = node.step(new Message.AppendRejected(2, 1, 5, 4, 3, 3));
       assertThat(sent).singleElement().isInstanceOf(Message.AppendRequest.class);
@@ -298,7 +320,9 @@ class Figure2Test {
     void commitWhatAMajorityHoldsIfItIsOfTheirTerm() {
       TestNode node = leader(3, 1, 2);
       node.step(new Message.AppendAccepted(2, 1, 3, 2));
-      assertThat(node.status().commit()).as("an entry of term 2 is not committed by counting").isZero();
+      assertThat(node.status().commit())
+          .as("an entry of term 2 is not committed by counting")
+          .isZero();
       node.step(new Message.AppendAccepted(2, 1, 3, 3));
       assertThat(node.status().commit()).isEqualTo(3);
     }

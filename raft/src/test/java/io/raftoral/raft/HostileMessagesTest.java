@@ -41,13 +41,14 @@ class HostileMessagesTest {
 
   @ParameterizedTest
   @EnumSource(Setting.class)
-  void nothingThatArrivesBreaksARule(Setting setting) {
+  void randomMessagesNeverViolateAnInvariant(Setting setting) {
     for (int seed = 0; seed < SEEDS; seed++) {
       Random random = new Random(seed);
       TestNode node = node(setting);
       for (int i = 0; i < MESSAGES; i++) {
         Message message = message(random, node.status());
-        if (message instanceof Message.Heartbeat heartbeat && heartbeat.commit() > node.status().lastIndex()) {
+        if (message instanceof Message.Heartbeat heartbeat
+            && heartbeat.commit() > node.status().lastIndex()) {
           continue;
         }
         Status before = node.status();
@@ -58,7 +59,8 @@ class HostileMessagesTest {
           }
           node.handleReadys();
         } catch (RuntimeException e) {
-          throw new AssertionError("seed " + seed + ", message " + i + ": " + message + " after " + before, e);
+          throw new AssertionError(
+              "seed " + seed + ", message " + i + ": " + message + " after " + before, e);
         }
         isWhole(before, node.status(), message);
       }
@@ -72,7 +74,10 @@ class HostileMessagesTest {
     assertThat(after.applied()).as("%s", message).isLessThanOrEqualTo(after.commit());
     assertThat(after.lastTerm()).as("%s", message).isLessThanOrEqualTo(after.term());
     for (Status.Peer peer : after.peers()) {
-      assertThat(peer.match()).as("%s", message).isLessThan(peer.next()).isLessThanOrEqualTo(after.lastIndex());
+      assertThat(peer.match())
+          .as("%s", message)
+          .isLessThan(peer.next())
+          .isLessThanOrEqualTo(after.lastIndex());
       assertThat(peer.next()).as("%s", message).isLessThanOrEqualTo(after.lastIndex() + 1);
     }
   }
@@ -111,8 +116,10 @@ class HostileMessagesTest {
               new Message.PreVoteResponse(2, 1, absurd, false, 0, 0),
               new Message.PreVoteResponse(2, 1, term, false, absurd, 0),
               new Message.PreVoteResponse(2, 1, term, false, 0, absurd),
-              new Message.InstallSnapshot(2, 1, absurd, new Snapshot(new SnapshotMetadata(1, 1, conf), new byte[0])),
-              new Message.InstallSnapshot(2, 1, term, new Snapshot(new SnapshotMetadata(absurd, 1, conf), new byte[0])),
+              new Message.InstallSnapshot(
+                  2, 1, absurd, new Snapshot(new SnapshotMetadata(1, 1, conf), new byte[0])),
+              new Message.InstallSnapshot(
+                  2, 1, term, new Snapshot(new SnapshotMetadata(absurd, 1, conf), new byte[0])),
               new Message.TimeoutNow(2, 1, absurd),
               new Message.ReadIndexResponse(2, 1, absurd, 1, 1),
               new Message.ReadIndexResponse(2, 1, term, 1, absurd),
@@ -121,15 +128,20 @@ class HostileMessagesTest {
       long rejected = before.rejectedMessages();
       for (Message message : messages) {
         node.raw().step(message);
-        assertThat(node.status().rejectedMessages()).as("%s: %s", setting, message).isEqualTo(++rejected);
+        assertThat(node.status().rejectedMessages())
+            .as("%s: %s", setting, message)
+            .isEqualTo(++rejected);
         assertThat(node.raw().hasReady()).as("%s: %s", setting, message).isFalse();
       }
-      assertThat(node.status()).usingRecursiveComparison().ignoringFields("rejectedMessages").isEqualTo(before);
+      assertThat(node.status())
+          .usingRecursiveComparison()
+          .ignoringFields("rejectedMessages")
+          .isEqualTo(before);
     }
   }
 
   @Test
-  void aLeaderRejectsAnswersToWhatItNeverSent() {
+  void leaderRejectsResponsesToRequestsItNeverSent() {
     TestNode node = node(Setting.LEADER);
     node.raw().step(new Message.HeartbeatResponse(2, 1, node.status().term(), 1000));
     node.raw().step(new Message.AppendAccepted(2, 1, node.status().term(), 1000));
@@ -139,7 +151,7 @@ class HostileMessagesTest {
   }
 
   @Test
-  void answersOfStrangersAreNotListenedTo() {
+  void responsesFromNonMembersAreIgnored() {
     TestNode node = node(Setting.LEADER);
     long term = node.status().term();
     node.raw().step(new Message.AppendAccepted(9, 1, term + 5, 0));
@@ -158,7 +170,9 @@ class HostileMessagesTest {
     boolean preVote = setting == Setting.PRE_CANDIDATE;
     TestNode node =
         new TestNode(
-            1, new MemoryLogStorage(confState), config -> config.withPreVote(preVote).withCheckQuorum(false));
+            1,
+            new MemoryLogStorage(confState),
+            config -> config.withPreVote(preVote).withCheckQuorum(false));
     switch (setting) {
       case FRESH -> {}
       case FOLLOWER -> {
@@ -218,18 +232,29 @@ class HostileMessagesTest {
     long other = number(random, status.commit());
     boolean coin = random.nextBoolean();
     return switch (random.nextInt(16)) {
-      case 0 -> new Message.AppendRequest(from, to, term, index, indexTerm, other, entries(random, index, indexTerm));
+      case 0 ->
+          new Message.AppendRequest(
+              from, to, term, index, indexTerm, other, entries(random, index, indexTerm));
       case 1 -> new Message.AppendAccepted(from, to, term, index);
       case 2 -> new Message.AppendRejected(from, to, term, index, other, indexTerm);
       case 3 -> new Message.Heartbeat(from, to, term, other, number(random, 5));
       case 4 -> new Message.HeartbeatResponse(from, to, term, number(random, 5));
-      case 5 -> new Message.VoteRequest(from, to, term, index, indexTerm, other, number(random, status.term()), coin);
-      case 6 -> new Message.VoteResponse(from, to, term, coin, other, number(random, status.lastTerm()));
-      case 7 -> new Message.PreVoteRequest(from, to, term, index, indexTerm, other, number(random, status.term()));
-      case 8 -> new Message.PreVoteResponse(from, to, term, coin, other, number(random, status.lastTerm()));
+      case 5 ->
+          new Message.VoteRequest(
+              from, to, term, index, indexTerm, other, number(random, status.term()), coin);
+      case 6 ->
+          new Message.VoteResponse(from, to, term, coin, other, number(random, status.lastTerm()));
+      case 7 ->
+          new Message.PreVoteRequest(
+              from, to, term, index, indexTerm, other, number(random, status.term()));
+      case 8 ->
+          new Message.PreVoteResponse(
+              from, to, term, coin, other, number(random, status.lastTerm()));
       case 9 -> new Message.InstallSnapshot(from, to, term, snapshot(random, index, indexTerm));
       case 10 -> new Message.TimeoutNow(from, to, term);
-      case 11 -> new Message.ForwardedProposal(from, to, coin ? List.of() : List.of(new byte[random.nextInt(9)]));
+      case 11 ->
+          new Message.ForwardedProposal(
+              from, to, coin ? List.of() : List.of(new byte[random.nextInt(9)]));
       case 12 -> new Message.ForwardedConfChange(from, to, change(random));
       case 13 -> new Message.ReadIndexRequest(from, to, number(random, 1));
       case 14 -> new Message.ReadIndexResponse(from, to, term, number(random, 1), index);
@@ -241,7 +266,8 @@ class HostileMessagesTest {
     List<Entry> entries = new ArrayList<>();
     long term = prevTerm;
     for (int i = random.nextInt(4); i > 0; i--) {
-      long index = random.nextInt(10) == 0 ? number(random, prevIndex) : prevIndex + 1 + entries.size();
+      long index =
+          random.nextInt(10) == 0 ? number(random, prevIndex) : prevIndex + 1 + entries.size();
       term = random.nextInt(10) == 0 ? number(random, prevTerm) : Math.max(1, term);
       entries.add(new Entry.Normal(term, index, new byte[random.nextInt(5)]));
     }
@@ -250,7 +276,12 @@ class HostileMessagesTest {
 
   private static Snapshot snapshot(Random random, long index, long term) {
     ConfState confState =
-        new ConfState(nodes(random, 5), nodes(random, 2), nodes(random, 3), nodes(random, 2), random.nextBoolean());
+        new ConfState(
+            nodes(random, 5),
+            nodes(random, 2),
+            nodes(random, 3),
+            nodes(random, 2),
+            random.nextBoolean());
     return new Snapshot(new SnapshotMetadata(index, term, confState), new byte[random.nextInt(3)]);
   }
 

@@ -56,7 +56,7 @@ class LeaderAndFollowerTest {
   }
 
   @Test
-  void aFollowerForwardsWhatItIsAskedFor() {
+  void followerForwardsLocalRequestsToTheLeader() {
     TestNode node = follower();
     ConfChange change = change(Kind.ADD_VOTER, 4);
     assertThat(node.raw().propose(List.of(DATA))).isEqualTo(new ProposalResult.Forwarded(2));
@@ -70,7 +70,7 @@ class LeaderAndFollowerTest {
   }
 
   @Test
-  void aFollowerPassesOnWhatOthersAskItForButNotBackToWhereItCameFrom() {
+  void followerRelaysPeerRequestsButNotBackToTheSender() {
     TestNode node = follower();
     ConfChange change = change(Kind.ADD_VOTER, 4);
     node.raw().step(new Message.ForwardedProposal(3, 1, List.of(DATA)));
@@ -87,7 +87,7 @@ class LeaderAndFollowerTest {
   }
 
   @Test
-  void withForwardingOffAFollowerPassesNoProposalsOnButReads() {
+  void disablingForwardingDropsProposalsButStillRelaysReads() {
     TestNode node = node(THREE, config -> config.withForwardProposals(false));
     node.step(new Message.Heartbeat(2, 1, 1, 0, 1));
     node.raw().step(new Message.ForwardedProposal(3, 1, List.of(DATA)));
@@ -97,7 +97,7 @@ class LeaderAndFollowerTest {
   }
 
   @Test
-  void withoutALeaderNothingIsPassedOn() {
+  void nothingIsForwardedWithoutALeader() {
     TestNode node = node(THREE, config -> config);
     node.raw().step(new Message.ForwardedProposal(3, 1, List.of(DATA)));
     node.raw().transferLeader(2);
@@ -106,7 +106,7 @@ class LeaderAndFollowerTest {
   }
 
   @Test
-  void aCandidateTakesNothingOnBehalfOfOthers() {
+  void candidateIgnoresForwardedRequests() {
     TestNode node = node(THREE, config -> config);
     node.raw().campaign();
     node.handleReadys();
@@ -125,7 +125,7 @@ class LeaderAndFollowerTest {
   }
 
   @Test
-  void aLeaderTakesWhatIsForwarded() {
+  void leaderAcceptsForwardedRequests() {
     TestNode node = leader();
     node.step(new Message.ForwardedProposal(3, 1, List.of(DATA)));
     node.step(new Message.ForwardedConfChange(3, 1, change(Kind.ADD_LEARNER, 4)));
@@ -137,7 +137,7 @@ class LeaderAndFollowerTest {
   }
 
   @Test
-  void aForwardedReadIsAnsweredToWhoAsked() {
+  void forwardedReadIsConfirmedToItsSender() {
     TestNode node = leader();
     assertThat(node.step(new Message.ReadIndexRequest(3, 1, 9)))
         .containsExactly(
@@ -150,7 +150,7 @@ class LeaderAndFollowerTest {
   }
 
   @Test
-  void aChangeThatLeadsNowhereIsRefused() {
+  void invalidOrPrematureMembershipChangeIsRejected() {
     TestNode node = node(ConfState.ofVoters(List.of(1L)), config -> config);
     node.raw().campaign();
     node.handleReadys();
@@ -172,7 +172,7 @@ class LeaderAndFollowerTest {
   }
 
   @Test
-  void aRemovedLeaderThatGoesOnTakesNoProposals() {
+  void removedLeaderThatDoesNotStepDownRejectsProposals() {
     TestNode node = leader(config -> config.withStepDownOnRemoval(false));
     node.raw().proposeConfChange(change(Kind.REMOVE, 1));
     node.handleReadys();
@@ -228,7 +228,7 @@ class LeaderAndFollowerTest {
   }
 
   @Test
-  void leadershipGoesToNoLearnerNoStrangerAndNotToOneself() {
+  void leadershipIsTransferredOnlyToAnotherVoter() {
     TestNode node = leader();
     node.raw().proposeConfChange(change(Kind.ADD_LEARNER, 4));
     node.handleReadys();
@@ -283,7 +283,7 @@ class LeaderAndFollowerTest {
   }
 
   @Test
-  void strangersAndOldRolesChangeNothing() {
+  void leaderIgnoresNonMembersAndMessagesForOtherRoles() {
     TestNode node = leader();
     Status before = node.status();
     node.raw().step(new Message.AppendAccepted(9, 1, 1, 1));
@@ -300,7 +300,7 @@ class LeaderAndFollowerTest {
   }
 
   @Test
-  void aLeaderStepsDownWhenItsQuorumIsSilentAndStaysWhileItAnswers() {
+  void leaderStepsDownOnlyWhenItsQuorumIsUnresponsive() {
     TestNode node = leader(config -> config.withCheckQuorum(true));
     for (int i = 0; i < 5; i++) {
       node.tick(9);
@@ -314,7 +314,7 @@ class LeaderAndFollowerTest {
   }
 
   @Test
-  void entriesSentToAFollowerAreCutBySize() {
+  void appendsAreSplitAtTheSizeLimit() {
     TestNode node = leader(config -> config.withMaxSizePerMessageBytes(60));
     node.raw().propose(List.of(DATA, DATA, DATA));
     assertThat(entriesFor2(node.handleReadys())).containsExactly(2);
@@ -343,7 +343,7 @@ class LeaderAndFollowerTest {
   }
 
   @Test
-  void aSnapshotIsSentOnlyToAMemberThatLivesAndWhenThereIsOne() {
+  void snapshotIsSentToAResponsiveMemberOnceAvailable() {
     TestNode node = leader();
     node.raw().propose(List.of(DATA));
     node.handleReadys();
@@ -365,7 +365,7 @@ class LeaderAndFollowerTest {
   }
 
   @Test
-  void aMemberThatWasSilentForAnElectionTimeoutIsSentNoSnapshotUntilItAnswers() {
+  void unresponsiveMemberGetsNoSnapshotUntilItResponds() {
     TestNode node = leader(config -> config.withCheckQuorum(true));
     node.step(new Message.AppendAccepted(3, 1, 1, 1));
     node.raw().propose(List.of(DATA, DATA));
@@ -399,7 +399,7 @@ class LeaderAndFollowerTest {
   }
 
   @Test
-  void aPreVoteIsGrantedToANewerTermAndToTheOneWhoHasTheVote() {
+  void preVoteIsGrantedForANewerTermOrToTheCandidateAlreadyVotedFor() {
     TestNode node = node(THREE, config -> config);
     node.step(new Message.VoteRequest(2, 1, 3, 0, 0, 0, 0, false));
     assertThat(node.step(new Message.PreVoteRequest(3, 1, 3, 0, 0, 0, 0)))
@@ -430,7 +430,7 @@ class LeaderAndFollowerTest {
 
   @ParameterizedTest
   @MethodSource("configurations")
-  void aSnapshotBringsWhateverConfigurationWasInForce(ConfState confState) {
+  void snapshotRestoresItsConfiguration(ConfState confState) {
     TestNode node = follower();
     Snapshot snapshot = new Snapshot(new SnapshotMetadata(9, 1, confState), new byte[0]);
     node.step(new Message.InstallSnapshot(2, 1, node.status().term(), snapshot));

@@ -12,7 +12,8 @@ class LeaderGoneTest {
 
   /** Three nodes that node 3 leads. */
   private static TestCluster cluster(boolean leaseless) {
-    TestCluster cluster = TestCluster.of(3, config -> config.withTicks(ELECTION_TICKS, 5).withLeaderLease(true));
+    TestCluster cluster =
+        TestCluster.of(3, config -> config.withTicks(ELECTION_TICKS, 5).withLeaderLease(true));
     if (leaseless) {
       cluster.nodes.values().forEach(node -> node.raw().waiveLease());
     }
@@ -51,7 +52,7 @@ class LeaderGoneTest {
   }
 
   @Test
-  void theNewsMayReachFollowersOneAfterTheOther() {
+  void failoverIsFastWhenFollowersDetectTheExitAtDifferentTimes() {
     TestCluster cluster = cluster(true);
     cluster.isolate(3);
     tellGone(cluster, 1);
@@ -73,7 +74,7 @@ class LeaderGoneTest {
   }
 
   @Test
-  void aLeaderThatIsHeardAgainIsFollowed() {
+  void heartbeatCancelsAFalseExitReport() {
     TestCluster cluster = cluster(true);
     long term = cluster.raw(3).status().term();
     tellGone(cluster, 1, 2);
@@ -85,7 +86,7 @@ class LeaderGoneTest {
   }
 
   @Test
-  void whereTheLeaderMayRelyOnItsLeaseTheSilenceDecides() {
+  void fullElectionTimeoutAppliesIfTheLeaderMayHoldALease() {
     TestCluster cluster = cluster(false);
     assertThat(cluster.raw(3).leaseTicks()).isPositive();
     cluster.isolate(3);
@@ -94,19 +95,22 @@ class LeaderGoneTest {
   }
 
   @Test
-  void aLeaderWithoutALeaseHasNoneAndTellsItsFollowers() {
+  void leaderAnnouncesAWaivedLeaseInItsHeartbeats() {
     TestCluster cluster = cluster(true);
     assertThat(cluster.raw(3).leaseTicks()).isZero();
     cluster.raw(3).tick();
     cluster.raw(3).readIndex(1);
     cluster.collect();
-    assertThat(cluster.wire.stream().filter(Message.Heartbeat.class::isInstance).map(Message.Heartbeat.class::cast))
+    assertThat(
+            cluster.wire.stream()
+                .filter(Message.Heartbeat.class::isInstance)
+                .map(Message.Heartbeat.class::cast))
         .isNotEmpty()
         .allMatch(Message.Heartbeat::leaseless);
   }
 
   @Test
-  void whatWasPromisedToALeaderWithALeaseBindsUntilThatIsOver() {
+  void leaseConfirmedBeforeAWaiverIsHonouredUntilItExpires() {
     TestCluster cluster = cluster(false);
     // Send one last heartbeat that confirms a lease, and then waive the lease.
     cluster.raw(3).readIndex(1);
@@ -130,12 +134,14 @@ class LeaderGoneTest {
 
   @Test
   void followersWaitForTheGracePeriodThatTheLeaderRequested() {
-    assertThat(ticksToReplace(isolatedAfterRequestingGrace(2 * ELECTION_TICKS))).isBetween(3 * ELECTION_TICKS - 5, 3 * ELECTION_TICKS + 10);
+    assertThat(ticksToReplace(isolatedAfterRequestingGrace(2 * ELECTION_TICKS)))
+        .isBetween(3 * ELECTION_TICKS - 5, 3 * ELECTION_TICKS + 10);
   }
 
   @Test
   void aWithdrawnGracePeriodDelaysNoElection() {
-    assertThat(ticksToReplace(isolatedAfterRequestingGrace(2 * ELECTION_TICKS, 0))).isLessThan(ELECTION_TICKS + 10);
+    assertThat(ticksToReplace(isolatedAfterRequestingGrace(2 * ELECTION_TICKS, 0)))
+        .isLessThan(ELECTION_TICKS + 10);
   }
 
   @Test
@@ -146,7 +152,7 @@ class LeaderGoneTest {
   }
 
   @Test
-  void theNewsIsRememberedByWhoeverIsStillBound() {
+  void exitReportTakesEffectWhenTheLeaseExpires() {
     TestCluster cluster = cluster(false);
     cluster.raw(3).readIndex(1);
     cluster.settle();
@@ -158,7 +164,7 @@ class LeaderGoneTest {
   }
 
   @Test
-  void whoeverIsHeardAgainIsNotTakenForGoneLater() {
+  void heartbeatCancelsADeferredExitReport() {
     TestCluster cluster = cluster(false);
     long term = cluster.raw(3).status().term();
     cluster.raw(3).readIndex(1);
@@ -170,7 +176,7 @@ class LeaderGoneTest {
   }
 
   @Test
-  void whoeverVotesSaysThatItFollowedTheDeadLeaderJustNow() {
+  void votersReportTheirRecentContactWithTheDeadLeader() {
     TestCluster cluster = cluster(true);
     cluster.isolate(3);
     tellGone(cluster, 1, 2);
@@ -179,8 +185,9 @@ class LeaderGoneTest {
   }
 
   @Test
-  void fiveNodesAgreeOnASuccessorThoughAllHurry() {
-    TestCluster cluster = TestCluster.of(5, config -> config.withTicks(ELECTION_TICKS, 5).withLeaderLease(true));
+  void fastFailoverWithFiveNodesAvoidsASplitVote() {
+    TestCluster cluster =
+        TestCluster.of(5, config -> config.withTicks(ELECTION_TICKS, 5).withLeaderLease(true));
     cluster.nodes.values().forEach(node -> node.raw().waiveLease());
     cluster.tick(3 * ELECTION_TICKS);
     long old = cluster.leader();

@@ -76,7 +76,8 @@ class LeaseTest {
     node.raw().step(new Message.Heartbeat(2, 1, 1, 0, 7));
     Ready first = node.raw().ready();
     assertThat(first.messages()).isEmpty();
-    assertThat(first.messagesAfterPersist()).containsExactly(new Message.HeartbeatResponse(1, 2, 1, 7));
+    assertThat(first.messagesAfterPersist())
+        .containsExactly(new Message.HeartbeatResponse(1, 2, 1, 7));
     node.raw().step(new Message.Heartbeat(2, 1, 1, 0, 8));
     Ready second = node.raw().ready();
     assertThat(second.messages()).as("still not durable").isEmpty();
@@ -84,12 +85,13 @@ class LeaseTest {
     node.raw().persisted(first.number());
     node.raw().step(new Message.Heartbeat(3, 1, 2, 0, 1));
     assertThat(node.raw().ready().messages()).as("from now on it remembers").hasSize(1);
-    TestNode restarted = new TestNode(1, node.storage, config -> config.withPreVote(false).withLeaderLease(true));
+    TestNode restarted =
+        new TestNode(1, node.storage, config -> config.withPreVote(false).withLeaderLease(true));
     assertThat(restarted.step(voteRequest(3, 5, false))).as("bound by what it confirmed").isEmpty();
   }
 
   @Test
-  void askingAroundInNoTermDoesNotMakeANodeRemember() {
+  void preVoteDoesNotCountAsADurableFirstTerm() {
     TestNode node = node(true);
     node.raw().step(new Message.PreVoteRequest(2, 1, 1, 0, 0, 0, 0));
     node.raw().persisted(node.raw().ready().number());
@@ -98,9 +100,12 @@ class LeaseTest {
   }
 
   @Test
-  void aloneANodeAlwaysHasALease() {
+  void soleVoterAlwaysHasALease() {
     TestNode node =
-        new TestNode(1, new MemoryLogStorage(ConfState.ofVoters(List.of(1L))), config -> config.withLeaderLease(true));
+        new TestNode(
+            1,
+            new MemoryLogStorage(ConfState.ofVoters(List.of(1L))),
+            config -> config.withLeaderLease(true));
     node.raw().campaign();
     node.handleReadys();
     assertThat(node.raw().leaseTicks()).isEqualTo(6);
@@ -109,7 +114,7 @@ class LeaseTest {
   }
 
   @Test
-  void withoutTheSwitchOrWithoutLeadershipThereIsNoLease() {
+  void leaseRequiresLeadershipAndTheLeaseSetting() {
     TestNode leader = leader(false);
     leader.tick(1);
     leader.step(new Message.HeartbeatResponse(2, 1, 1, 2));
@@ -119,13 +124,15 @@ class LeaseTest {
   }
 
   @Test
-  void scenario19aTransferEndsTheLeaseAndOnceSomebodyWasToldForTheWholeTerm() {
+  void scenario19transferSuspendsTheLeaseAndTimeoutNowEndsItForTheTerm() {
     TestNode leader = leader(true);
     leader.tick(1);
     leader.step(new Message.HeartbeatResponse(2, 1, 1, 3));
     leader.raw().transferLeader(3);
     leader.handleReadys();
-    assertThat(leader.raw().leaseTicks()).as("node 3 lacks entries and was told nothing yet").isZero();
+    assertThat(leader.raw().leaseTicks())
+        .as("node 3 lacks entries and was told nothing yet")
+        .isZero();
     for (int i = 4; i <= 13; i++) {
       leader.tick(1);
       leader.step(new Message.HeartbeatResponse(2, 1, 1, i));
@@ -150,20 +157,22 @@ class LeaseTest {
     assertThat(follower.step(voteRequest(3, 2, false))).isEmpty();
     assertThat(follower.step(new Message.PreVoteRequest(3, 1, 2, 9, 1, 0, 0))).isEmpty();
     assertThat(follower.status().term()).isEqualTo(1);
-    assertThat(follower.step(voteRequest(3, 2, true))).containsExactly(new Message.VoteResponse(1, 3, 2, true, 0, 0, 7));
+    assertThat(follower.step(voteRequest(3, 2, true)))
+        .containsExactly(new Message.VoteResponse(1, 3, 2, true, 0, 0, 7));
   }
 
   @Test
-  void afterElectionTicksOfSilenceAFollowerIsFree() {
+  void followerMayVoteAfterAnElectionTimeoutWithoutHeartbeats() {
     TestNode follower = node(true);
     follower.raw().fixElectionTimeout(20);
     follower.step(new Message.Heartbeat(2, 1, 1, 0, 1));
     follower.tick(10);
-    assertThat(follower.step(voteRequest(3, 2, false))).containsExactly(new Message.VoteResponse(1, 3, 2, true, 0, 0, 8));
+    assertThat(follower.step(voteRequest(3, 2, false)))
+        .containsExactly(new Message.VoteResponse(1, 3, 2, true, 0, 0, 8));
   }
 
   @Test
-  void movingOnToANewerTermDoesNotFreeAFollowerFromWhatItConfirmed() {
+  void followerHonoursAConfirmedLeaseInANewerTerm() {
     TestNode follower = node(true);
     follower.raw().fixElectionTimeout(20);
     follower.step(new Message.Heartbeat(2, 1, 1, 0, 1));
@@ -179,17 +188,20 @@ class LeaseTest {
 
   @ParameterizedTest
   @ValueSource(ints = {5, 10, 11, 19, 20, 50, 100, 1000})
-  void scenario20aLeaseEndsBeforeTheFastestFollowerIsFreeHoweverLongTheLeaderWasPaused(int electionTicks) {
+  void scenario20leaseExpiresBeforeTheFastestFollowerMayVote(int electionTicks) {
     TestNode follower =
         new TestNode(
             1,
             new MemoryLogStorage(ConfState.ofVoters(List.of(1L, 2L, 3L))),
             config -> config.withTicks(electionTicks, 1).withPreVote(false).withLeaderLease(true));
     follower.step(new Message.Heartbeat(2, 1, 1, 0, 1));
-    // The leader measures its lease by a real clock, which may be slow by a tenth; two ticks may come to the follower
-    // at once, and the leader's heartbeat belongs to a tick that was due up to one tick length before.
+    // The leader measures its lease by a real clock, which may be slow by a tenth; two ticks may
+    // come to the follower
+    // at once, and the leader's heartbeat belongs to a tick that was due up to one tick length
+    // before.
     int duration = follower.raw().leaseDurationTicks();
-    follower.tick(duration == 0 ? 0 : (duration + 1) * (100 + RawNode.MAX_CLOCK_DRIFT_PERCENT) / 100 + 2);
+    follower.tick(
+        duration == 0 ? 0 : (duration + 1) * (100 + RawNode.MAX_CLOCK_DRIFT_PERCENT) / 100 + 2);
     assertThat(follower.step(voteRequest(3, 2, false))).isEmpty();
   }
 
@@ -208,7 +220,7 @@ class LeaseTest {
   }
 
   @Test
-  void aNewNodeNeedNotWaitNorARestartedOneWithoutLeases() {
+  void nodeVotesImmediatelyIfItIsNewOrLeasesAreDisabled() {
     assertThat(node(true).step(voteRequest(3, 2, false))).hasSize(1);
     TestNode restarted = node(false);
     restarted.storage.hardState(new HardState(1, 0, 0));
@@ -217,7 +229,7 @@ class LeaseTest {
   }
 
   @Test
-  void aBoundFollowerNeitherCampaignsNorForgetsItsLeader() {
+  void followerNeitherCampaignsNorForgetsItsLeaderDuringALease() {
     TestNode follower = node(true);
     follower.step(new Message.Heartbeat(2, 1, 1, 0, 1));
     follower.raw().campaign();
@@ -234,7 +246,8 @@ class LeaseTest {
   @Test
   void leaseReadsAreAnsweredAtOnceWhileThereIsALeaseAndByAQuorumOtherwise() {
     MemoryLogStorage storage = new MemoryLogStorage(ConfState.ofVoters(List.of(1L, 2L, 3L)));
-    TestNode leader = new TestNode(1, storage, c -> c.withPreVote(false).withReadMode(RaftConfig.ReadMode.LEASE));
+    TestNode leader =
+        new TestNode(1, storage, c -> c.withPreVote(false).withReadMode(RaftConfig.ReadMode.LEASE));
     leader.raw().campaign();
     leader.handleReadys();
     leader.step(new Message.VoteResponse(2, 1, 1, true, 0, 0));
@@ -254,7 +267,7 @@ class LeaseTest {
   }
 
   @Test
-  void entriesOfALeaderBindAsHeartbeatsDo() {
+  void appendsSuppressVotesLikeHeartbeats() {
     TestNode follower = node(true);
     follower.step(new Message.AppendRequest(2, 1, 1, 0, 0, 0, List.of(Entry.Normal.blank(1, 1))));
     assertThat(follower.step(voteRequest(3, 2, false))).isEmpty();

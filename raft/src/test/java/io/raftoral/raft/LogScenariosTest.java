@@ -23,13 +23,14 @@ import org.junit.jupiter.api.Test;
 class LogScenariosTest {
   private static final ConfState THREE = ConfState.ofVoters(List.of(1L, 2L, 3L));
 
-  private static Message.InstallSnapshot snapshot(long term, long index, long snapshotTerm, ConfState confState) {
+  private static Message.InstallSnapshot snapshot(
+      long term, long index, long snapshotTerm, ConfState confState) {
     SnapshotMetadata metadata = new SnapshotMetadata(index, snapshotTerm, confState);
     return new Message.InstallSnapshot(2, 1, term, new Snapshot(metadata, new byte[0]));
   }
 
   @Test
-  void scenario3whatWasAcknowledgedSurvivesTheLossOfAllThatNeedNotBeSynced() {
+  void scenario3acknowledgedEntriesSurviveTheLossOfUnsyncedWrites() {
     TestCluster cluster = TestCluster.of(3);
     cluster.elect(1);
     // Only the leader learns that the entry is committed, and it is not restarted.
@@ -45,7 +46,7 @@ class LogScenariosTest {
   }
 
   @Test
-  void scenario16and17repeatedContextsAndLateAnswersConfirmNoReadThatBeganAfterThem() {
+  void scenario16and17reusedContextsAndLateResponsesDoNotConfirmLaterReads() {
     TestCluster cluster = TestCluster.of(3);
     cluster.elect(1);
     cluster.raw(2).readIndex(5);
@@ -81,7 +82,9 @@ class LogScenariosTest {
     assertThat(node.status().role()).isEqualTo(RoleName.LEADER);
     assertThat(node.readIndex(1)).isTrue();
     Ready ready = node.ready();
-    assertThat(ready.readStates()).as("entry 2 was acknowledged to a client before the crash").isEmpty();
+    assertThat(ready.readStates())
+        .as("entry 2 was acknowledged to a client before the crash")
+        .isEmpty();
     storage.write(ready.hardState(), null, ready.entries());
     node.persisted(ready.number());
     assertThat(node.ready().readStates()).containsExactly(new ReadState(1, 3));
@@ -92,7 +95,9 @@ class LogScenariosTest {
     TestNode node = TestNode.follower(1, 1, 1);
     assertThat(node.step(new Message.AppendRequest(2, 1, 2, 1, 1, 3, List.of())))
         .containsExactly(new Message.AppendAccepted(1, 2, 2, 1));
-    assertThat(node.status().commit()).as("entries 2 and 3 may differ from the leader's").isEqualTo(1);
+    assertThat(node.status().commit())
+        .as("entries 2 and 3 may differ from the leader's")
+        .isEqualTo(1);
   }
 
   @Test
@@ -100,21 +105,29 @@ class LogScenariosTest {
     TestNode node = TestNode.follower(1, 1, 1);
     node.step(new Message.Heartbeat(2, 1, 1, 3, 1));
     node.compact();
-    assertThat(node.step(new Message.AppendRequest(2, 1, 1, 1, 1, 3, List.of(Entry.Normal.blank(1, 2)))))
+    assertThat(
+            node.step(
+                new Message.AppendRequest(2, 1, 1, 1, 1, 3, List.of(Entry.Normal.blank(1, 2)))))
         .containsExactly(new Message.AppendAccepted(1, 2, 1, 3));
     assertThat(node.status().lastIndex()).isEqualTo(3);
   }
 
   @Test
-  void scenario34aSnapshotOfWhatIsKnownChangesNothing() {
+  void scenario34snapshotOfKnownEntriesDoesNotReplaceTheLog() {
     TestNode node = TestNode.follower(1, 1, 1);
     node.step(new Message.Heartbeat(2, 1, 1, 2, 1));
-    assertThat(node.step(snapshot(1, 1, 1, THREE))).containsExactly(new Message.AppendAccepted(1, 2, 1, 2));
-    assertThat(node.step(snapshot(1, 3, 1, THREE))).contains(new Message.AppendAccepted(1, 2, 1, 3));
-    assertThat(node.status().commit()).as("the log contains the snapshot: it is committed, not replaced").isEqualTo(3);
+    assertThat(node.step(snapshot(1, 1, 1, THREE)))
+        .containsExactly(new Message.AppendAccepted(1, 2, 1, 2));
+    assertThat(node.step(snapshot(1, 3, 1, THREE)))
+        .contains(new Message.AppendAccepted(1, 2, 1, 3));
+    assertThat(node.status().commit())
+        .as("the log contains the snapshot: it is committed, not replaced")
+        .isEqualTo(3);
     assertThat(node.terms()).hasSize(3);
     node.step(snapshot(2, 3, 2, THREE));
-    assertThat(node.status().lastTerm()).as("whoever claims another past is not believed").isEqualTo(1);
+    assertThat(node.status().lastTerm())
+        .as("whoever claims another past is not believed")
+        .isEqualTo(1);
   }
 
   @Test
@@ -124,14 +137,17 @@ class LogScenariosTest {
     assertThat(node.status().lastIndex()).isEqualTo(3);
     assertThat(node.status().lastTerm()).isEqualTo(3);
     assertThat(node.terms()).isEmpty();
-    assertThat(node.step(new Message.AppendRequest(2, 1, 3, 3, 3, 4, List.of(Entry.Normal.blank(3, 4)))))
+    assertThat(
+            node.step(
+                new Message.AppendRequest(2, 1, 3, 3, 3, 4, List.of(Entry.Normal.blank(3, 4)))))
         .contains(new Message.AppendAccepted(1, 2, 3, 4));
   }
 
   @Test
   void scenario39aStateMachineAheadOfTheCommitIndexRaisesIt() {
     TestNode node = TestNode.follower(1, 1, 1);
-    RawNode raw = new RawNode(RaftConfig.defaults(1).withAppliedIndex(2), node.storage, new Random(1));
+    RawNode raw =
+        new RawNode(RaftConfig.defaults(1).withAppliedIndex(2), node.storage, new Random(1));
     assertThat(raw.status().commit()).isEqualTo(2);
     assertThat(raw.status().applied()).isEqualTo(2);
   }
@@ -139,7 +155,10 @@ class LogScenariosTest {
   @Test
   void scenario39and41aLogThatLacksWhatWasAppliedOrCommittedIsRefused() {
     TestNode node = TestNode.follower(1, 1, 1);
-    assertThatThrownBy(() -> new RawNode(RaftConfig.defaults(1).withAppliedIndex(4), node.storage, new Random(1)))
+    assertThatThrownBy(
+            () ->
+                new RawNode(
+                    RaftConfig.defaults(1).withAppliedIndex(4), node.storage, new Random(1)))
         .isInstanceOf(RaftInvariantViolation.class)
         .hasMessageContaining("node 1, term 1, index 4")
         .hasMessageContaining("the log ends at 3");
@@ -149,7 +168,10 @@ class LogScenariosTest {
         .hasMessageContaining("index 9");
     node.storage.hardState(new HardState(1, 0, 3));
     node.storage.compact(2);
-    assertThatThrownBy(() -> new RawNode(RaftConfig.defaults(1).withAppliedIndex(1), node.storage, new Random(1)))
+    assertThatThrownBy(
+            () ->
+                new RawNode(
+                    RaftConfig.defaults(1).withAppliedIndex(1), node.storage, new Random(1)))
         .isInstanceOf(RaftInvariantViolation.class)
         .hasMessageContaining("compacted past the applied index");
   }
@@ -214,7 +236,7 @@ class LogScenariosTest {
   }
 
   @Test
-  void scenario52aSecondLeaderOfATermIsNotListenedTo() {
+  void scenario52secondLeaderInATermIsRejected() {
     TestNode follower = TestNode.follower(1);
     follower.step(new Message.Heartbeat(2, 1, 3, 0, 1));
     assertThat(follower.step(new Message.Heartbeat(3, 1, 3, 0, 1))).isEmpty();

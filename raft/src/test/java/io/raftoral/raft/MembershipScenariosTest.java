@@ -15,11 +15,15 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/** Bugs that real implementations had with changes of the membership, by their number in docs/raft-scenarios.md. */
+/**
+ * Bugs that real implementations had with changes of the membership, by their number in
+ * docs/raft-scenarios.md.
+ */
 class MembershipScenariosTest {
   private static final ConfState THREE = ConfState.ofVoters(List.of(1L, 2L, 3L));
 
-  private static Message.InstallSnapshot snapshot(long term, long index, long snapshotTerm, ConfState confState) {
+  private static Message.InstallSnapshot snapshot(
+      long term, long index, long snapshotTerm, ConfState confState) {
     SnapshotMetadata metadata = new SnapshotMetadata(index, snapshotTerm, confState);
     return new Message.InstallSnapshot(2, 1, term, new Snapshot(metadata, new byte[0]));
   }
@@ -31,7 +35,11 @@ class MembershipScenariosTest {
   @Test
   void scenario9aCandidateWithAnUnappliedCommittedConfChangeDoesNotCampaign() {
     MemoryLogStorage storage = new MemoryLogStorage(THREE);
-    storage.append(List.of(Entry.Normal.blank(1, 1), new Entry.Membership(1, 2, add(4)), Entry.Normal.blank(1, 3)));
+    storage.append(
+        List.of(
+            Entry.Normal.blank(1, 1),
+            new Entry.Membership(1, 2, add(4)),
+            Entry.Normal.blank(1, 3)));
     storage.hardState(new HardState(1, 0, 3));
     RawNode node = new RawNode(RaftConfig.defaults(1).withPreVote(false), storage, new Random(1));
     node.campaign();
@@ -56,7 +64,8 @@ class MembershipScenariosTest {
             new Entry.Membership(1, 2, ConfChange.leaveJoint()),
             Entry.Normal.blank(1, 3)));
     storage.hardState(new HardState(1, 0, 1));
-    TestNode node = new TestNode(1, storage, config -> config.withPreVote(false).withCheckQuorum(false));
+    TestNode node =
+        new TestNode(1, storage, config -> config.withPreVote(false).withCheckQuorum(false));
     node.handleReadys();
     Message.VoteRequest request = new Message.VoteRequest(4, 1, 2, 2, 1, 2, 1, false);
     assertThat(node.step(request)).contains(new Message.VoteResponse(1, 4, 2, false, 1, 1));
@@ -85,8 +94,10 @@ class MembershipScenariosTest {
   @Test
   void scenario12eachHalfOfAJointConfigurationNeedsItsOwnMajority() {
     MemoryLogStorage storage =
-        new MemoryLogStorage(new ConfState(List.of(1L, 4L, 5L), List.of(), THREE.voters(), List.of(), false));
-    TestNode node = new TestNode(1, storage, config -> config.withPreVote(false).withCheckQuorum(false));
+        new MemoryLogStorage(
+            new ConfState(List.of(1L, 4L, 5L), List.of(), THREE.voters(), List.of(), false));
+    TestNode node =
+        new TestNode(1, storage, config -> config.withPreVote(false).withCheckQuorum(false));
     node.raw().campaign();
     node.handleReadys();
     node.step(new Message.VoteResponse(4, 1, 1, true, 0, 0));
@@ -99,7 +110,7 @@ class MembershipScenariosTest {
   }
 
   @Test
-  void scenario14aRemovedNodeThatDoesNotKnowItCannotDisturbThoseWhoHearFromALeader() {
+  void scenario14removedNodeCannotDisruptAGroupWithALeader() {
     TestCluster cluster = TestCluster.of(3, config -> config);
     cluster.tick(25);
     long leader = cluster.leader();
@@ -116,12 +127,16 @@ class MembershipScenariosTest {
   }
 
   @Test
-  void scenario37aMembershipChangeThatASnapshotHasOvertakenChangesNothing() {
-    RawNode node = new RawNode(RaftConfig.defaults(1).withPreVote(false), new MemoryLogStorage(THREE), new Random(1));
+  void scenario37membershipChangeCoveredByASnapshotIsIgnored() {
+    RawNode node =
+        new RawNode(
+            RaftConfig.defaults(1).withPreVote(false), new MemoryLogStorage(THREE), new Random(1));
     Entry.Membership late = new Entry.Membership(1, 2, add(4));
     node.step(new Message.AppendRequest(2, 1, 1, 0, 0, 2, List.of(Entry.Normal.blank(1, 1), late)));
     ConfState newer = ConfState.ofVoters(List.of(1L, 2L, 5L));
-    node.step(new Message.InstallSnapshot(2, 1, 1, new Snapshot(new SnapshotMetadata(9, 1, newer), new byte[0])));
+    node.step(
+        new Message.InstallSnapshot(
+            2, 1, 1, new Snapshot(new SnapshotMetadata(9, 1, newer), new byte[0])));
     assertThat(node.applyConfChange(late)).isEqualTo(newer);
     assertThat(node.applyConfChange(new Entry.Membership(1, 9, add(4)))).isEqualTo(newer);
     assertThat(node.status().confState()).isEqualTo(newer);
@@ -130,23 +145,30 @@ class MembershipScenariosTest {
   }
 
   @Test
-  void scenario38aSnapshotThatDoesNotKnowThisNodeIsTakenAndTheNodeWaitsToBeAdded() {
-    TestNode node = new TestNode(1, new MemoryLogStorage(ConfState.EMPTY), config -> config.withPreVote(false));
+  void scenario38nodeAcceptsASnapshotFromBeforeItWasAdded() {
+    TestNode node =
+        new TestNode(1, new MemoryLogStorage(ConfState.EMPTY), config -> config.withPreVote(false));
     ConfState without = ConfState.ofVoters(List.of(2L, 3L));
     node.step(snapshot(2, 5, 1, without));
     assertThat(node.status().confState()).isEqualTo(without);
     node.raw().campaign();
     assertThat(node.status().role()).isEqualTo(RoleName.FOLLOWER);
-    node.step(new Message.AppendRequest(2, 1, 2, 5, 1, 6, List.of(new Entry.Membership(2, 6, add(1)))));
+    node.step(
+        new Message.AppendRequest(2, 1, 2, 5, 1, 6, List.of(new Entry.Membership(2, 6, add(1)))));
     assertThat(node.status().confState().voters()).containsExactly(1L, 2L, 3L);
   }
 
   @Test
   void scenario48aJointConfigurationIsLeftEvenIfATransferWasUnderWayWhenItWasApplied() {
-    TestCluster cluster = TestCluster.of(3, config -> config.withPreVote(false).withCheckQuorum(false));
+    TestCluster cluster =
+        TestCluster.of(3, config -> config.withPreVote(false).withCheckQuorum(false));
     cluster.elect(1);
-    cluster.raw(1).proposeConfChange(new ConfChange(ConfChange.Transition.JOINT_IMPLICIT, List.of(
-        new ConfChange.Change(ConfChange.Kind.ADD_LEARNER, 4))));
+    cluster
+        .raw(1)
+        .proposeConfChange(
+            new ConfChange(
+                ConfChange.Transition.JOINT_IMPLICIT,
+                List.of(new ConfChange.Change(ConfChange.Kind.ADD_LEARNER, 4))));
     cluster.collect();
     cluster.drop(m -> m instanceof Message.TimeoutNow || m.to() == 3);
     cluster.raw(1).transferLeader(3);
@@ -172,11 +194,14 @@ class MembershipScenariosTest {
     cluster.raw(1).proposeConfChange(new ConfChange(ConfChange.Transition.AUTO, changes));
     cluster.settle();
     assertThat(cluster.node(1).status().confState().votersOutgoing()).containsExactly(1L, 2L, 3L);
-    assertThat(cluster.node(1).status().commit()).as("leaving needs the newcomers, who do not exist").isEqualTo(2);
+    assertThat(cluster.node(1).status().commit())
+        .as("leaving needs the newcomers, who do not exist")
+        .isEqualTo(2);
     for (long id = 4; id <= 6; id++) {
       cluster.add(id, THREE, config -> config.withPreVote(false).withCheckQuorum(false));
     }
     cluster.tick(3);
-    assertThat(cluster.node(4).status().confState()).isEqualTo(ConfState.ofVoters(List.of(4L, 5L, 6L)));
+    assertThat(cluster.node(4).status().confState())
+        .isEqualTo(ConfState.ofVoters(List.of(4L, 5L, 6L)));
   }
 }

@@ -15,18 +15,24 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Messages that no correct node could have sent are thrown away and counted; they change nothing. */
+/**
+ * Messages that no correct node could have sent are thrown away and counted; they change nothing.
+ */
 class MessageGateTest {
   private static final ConfState CONF = ConfState.ofVoters(List.of(1L, 2L));
   private static final Entry FIRST = Entry.Normal.blank(2, 1);
 
-  private static Message append(long term, long prevIndex, long prevTerm, long commit, Entry... entries) {
+  private static Message append(
+      long term, long prevIndex, long prevTerm, long commit, Entry... entries) {
     return new Message.AppendRequest(2, 1, term, prevIndex, prevTerm, commit, List.of(entries));
   }
 
   private static Message snapshot(long term, long index, long snapshotTerm, ConfState confState) {
     return new Message.InstallSnapshot(
-        2, 1, term, new Snapshot(new SnapshotMetadata(index, snapshotTerm, confState), new byte[0]));
+        2,
+        1,
+        term,
+        new Snapshot(new SnapshotMetadata(index, snapshotTerm, confState), new byte[0]));
   }
 
   static Stream<Message> malformed() {
@@ -96,7 +102,7 @@ class MessageGateTest {
 
   @ParameterizedTest
   @MethodSource("malformed")
-  void isRejectedAndCounted(Message message) {
+  void malformedMessageIsRejectedAndCounted(Message message) {
     RawNode node = node();
     node.step(message);
     assertThat(node.status().rejectedMessages()).isEqualTo(1);
@@ -123,7 +129,7 @@ class MessageGateTest {
 
   @ParameterizedTest
   @MethodSource("wellFormed")
-  void whatACorrectNodeCouldSendPasses(Message message) {
+  void wellFormedMessageIsAccepted(Message message) {
     assertThat(MessageGate.isWellFormed(message, 1)).isTrue();
   }
 

@@ -59,7 +59,7 @@ class ProgressTest {
   }
 
   @Test
-  void anAppendPastAFullWindowIsAViolationThatNamesItsPlace() {
+  void appendOverAFullWindowThrowsWithNodeTermAndIndex() {
     Progress progress = replicating(4);
     progress.sentEntries(1, 1);
     progress.sentEntries(1, 1);
@@ -80,7 +80,7 @@ class ProgressTest {
   }
 
   @Test
-  void aSnapshotHoldsEverythingBackUntilItIsDone() {
+  void pendingSnapshotPausesAppends() {
     Progress progress = replicating(4);
     progress.becomeSnapshot(9);
     assertThat(progress.isPaused()).isTrue();
@@ -104,7 +104,7 @@ class ProgressTest {
   }
 
   @Test
-  void matchOnlyGrowsAndCarriesNextAlong() {
+  void matchIndexIsMonotonicAndAdvancesTheNextIndex() {
     Progress progress = progress(5);
     assertThat(progress.maybeUpdate(7)).isTrue();
     assertThat(progress.next()).isEqualTo(8);
@@ -118,7 +118,7 @@ class ProgressTest {
   }
 
   @Test
-  void aRefusalWhileReplicatingGoesBackToWhatMatchesUnlessItIsOld() {
+  void rejectionWhileReplicatingResetsToTheMatchIndexUnlessStale() {
     Progress progress = replicating(4);
     progress.sentEntries(6, 1);
     assertThat(progress.maybeDecrease(4, 1)).isFalse();
@@ -128,7 +128,7 @@ class ProgressTest {
   }
 
   @Test
-  void aRefusalWhileProbingFollowsTheHintButNeverBelowWhatMatches() {
+  void rejectionWhileProbingFollowsTheHintDownToTheMatchIndex() {
     Progress progress = progress(10);
     progress.sentEntries(1, 1);
     assertThat(progress.maybeDecrease(7, 3)).as("not the probe under way").isFalse();
@@ -145,7 +145,7 @@ class ProgressTest {
   }
 
   @Test
-  void aCommitIndexIsWorthTellingOnceAndOnlyIfTheMemberWasSentTheEntries() {
+  void commitIndexIsSentOnceAndOnlyForEntriesAlreadySent() {
     Progress progress = replicating(4);
     assertThat(progress.canBumpCommit(1)).isTrue();
     progress.sentCommit(3);
@@ -163,7 +163,7 @@ class ProgressTest {
   }
 
   @Test
-  void whatAMemberWasToldOfLaterCommitsIsForgottenWhenTheLeaderGoesBack() {
+  void backtrackingLowersTheSentCommitIndex() {
     Progress probing = replicating(4);
     probing.sentEntries(5, 1);
     probing.sentCommit(9);

@@ -20,7 +20,9 @@ import org.junit.jupiter.api.Test;
 class PurityTest {
   private static final String ROOT = "io.raftoral.raft";
   private static final JavaClasses MODULE =
-      new ClassFileImporter().withImportOption(new ImportOption.DoNotIncludeTests()).importPackages(ROOT);
+      new ClassFileImporter()
+          .withImportOption(new ImportOption.DoNotIncludeTests())
+          .importPackages(ROOT);
   private static final DescribedPredicate<JavaClass> CORE =
       resideInAPackage(ROOT + "..").and(not(resideInAPackage(ROOT + ".driver..")));
 
@@ -48,19 +50,27 @@ class PurityTest {
             .that(CORE)
             .should()
             .dependOnClassesThat(
-                resideInAnyPackage("java.util.concurrent..", "java.io..", "java.nio.file..", "java.nio.channels..",
-                        "java.net..", "java.time..", "java.security..", "java.lang.foreign..")
-                    .or(named(
-                        "java.lang.Thread",
-                        "java.lang.ThreadLocal",
-                        "java.util.Random",
-                        "java.util.SplittableRandom",
-                        "java.util.Timer",
-                        "java.util.HashMap",
-                        "java.util.HashSet",
-                        "java.util.IdentityHashMap",
-                        "java.util.WeakHashMap",
-                        "java.util.Hashtable"))));
+                resideInAnyPackage(
+                        "java.util.concurrent..",
+                        "java.io..",
+                        "java.nio.file..",
+                        "java.nio.channels..",
+                        "java.net..",
+                        "java.time..",
+                        "java.security..",
+                        "java.lang.foreign..")
+                    .or(
+                        named(
+                            "java.lang.Thread",
+                            "java.lang.ThreadLocal",
+                            "java.util.Random",
+                            "java.util.SplittableRandom",
+                            "java.util.Timer",
+                            "java.util.HashMap",
+                            "java.util.HashSet",
+                            "java.util.IdentityHashMap",
+                            "java.util.WeakHashMap",
+                            "java.util.Hashtable"))));
   }
 
   private static DescribedPredicate<JavaClass> named(String... names) {
@@ -69,14 +79,17 @@ class PurityTest {
   }
 
   @Test
-  void theCoreCallsNothingThatDiffersFromRunToRun() {
+  void coreCallsNoNondeterministicMethods() {
     check(
         noClasses()
             .that(CORE)
             .should()
             .callMethodWhere(
                 DescribedPredicate.<JavaCall<?>>describe(
-                    "unrepeatable", call -> isUnrepeatable(call.getTargetOwner().getName(), call.getTarget().getName()))));
+                    "unrepeatable",
+                    call ->
+                        isUnrepeatable(
+                            call.getTargetOwner().getName(), call.getTarget().getName()))));
   }
 
   private static boolean isUnrepeatable(String owner, String method) {
@@ -89,12 +102,14 @@ class PurityTest {
         classes()
             .that(resideInAPackage(ROOT + ".."))
             .should()
-            .onlyDependOnClassesThat(resideInAnyPackage("java..", "org.jspecify.annotations..", ROOT + "..")));
+            .onlyDependOnClassesThat(
+                resideInAnyPackage("java..", "org.jspecify.annotations..", ROOT + "..")));
   }
 
   @Test
-  void nobodyInTheCoreKnowsTheDriver() {
-    check(noClasses().that(CORE).should().dependOnClassesThat(resideInAPackage(ROOT + ".driver..")));
+  void coreDoesNotDependOnTheDriver() {
+    check(
+        noClasses().that(CORE).should().dependOnClassesThat(resideInAPackage(ROOT + ".driver..")));
   }
 
   @Test
@@ -111,25 +126,33 @@ class PurityTest {
    */
   private static void allowed(String from, List<String> to, String... words) {
     DescribedPredicate<JavaClass> inside = resideInAPackage(ROOT + "." + from);
-    DescribedPredicate<JavaClass> known = inside.or(not(resideInAPackage(ROOT + ".."))).or(named(words));
+    DescribedPredicate<JavaClass> known =
+        inside.or(not(resideInAPackage(ROOT + ".."))).or(named(words));
     for (String other : to) {
       known = known.or(resideInAPackage(ROOT + "." + other));
     }
-    check(classes().that(inside).should().onlyDependOnClassesThat(known).as(from + " knows its place"));
+    check(
+        classes()
+            .that(inside)
+            .should()
+            .onlyDependOnClassesThat(known)
+            .as(from + " knows its place"));
   }
 
   @Test
-  void whatIsForbiddenIsFoundInCodeThatDoesIt() {
+  void rulesDetectDeliberateViolations() {
     JavaClasses impure = new ClassFileImporter().importClasses(Impure.class);
-    ArchRule rule =
-        noClasses().should().dependOnClassesThat(named("java.util.HashMap"));
+    ArchRule rule = noClasses().should().dependOnClassesThat(named("java.util.HashMap"));
     org.assertj.core.api.Assertions.assertThat(rule.evaluate(impure).hasViolation()).isTrue();
     ArchRule calls =
         noClasses()
             .should()
             .callMethodWhere(
                 DescribedPredicate.<JavaCall<?>>describe(
-                    "unrepeatable", call -> isUnrepeatable(call.getTargetOwner().getName(), call.getTarget().getName())));
+                    "unrepeatable",
+                    call ->
+                        isUnrepeatable(
+                            call.getTargetOwner().getName(), call.getTarget().getName())));
     org.assertj.core.api.Assertions.assertThat(calls.evaluate(impure).hasViolation()).isTrue();
   }
 

@@ -22,13 +22,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Bare cores under random faults: messages are lost, repeated, reordered and very late, disks and state machines are
- * slow, nodes crash and lose what was not durable, clocks differ a little, leadership is transferred, members change.
- * After every event the safety properties of the Raft paper's figure 3 hold, and once the faults stop the group makes
- * progress.
+ * Bare cores under random faults: messages are lost, repeated, reordered and very late, disks and
+ * state machines are slow, nodes crash and lose what was not durable, clocks differ a little,
+ * leadership is transferred, members change. After every event the safety properties of the Raft
+ * paper's figure 3 hold, and once the faults stop the group makes progress.
  *
- * <p>The project's simulator does the same with the production driver and disks; this test is the first line, in the
- * same module as the core. {@code -Dsurefire.extra=-Draftoral.seeds=500} runs more of it.
+ * <p>The project's simulator does the same with the production driver and disks; this test is the
+ * first line, in the same module as the core. {@code -Dsurefire.extra=-Draftoral.seeds=500} runs
+ * more of it.
  */
 class RandomFaultsTest {
   private static final int TICK = 100;
@@ -89,7 +90,10 @@ class RandomFaultsTest {
                   .withCheckQuorum(checkQuorum)
                   .withPreVote(checkQuorum)
                   .withLeaderLease(lease)
-                  .withReadMode(lease && seed % 2 == 0 ? RaftConfig.ReadMode.LEASE : RaftConfig.ReadMode.QUORUM)
+                  .withReadMode(
+                      lease && seed % 2 == 0
+                          ? RaftConfig.ReadMode.LEASE
+                          : RaftConfig.ReadMode.QUORUM)
                   .withMaxSizePerMessageBytes(small ? 60 : 1000)
                   .withMaxInFlight(small ? 2 : 16, small ? 200 : 0)
                   .withMaxCommittedSizePerReadyBytes(small ? 80 : 1 << 20);
@@ -103,7 +107,8 @@ class RandomFaultsTest {
         RaftConfig config = configure.apply(RaftConfig.defaults(id));
         ConfState founders = ConfState.ofVoters(ids);
         AsyncNode node =
-            new AsyncNode(config, founders, new Random(seed * 31 + id), recording.tracer(), this::applied);
+            new AsyncNode(
+                config, founders, new Random(seed * 31 + id), recording.tracer(), this::applied);
         recording.starts(id, List.of());
         node.nextTick = random.nextInt(TICK);
         // With leases, clock drift stays within the documented bound. Without them, it is much
@@ -228,7 +233,10 @@ class RandomFaultsTest {
           random.nextInt(4) == 0
               ? ConfChange.leaveJoint()
               : new ConfChange(
-                  random.nextBoolean() ? ConfChange.Transition.AUTO : ConfChange.Transition.JOINT_EXPLICIT, changes));
+                  random.nextBoolean()
+                      ? ConfChange.Transition.AUTO
+                      : ConfChange.Transition.JOINT_EXPLICIT,
+                  changes));
     }
 
     private void settle(AsyncNode node) {
@@ -238,7 +246,9 @@ class RandomFaultsTest {
         if (question == null) {
           throw new AssertionError(read + " was answered twice or never asked");
         }
-        assertThat(read.index()).as("%s is stale", read).isGreaterThanOrEqualTo(question.commitAtStart);
+        assertThat(read.index())
+            .as("%s is stale", read)
+            .isGreaterThanOrEqualTo(question.commitAtStart);
       }
       node.reads.clear();
     }
@@ -274,7 +284,9 @@ class RandomFaultsTest {
         assertThat(entry).as("state-machine safety, node %s", node.id).isEqualTo(known);
       } else if (!membership) {
         long holders = nodes.values().stream().filter(other -> holds(other, entry)).count();
-        assertThat(holders).as("%s is applied but not durable on a quorum", entry).isGreaterThan(nodes.size() / 2);
+        assertThat(holders)
+            .as("%s is applied but not durable on a quorum", entry)
+            .isGreaterThan(nodes.size() / 2);
       }
     }
 
@@ -288,7 +300,9 @@ class RandomFaultsTest {
       Status status = node.status();
       if (status.role() == RoleName.LEADER) {
         Long other = leaderOfTerm.putIfAbsent(status.term(), node.id);
-        assertThat(other == null || other == node.id).as("two leaders in term %s", status.term()).isTrue();
+        assertThat(other == null || other == node.id)
+            .as("two leaders in term %s", status.term())
+            .isTrue();
       }
       assertThat(status.applied()).isLessThanOrEqualTo(status.commit());
       assertThat(status.commit()).isLessThanOrEqualTo(status.lastIndex());
@@ -298,7 +312,9 @@ class RandomFaultsTest {
 
     private void assertMonotonic(String what, long value) {
       Long before = floor.put(what, value);
-      assertThat(before == null || before <= value).as("%s went back from %s to %s", what, before, value).isTrue();
+      assertThat(before == null || before <= value)
+          .as("%s went back from %s to %s", what, before, value)
+          .isTrue();
     }
 
     private void checkLease() {
@@ -312,25 +328,34 @@ class RandomFaultsTest {
                 !other.down
                     && other.status().role() == RoleName.LEADER
                     && other.status().term() > holder.status().term();
-            assertThat(leadsLater).as("%s leads beside the lease of %s", other.id, holder.id).isFalse();
+            assertThat(leadsLater)
+                .as("%s leads beside the lease of %s", other.id, holder.id)
+                .isFalse();
           }
         }
       }
     }
 
     private long maxCommit() {
-      return nodes.values().stream().filter(n -> !n.down).mapToLong(n -> n.status().commit()).max().orElse(0);
+      return nodes.values().stream()
+          .filter(n -> !n.down)
+          .mapToLong(n -> n.status().commit())
+          .max()
+          .orElse(0);
     }
 
     private void checkProgress() {
       for (int attempt = 0; attempt < 20; attempt++) {
-        AsyncNode leader = nodes.values().stream().max(Comparator.comparingLong(this::leaderTerm)).orElseThrow();
-        if (leader.raw.propose(List.of(new byte[] {1, 2, 3})) instanceof ProposalResult.Appended appended) {
+        AsyncNode leader =
+            nodes.values().stream().max(Comparator.comparingLong(this::leaderTerm)).orElseThrow();
+        if (leader.raw.propose(List.of(new byte[] {1, 2, 3}))
+            instanceof ProposalResult.Appended appended) {
           long until = now + 30 * TICK;
           while (now < until) {
             step();
           }
-          if (leader.status().confState().voters().stream().allMatch(id -> node(id).applied >= appended.lastIndex())) {
+          if (leader.status().confState().voters().stream()
+              .allMatch(id -> node(id).applied >= appended.lastIndex())) {
             return;
           }
         } else {

@@ -17,7 +17,10 @@ import java.util.Random;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
-/** What {@link Ready} promises: nothing counts before it is durable, nothing is handed out twice, limits are kept. */
+/**
+ * What {@link Ready} promises: nothing counts before it is durable, nothing is handed out twice,
+ * limits are kept.
+ */
 class ReadyContractTest {
 
   private static RaftConfig config(long id) {
@@ -32,7 +35,8 @@ class ReadyContractTest {
     return new MemoryLogStorage(ConfState.ofVoters(LongStream.of(voters).boxed().toList()));
   }
 
-  private static Message.AppendRequest append(long term, long prevIndex, long prevTerm, long commit, Entry... entries) {
+  private static Message.AppendRequest append(
+      long term, long prevIndex, long prevTerm, long commit, Entry... entries) {
     return new Message.AppendRequest(2, 1, term, prevIndex, prevTerm, commit, List.of(entries));
   }
 
@@ -41,7 +45,7 @@ class ReadyContractTest {
   }
 
   @Test
-  void aNodeThatStartsHasNothingToSayAlthoughItsLogTellsMoreThanTheStoredCommitIndex() {
+  void commitIndexRecoveredFromASnapshotProducesNoReadyAtStartup() {
     MemoryLogStorage storage = storage(1, 2, 3);
     storage.install(new Snapshot(new SnapshotMetadata(10, 1, storage.confState()), new byte[0]));
     RawNode node = node(storage, config(1));
@@ -73,7 +77,9 @@ class ReadyContractTest {
     Ready ready = node.ready();
     assertThat(ready.entries()).containsExactly(Entry.Normal.blank(1, 1));
     node.step(new Message.AppendAccepted(2, 1, 1, 1));
-    assertThat(node.status().commit()).as("one follower and a write under way are no quorum").isZero();
+    assertThat(node.status().commit())
+        .as("one follower and a write under way are no quorum")
+        .isZero();
     storage.write(ready.hardState(), ready.snapshot(), ready.entries());
     node.persisted(ready.number());
     assertThat(node.status().commit()).isEqualTo(1);
@@ -97,7 +103,7 @@ class ReadyContractTest {
   }
 
   @Test
-  void scenario2votesAndAcknowledgementsLeaveAfterTheWriteAndRequestsAtOnce() {
+  void scenario2votesAndAppendResponsesWaitForTheWriteButHeartbeatResponsesDoNot() {
     MemoryLogStorage storage = storage(1, 2, 3);
     storage.hardState(new HardState(1, 0, 0));
     RawNode node = node(storage, config(1));
@@ -106,12 +112,13 @@ class ReadyContractTest {
     node.step(new Message.Heartbeat(2, 1, 1, 0, 5));
     Ready ready = node.ready();
     assertThat(ready.messagesAfterPersist())
-        .containsExactly(new Message.VoteResponse(1, 2, 1, true, 0, 0), new Message.AppendAccepted(1, 2, 1, 1));
+        .containsExactly(
+            new Message.VoteResponse(1, 2, 1, true, 0, 0), new Message.AppendAccepted(1, 2, 1, 1));
     assertThat(ready.messages()).containsExactly(new Message.HeartbeatResponse(1, 2, 1, 5));
   }
 
   @Test
-  void scenario46anOldWriteDoesNotVouchForEntriesThatWereOverwrittenAndCameBack() {
+  void scenario46oldWriteDoesNotCoverEntriesThatWereOverwrittenAndRestored() {
     MemoryLogStorage storage = storage(1, 2, 3);
     RawNode node = node(storage, config(1));
     node.step(append(1, 0, 0, 0, entry(1, 1)));
@@ -181,7 +188,8 @@ class ReadyContractTest {
     }
     storage.append(log);
     storage.hardState(new HardState(1, 0, 10));
-    RawNode node = node(storage, config(1).withAppliedIndex(3).withMaxCommittedSizePerReadyBytes(60));
+    RawNode node =
+        node(storage, config(1).withAppliedIndex(3).withMaxCommittedSizePerReadyBytes(60));
     List<Entry> handedOut = new ArrayList<>();
     while (node.hasReady()) {
       Ready ready = node.ready();
@@ -190,7 +198,9 @@ class ReadyContractTest {
         break;
       }
       handedOut.addAll(ready.committedEntries());
-      assertThat(node.ready().committedEntries()).as("nothing more before the last is acknowledged").isEmpty();
+      assertThat(node.ready().committedEntries())
+          .as("nothing more before the last is acknowledged")
+          .isEmpty();
       node.applied(ready.committedEntries().getLast().index());
     }
     assertThat(handedOut).isEqualTo(log.subList(3, 10));
@@ -209,8 +219,9 @@ class ReadyContractTest {
     assertThat(node.propose(List.of(new byte[70])))
         .isEqualTo(new ProposalResult.Refused(ProposalResult.Reason.OVERLOADED, 1));
     assertThat(node.propose(List.of(new byte[30]))).isInstanceOf(ProposalResult.Appended.class);
-    assertThat(node.propose(List.of(new byte[0]))).as("an entry without payload is free").isInstanceOf(
-        ProposalResult.Appended.class);
+    assertThat(node.propose(List.of(new byte[0])))
+        .as("an entry without payload is free")
+        .isInstanceOf(ProposalResult.Appended.class);
     Ready write = node.ready();
     storage.write(write.hardState(), null, write.entries());
     node.persisted(write.number());
@@ -220,12 +231,13 @@ class ReadyContractTest {
     assertThat(node.status().uncommittedBytes()).isEqualTo(30);
     node.applied(5);
     assertThat(node.status().uncommittedBytes()).isZero();
-    assertThat(node.propose(List.of(new byte[700]))).as("alone, a larger one passes").isInstanceOf(
-        ProposalResult.Appended.class);
+    assertThat(node.propose(List.of(new byte[700])))
+        .as("alone, a larger one passes")
+        .isInstanceOf(ProposalResult.Appended.class);
   }
 
   @Test
-  void aRefusalSaysWhyAndWhoLeads() {
+  void rejectionIncludesTheReasonAndTheLeader() {
     RawNode node = node(storage(1, 2, 3), config(1).withForwardProposals(false));
     ConfChange change = ConfChange.simple(ConfChange.Kind.ADD_VOTER, 4);
     assertThat(node.propose(List.of(new byte[0])))

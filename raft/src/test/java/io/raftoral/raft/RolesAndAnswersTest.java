@@ -61,11 +61,14 @@ class RolesAndAnswersTest {
   }
 
   private static Status.Peer peer(TestNode node, long id) {
-    return node.status().peers().stream().filter(peer -> peer.node() == id).findFirst().orElseThrow();
+    return node.status().peers().stream()
+        .filter(peer -> peer.node() == id)
+        .findFirst()
+        .orElseThrow();
   }
 
   @Test
-  void aNewTermGivesAFollowerItsWholePatience() {
+  void newTermResetsTheElectionTimer() {
     TestNode node = node(3, RolesAndAnswersTest::plain, 1, 1);
     node.raw().fixElectionTimeout(10);
     node.tick(9);
@@ -79,7 +82,7 @@ class RolesAndAnswersTest {
   }
 
   @Test
-  void aCandidacyStartsCountingAnew() {
+  void campaigningResetsTheElectionTimer() {
     TestNode node = node(3, RolesAndAnswersTest::plain);
     node.raw().fixElectionTimeout(10);
     node.tick(9);
@@ -104,7 +107,7 @@ class RolesAndAnswersTest {
   }
 
   @Test
-  void aLeaderTakesItsOwnLogForHeldAndItsNewEntryOnlyOnceItIsDurable() {
+  void leaderCountsItsOldEntriesImmediatelyAndNewOnesOnceDurable() {
     TestNode node = node(3, RolesAndAnswersTest::plain, 1, 1);
     node.raw().campaign();
     node.handleReadys();
@@ -120,7 +123,7 @@ class RolesAndAnswersTest {
   }
 
   @Test
-  void aChangeOfTheLeaderAloneIsNewsToHandOut() {
+  void leaderChangeAloneProducesAReady() {
     TestNode node = node(3, RolesAndAnswersTest::plain);
     node.step(new Message.Heartbeat(2, 1, 1, 0, 1));
     assertThat(node.raw().hasReady()).isFalse();
@@ -130,7 +133,7 @@ class RolesAndAnswersTest {
   }
 
   @Test
-  void aSnapshotTellsWhoLeads() {
+  void snapshotIdentifiesTheLeader() {
     TestNode node = node(3, RolesAndAnswersTest::plain);
     node.step(new Message.VoteRequest(3, 1, 1, 0, 0, 0, 0, false));
     assertThat(node.status().leader()).isZero();
@@ -139,17 +142,18 @@ class RolesAndAnswersTest {
   }
 
   @Test
-  void aLogOfOneEntryOfANewerTermShowsALostTermToo() {
+  void lostTermIsDetectedWithASingleEntryLog() {
     MemoryLogStorage storage = new MemoryLogStorage(ConfState.ofVoters(List.of(1L)));
     storage.append(List.of(Entry.Normal.blank(5, 1)));
     storage.hardState(new HardState(4, 0, 0));
     assertThatThrownBy(() -> new RawNode(RaftConfig.defaults(1), storage, new Random(1)))
         .isInstanceOf(RaftInvariantViolation.class)
-        .hasMessage("node 1, term 4, index 1: the log ends in term 5: the storage lost the term it had acknowledged");
+        .hasMessage(
+            "node 1, term 4, index 1: the log ends in term 5: the storage lost the term it had acknowledged");
   }
 
   @Test
-  void aRefusalCountsWhateverItSaysOfTheCommitWhichIsNotLearntFromIt() {
+  void rejectedVoteCountsButDoesNotCommitNormalEntries() {
     TestNode node = node(3, RolesAndAnswersTest::plain, 1, 1);
     node.raw().campaign();
     node.handleReadys();
@@ -161,7 +165,7 @@ class RolesAndAnswersTest {
   }
 
   @Test
-  void whoHearsFromALeaderDoesNotEvenAnswerACandidate() {
+  void followerWithALiveLeaderIgnoresVoteRequests() {
     TestNode node = node(3, config -> config.withPreVote(false));
     node.step(new Message.Heartbeat(2, 1, 1, 0, 1));
     assertThat(node.step(new Message.VoteRequest(3, 1, 2, 9, 1, 0, 0, false))).isEmpty();
@@ -169,22 +173,26 @@ class RolesAndAnswersTest {
   }
 
   @Test
-  void aPromiseForThePresentTermDependsOnTheVoteInIt() {
+  void preVoteForTheCurrentTermDependsOnTheExistingVote() {
     TestNode node = node(3, RolesAndAnswersTest::plain, 1);
     Message.PreVoteRequest request = new Message.PreVoteRequest(3, 1, 1, 1, 1, 0, 0);
-    assertThat(node.step(request)).containsExactly(new Message.PreVoteResponse(1, 3, 1, true, 0, 0));
+    assertThat(node.step(request))
+        .containsExactly(new Message.PreVoteResponse(1, 3, 1, true, 0, 0));
     node.step(new Message.VoteRequest(2, 1, 1, 1, 1, 0, 0, false));
-    assertThat(node.step(request)).containsExactly(new Message.PreVoteResponse(1, 3, 1, false, 0, 0));
+    assertThat(node.step(request))
+        .containsExactly(new Message.PreVoteResponse(1, 3, 1, false, 0, 0));
   }
 
   @Test
   void anEmptyAppendAtTheBeginningOfTheLogIsAccepted() {
-    assertThat(node(3, RolesAndAnswersTest::plain).step(new Message.AppendRequest(2, 1, 1, 0, 0, 0, List.of())))
+    assertThat(
+            node(3, RolesAndAnswersTest::plain)
+                .step(new Message.AppendRequest(2, 1, 1, 0, 0, 0, List.of())))
         .containsExactly(new Message.AppendAccepted(1, 2, 1, 0));
   }
 
   @Test
-  void aSnapshotThatTheLogContainsVouchesForNoMoreThanItCovers() {
+  void snapshotOfKnownEntriesIsAcknowledgedOnlyUpToItsIndex() {
     TestNode node = node(3, RolesAndAnswersTest::plain, 1, 1, 1, 1, 1);
     assertThat(node.step(new Message.InstallSnapshot(2, 1, 2, snapshot(3, 1))))
         .as("what follows in the log need not be what the leader holds")
@@ -193,11 +201,12 @@ class RolesAndAnswersTest {
   }
 
   private static Snapshot snapshot(long index, long term) {
-    return new Snapshot(new SnapshotMetadata(index, term, ConfState.ofVoters(List.of(1L, 2L, 3L))), new byte[0]);
+    return new Snapshot(
+        new SnapshotMetadata(index, term, ConfState.ofVoters(List.of(1L, 2L, 3L))), new byte[0]);
   }
 
   @Test
-  void aCaughtUpMemberThatIsProbedIsStreamedToAgainAfterItsAnswer() {
+  void caughtUpMemberLeavesProbingAfterItsAcknowledgement() {
     TestNode node = leader(3, RolesAndAnswersTest::plain);
     node.raw().reportUnreachable(2);
     assertThat(peer(node, 2).replication()).isEqualTo(Status.Replication.PROBE);
@@ -208,7 +217,7 @@ class RolesAndAnswersTest {
   }
 
   @Test
-  void theAnswerToAHeartbeatEndsTheProbingOfAMemberThatLacksNothing() {
+  void heartbeatResponseTriggersAProbeOfACaughtUpMember() {
     TestNode node = leader(3, RolesAndAnswersTest::plain);
     node.raw().reportUnreachable(2);
     assertThat(node.step(new Message.HeartbeatResponse(2, 1, 1, 1)))
@@ -216,7 +225,7 @@ class RolesAndAnswersTest {
   }
 
   @Test
-  void aRepeatedAnswerDoesNotTellTheTransfereeTwice() {
+  void duplicateAcknowledgementDoesNotResendTimeoutNow() {
     TestNode node = leader(3, RolesAndAnswersTest::plain);
     node.raw().transferLeader(2);
     assertThat(node.handleReadys()).containsExactly(new Message.TimeoutNow(1, 2, 1));
@@ -235,13 +244,14 @@ class RolesAndAnswersTest {
   }
 
   @Test
-  void whatAHeartbeatSaysOfTheCommitCountsAsTold() {
+  void heartbeatUpdatesTheSentCommitIndex() {
     TestNode node = leader(3, RolesAndAnswersTest::plain);
     accepted(node, 3, 1);
     node.raw().propose(List.of(new byte[1]));
     node.handleReadys();
     accepted(node, 2, 2);
-    // Node 3 was sent the commit of entry 2 by an append that gets lost; the heartbeat tells it of entry 1 alone.
+    // Node 3 was sent the commit of entry 2 by an append that gets lost; the heartbeat tells it of
+    // entry 1 alone.
     node.tick(1);
     assertThat(accepted(node, 3, 2))
         .containsExactly(new Message.AppendRequest(1, 3, 1, 2, 1, 2, List.of()));
@@ -273,7 +283,7 @@ class RolesAndAnswersTest {
   }
 
   @Test
-  void aReadThatWaitsForTheFirstCommitOfATermGoesOnWhenASmallerQuorumBringsIt() {
+  void parkedReadResumesWhenASmallerQuorumCommitsTheFirstEntry() {
     TestNode node = node(3, RolesAndAnswersTest::plain);
     node.raw().campaign();
     node.handleReadys();
@@ -288,7 +298,7 @@ class RolesAndAnswersTest {
   }
 
   @Test
-  void aLeaderThatIsNoMemberAnyMoreConfirmsNothingAlone() {
+  void removedLeaderCannotConfirmReadsAlone() {
     TestNode node = leader(2, config -> plain(config).withStepDownOnRemoval(false));
     node.raw().proposeConfChange(ConfChange.simple(ConfChange.Kind.REMOVE, 1));
     node.handleReadys();
@@ -304,8 +314,10 @@ class RolesAndAnswersTest {
   @Test
   void theLimitOnUncommittedBytesMayBeReachedButNotExceeded() {
     TestNode node = leader(3, config -> plain(config).withMaxUncommittedSizeBytes(20));
-    assertThat(node.raw().propose(List.of(new byte[8]))).isInstanceOf(ProposalResult.Appended.class);
-    assertThat(node.raw().propose(List.of(new byte[12]))).isInstanceOf(ProposalResult.Appended.class);
+    assertThat(node.raw().propose(List.of(new byte[8])))
+        .isInstanceOf(ProposalResult.Appended.class);
+    assertThat(node.raw().propose(List.of(new byte[12])))
+        .isInstanceOf(ProposalResult.Appended.class);
     assertThat(node.raw().propose(List.of(new byte[1]))).isInstanceOf(ProposalResult.Refused.class);
     assertThat(node.raw().proposeConfChange(ConfChange.simple(ConfChange.Kind.ADD_LEARNER, 9)))
         .as("a change has a size")
@@ -316,11 +328,13 @@ class RolesAndAnswersTest {
   }
 
   @Test
-  void whatIsLargerThanTheLimitIsTakenAloneAndWhatHasNoSizeEvenThen() {
+  void oversizedProposalIsAcceptedAloneAndEmptyProposalsAlways() {
     TestNode node = leader(3, config -> plain(config).withMaxUncommittedSizeBytes(20));
-    assertThat(node.raw().propose(List.of(new byte[100]))).isInstanceOf(ProposalResult.Appended.class);
+    assertThat(node.raw().propose(List.of(new byte[100])))
+        .isInstanceOf(ProposalResult.Appended.class);
     assertThat(node.raw().propose(List.of(new byte[1]))).isInstanceOf(ProposalResult.Refused.class);
-    assertThat(node.raw().propose(List.of(new byte[0]))).isInstanceOf(ProposalResult.Appended.class);
+    assertThat(node.raw().propose(List.of(new byte[0])))
+        .isInstanceOf(ProposalResult.Appended.class);
   }
 
   @Test
@@ -343,7 +357,7 @@ class RolesAndAnswersTest {
   }
 
   @Test
-  void whoAppliesAMembershipChangeIsToldWhatItLeadsTo() {
+  void applyConfChangeReturnsTheNewConfiguration() {
     ConfChange change = ConfChange.simple(ConfChange.Kind.ADD_VOTER, 4);
     assertThat(node(3, RolesAndAnswersTest::plain).raw().applyConfChange(change).voters())
         .containsExactly(1L, 2L, 3L, 4L);

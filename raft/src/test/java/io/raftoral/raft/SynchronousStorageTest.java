@@ -17,7 +17,8 @@ import org.junit.jupiter.api.Test;
  * disabled.
  */
 class SynchronousStorageTest {
-  private final MemoryLogStorage storage = new MemoryLogStorage(ConfState.ofVoters(List.of(1L, 2L, 3L)));
+  private final MemoryLogStorage storage =
+      new MemoryLogStorage(ConfState.ofVoters(List.of(1L, 2L, 3L)));
 
   private RawNode node(boolean async) {
     RaftConfig config = RaftConfig.defaults(1).withPreVote(false).withAsyncStorage(async);
@@ -29,7 +30,7 @@ class SynchronousStorageTest {
   }
 
   @Test
-  void whatIsCommittedWhenItArrivesIsWrittenAndAppliedInOneRound() {
+  void alreadyCommittedEntriesAreWrittenAndAppliedInOneReady() {
     Entry change = new Entry.Membership(1, 2, ConfChange.simple(ConfChange.Kind.ADD_LEARNER, 4));
     RawNode node = node(false);
     node.step(append(2, Entry.Normal.blank(1, 1), change, Entry.Normal.blank(1, 3)));
@@ -44,7 +45,7 @@ class SynchronousStorageTest {
   }
 
   @Test
-  void anAsynchronousEmbedderGetsThemAfterTheWrite() {
+  void asynchronousStorageGetsCommittedEntriesOnlyAfterTheWrite() {
     RawNode node = node(true);
     node.step(append(1, Entry.Normal.blank(1, 1)));
     Ready ready = node.ready();
@@ -58,7 +59,8 @@ class SynchronousStorageTest {
   @Test
   void aLeaderAloneStillCommitsNothingBeforeItsOwnWriteIsDone() {
     MemoryLogStorage alone = new MemoryLogStorage(ConfState.ofVoters(List.of(1L)));
-    RawNode node = new RawNode(RaftConfig.defaults(1).withAsyncStorage(false), alone, new Random(1));
+    RawNode node =
+        new RawNode(RaftConfig.defaults(1).withAsyncStorage(false), alone, new Random(1));
     node.campaign();
     while (node.status().role() != RoleName.LEADER) {
       Ready ready = node.ready();
@@ -75,7 +77,7 @@ class SynchronousStorageTest {
   }
 
   @Test
-  void theNextReadyIsRefusedUntilTheLastOneIsWorkedOff() {
+  void nextReadyIsRejectedUntilThePreviousOneIsAdvanced() {
     RawNode node = node(false);
     node.step(append(0, Entry.Normal.blank(1, 1)));
     Ready ready = node.ready();

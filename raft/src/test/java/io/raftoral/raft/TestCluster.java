@@ -16,8 +16,9 @@ import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
 /**
- * A network of cores in memory, without a driver: messages are delivered in the order they were sent, unless a filter
- * drops them; every node writes and applies at once, unless it is told to wait.
+ * A network of cores in memory, without a driver: messages are delivered in the order they were
+ * sent, unless a filter drops them; every node writes and applies at once, unless it is told to
+ * wait.
  */
 final class TestCluster {
   final SortedMap<Long, TestNode> nodes = new TreeMap<>();
@@ -95,7 +96,9 @@ final class TestCluster {
 
   void deliver(Message message) {
     TestNode target = nodes.get(message.to());
-    if (target != null && !target.isDown() && drops.stream().noneMatch(drop -> drop.test(message))) {
+    if (target != null
+        && !target.isDown()
+        && drops.stream().noneMatch(drop -> drop.test(message))) {
       target.raw().step(message);
     }
   }

@@ -11,7 +11,10 @@ import java.util.List;
 import java.util.Random;
 import java.util.function.UnaryOperator;
 
-/** A core with a log in memory and a state machine that remembers what it applied. Writes and applies at once. */
+/**
+ * A core with a log in memory and a state machine that remembers what it applied. Writes and
+ * applies at once.
+ */
 final class TestNode {
   private final long id;
   private final UnaryOperator<RaftConfig> configure;
@@ -32,7 +35,10 @@ final class TestNode {
     this.raw = start();
   }
 
-  /** Node 1 of three voters, without pre-vote and check-quorum, whose log holds entries of these terms. */
+  /**
+   * Node 1 of three voters, without pre-vote and check-quorum, whose log holds entries of these
+   * terms.
+   */
   static TestNode follower(long... terms) {
     MemoryLogStorage storage = new MemoryLogStorage(ConfState.ofVoters(List.of(1L, 2L, 3L)));
     List<Entry> entries = new ArrayList<>();
@@ -113,7 +119,8 @@ final class TestNode {
   private void apply(List<Entry> entries) {
     for (Entry entry : entries) {
       if (entry.index() != appliedIndex + 1) {
-        throw new AssertionError("node " + id + " applies " + entry + " after index " + appliedIndex);
+        throw new AssertionError(
+            "node " + id + " applies " + entry + " after index " + appliedIndex);
       }
       appliedIndex = entry.index();
       switch (entry) {

@@ -61,7 +61,8 @@ class ThreeNodesTest {
     meanwhile.accept(cluster);
     for (int ticks = 1; ticks < 500; ticks++) {
       cluster.tick(1);
-      if (cluster.nodes.values().stream().anyMatch(node -> node.id() != leader && node.status().leader() == node.id())) {
+      if (cluster.nodes.values().stream()
+          .anyMatch(node -> node.id() != leader && node.status().leader() == node.id())) {
         return ticks;
       }
     }
@@ -74,7 +75,9 @@ class ThreeNodesTest {
       assertThat(ticksToReplace(3, leader, _ -> {})).as("leader " + leader).isBetween(47, 53);
     }
     for (long leader = 1; leader <= 5; leader++) {
-      assertThat(ticksToReplace(5, leader, _ -> {})).as("leader " + leader + " of five").isBetween(47, 53);
+      assertThat(ticksToReplace(5, leader, _ -> {}))
+          .as("leader " + leader + " of five")
+          .isBetween(47, 53);
     }
   }
 
@@ -91,7 +94,10 @@ class ThreeNodesTest {
     cluster.elect(1);
     cluster.propose(1, "a");
     cluster.node(1).compact();
-    cluster.add(4, ConfState.ofVoters(List.of(1L, 2L, 3L)), config -> config.withPreVote(false).withCheckQuorum(false));
+    cluster.add(
+        4,
+        ConfState.ofVoters(List.of(1L, 2L, 3L)),
+        config -> config.withPreVote(false).withCheckQuorum(false));
     ConfChange change =
         new ConfChange(
             ConfChange.Transition.AUTO,
@@ -99,7 +105,8 @@ class ThreeNodesTest {
                 new ConfChange.Change(ConfChange.Kind.ADD_VOTER, 4),
                 new ConfChange.Change(ConfChange.Kind.REMOVE, 2),
                 new ConfChange.Change(ConfChange.Kind.ADD_LEARNER, 3)));
-    assertThat(cluster.raw(1).proposeConfChange(change)).isInstanceOf(ProposalResult.Appended.class);
+    assertThat(cluster.raw(1).proposeConfChange(change))
+        .isInstanceOf(ProposalResult.Appended.class);
     cluster.settle();
     cluster.tick(3);
     ConfState expected = new ConfState(List.of(1L, 4L), List.of(3L), List.of(), List.of(), false);

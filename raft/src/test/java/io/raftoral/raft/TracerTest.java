@@ -19,9 +19,11 @@ import org.junit.jupiter.api.Test;
 /** A tracer sees every transition, in order, with the state that a specification knows. */
 class TracerTest {
   private final List<TraceEvent> events = new ArrayList<>();
-  private final MemoryLogStorage storage = new MemoryLogStorage(ConfState.ofVoters(List.of(1L, 2L, 3L)));
+  private final MemoryLogStorage storage =
+      new MemoryLogStorage(ConfState.ofVoters(List.of(1L, 2L, 3L)));
   private final RawNode node =
-      new RawNode(RaftConfig.defaults(1).withCheckQuorum(false), storage, new Random(1), events::add);
+      new RawNode(
+          RaftConfig.defaults(1).withCheckQuorum(false), storage, new Random(1), events::add);
 
   private List<Kind> kinds() {
     List<Kind> kinds = events.stream().map(TraceEvent::kind).toList();
@@ -42,7 +44,8 @@ class TracerTest {
     assertThat(kinds()).containsExactly(Kind.BECOME_PRE_CANDIDATE, Kind.SEND, Kind.SEND, Kind.SEND);
     handleReady();
     node.step(new Message.PreVoteResponse(2, 1, 1, true, 0, 0));
-    assertThat(kinds()).containsExactly(Kind.RECEIVE, Kind.BECOME_CANDIDATE, Kind.SEND, Kind.SEND, Kind.SEND);
+    assertThat(kinds())
+        .containsExactly(Kind.RECEIVE, Kind.BECOME_CANDIDATE, Kind.SEND, Kind.SEND, Kind.SEND);
     handleReady();
     node.step(new Message.VoteResponse(2, 1, 1, true, 0, 0));
     TraceEvent received = events.getFirst();
@@ -52,9 +55,18 @@ class TracerTest {
     assertThat(leads)
         .isEqualTo(
             new TraceEvent(
-                Kind.BECOME_LEADER, 1, 1, 1, 0, RoleName.LEADER, 0, ConfState.ofVoters(List.of(1L, 2L, 3L)), null));
+                Kind.BECOME_LEADER,
+                1,
+                1,
+                1,
+                0,
+                RoleName.LEADER,
+                0,
+                ConfState.ofVoters(List.of(1L, 2L, 3L)),
+                null));
     assertThat(kinds())
-        .containsExactly(Kind.RECEIVE, Kind.BECOME_LEADER, Kind.REPLICATE, Kind.SEND, Kind.SEND, Kind.SEND);
+        .containsExactly(
+            Kind.RECEIVE, Kind.BECOME_LEADER, Kind.REPLICATE, Kind.SEND, Kind.SEND, Kind.SEND);
     handleReady();
     node.step(new Message.AppendAccepted(2, 1, 1, 1));
     assertThat(events.get(1).kind()).isEqualTo(Kind.COMMIT);
@@ -70,15 +82,17 @@ class TracerTest {
     node.step(new Message.InstallSnapshot(2, 1, 1, snapshot));
     assertThat(events.get(2).logLength()).isEqualTo(4);
     assertThat(kinds())
-        .containsExactly(Kind.RECEIVE, Kind.BECOME_FOLLOWER, Kind.APPEND, Kind.APPLY_CONFIGURATION, Kind.SEND);
+        .containsExactly(
+            Kind.RECEIVE, Kind.BECOME_FOLLOWER, Kind.APPEND, Kind.APPLY_CONFIGURATION, Kind.SEND);
   }
 
   @Test
-  void whatAFollowerTakesOverAndAppliesIsTraced() {
+  void followerAppendsCommitsAndConfigurationChangesAreTraced() {
     events.clear();
     Entry change = new Entry.Membership(1, 1, ConfChange.simple(ConfChange.Kind.REMOVE, 3));
     node.step(new Message.AppendRequest(2, 1, 1, 0, 0, 1, List.of(change)));
-    assertThat(kinds()).containsExactly(Kind.RECEIVE, Kind.BECOME_FOLLOWER, Kind.APPEND, Kind.COMMIT, Kind.SEND);
+    assertThat(kinds())
+        .containsExactly(Kind.RECEIVE, Kind.BECOME_FOLLOWER, Kind.APPEND, Kind.COMMIT, Kind.SEND);
     handleReady();
     node.step(new Message.AppendRequest(2, 1, 1, 1, 1, 1, List.of()));
     assertThat(kinds()).as("nothing new").containsExactly(Kind.RECEIVE, Kind.SEND);
@@ -87,7 +101,10 @@ class TracerTest {
     node.step(new Message.Heartbeat(2, 1, 1, 2, 1));
     assertThat(kinds()).containsExactly(Kind.RECEIVE, Kind.COMMIT, Kind.SEND);
     node.applyConfChange(ConfChange.simple(ConfChange.Kind.REMOVE, 3));
-    assertThat(events).singleElement().extracting(TraceEvent::kind).isEqualTo(Kind.APPLY_CONFIGURATION);
+    assertThat(events)
+        .singleElement()
+        .extracting(TraceEvent::kind)
+        .isEqualTo(Kind.APPLY_CONFIGURATION);
     assertThat(events.getFirst().configuration().voters()).containsExactly(1L, 2L);
   }
 }

@@ -9,7 +9,10 @@ import io.raftoral.raft.message.Message;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Bugs that real implementations had with votes and elections, by their number in docs/raft-scenarios.md. */
+/**
+ * Bugs that real implementations had with votes and elections, by their number in
+ * docs/raft-scenarios.md.
+ */
 class VoteScenariosTest {
   private static final ConfState THREE = ConfState.ofVoters(List.of(1L, 2L, 3L));
 
@@ -50,8 +53,9 @@ class VoteScenariosTest {
   }
 
   @Test
-  void scenario26aPromiseOfAVoteIsNoVote() {
-    TestNode node = new TestNode(1, new MemoryLogStorage(THREE), config -> config.withCheckQuorum(false));
+  void scenario26preVoteDoesNotCountAsAVote() {
+    TestNode node =
+        new TestNode(1, new MemoryLogStorage(THREE), config -> config.withCheckQuorum(false));
     node.raw().campaign();
     node.handleReadys();
     node.step(new Message.VoteResponse(2, 1, 1, true, 0, 0));
@@ -68,7 +72,7 @@ class VoteScenariosTest {
   }
 
   @Test
-  void scenario27aTransferTargetWithPreVoteCampaignsAtOnceThoughTheLeaderIsHeard() {
+  void scenario27transferTargetSkipsThePreVoteDespiteALiveLeader() {
     TestCluster cluster = TestCluster.of(3, config -> config);
     cluster.tick(25);
     long leader = cluster.leader();
@@ -80,7 +84,7 @@ class VoteScenariosTest {
   }
 
   @Test
-  void scenario28aVoteRestsOnTheWholeLogWhatIsStillBeingWrittenIncluded() {
+  void scenario28voteComparesTheWholeLogIncludingUnstableEntries() {
     TestNode node = TestNode.follower(1);
     node.raw().step(new Message.AppendRequest(2, 1, 1, 1, 1, 0, List.of(Entry.Normal.blank(1, 2))));
     assertThat(node.raw().ready().entries()).hasSize(1);
@@ -111,7 +115,7 @@ class VoteScenariosTest {
   }
 
   @Test
-  void scenario49whoAsksAgainForAVoteGetsItAgainAndAVoteCountsOnce() {
+  void scenario49repeatedVoteRequestIsGrantedAgainButCountsOnce() {
     TestNode voter = TestNode.follower(1);
     Message.VoteRequest request = new Message.VoteRequest(2, 1, 2, 1, 1, 0, 0, false);
     Message.VoteResponse granted = new Message.VoteResponse(1, 2, 2, true, 0, 0);

@@ -56,7 +56,8 @@ final class CommitNews {
 
   /** Records that a follower is waiting for the entry at {@code index} to commit. */
   void await(long follower, long index) {
-    awaited.merge(follower, new Awaited(index, index), (known, next) -> new Awaited(known.first, next.last));
+    awaited.merge(
+        follower, new Awaited(index, index), (known, next) -> new Awaited(known.first, next.last));
   }
 
   /** Forgets the waiting followers after a change of term or role. */
@@ -72,7 +73,9 @@ final class CommitNews {
 
   private void told(Message.AppendRequest append) {
     awaited.computeIfPresent(
-        append.to(), (ignored, waits) -> append.commit() >= waits.last ? null : new Awaited(append.commit() + 1, waits.last));
+        append.to(),
+        (ignored, waits) ->
+            append.commit() >= waits.last ? null : new Awaited(append.commit() + 1, waits.last));
   }
 
   /** Filters the core's outgoing messages, and returns those to send now. */

@@ -8,9 +8,9 @@ import java.util.Iterator;
  * Decides when and how far one group's log is compacted. The limit is the lowest of:
  *
  * <ul>
- * <li>the applied index at the last flush request, minus a tail for slightly lagging followers;
- * <li>the state machine's durable index;
- * <li>the index after which followers that catch up from a snapshot need the log.
+ *   <li>the applied index at the last flush request, minus a tail for slightly lagging followers;
+ *   <li>the state machine's durable index;
+ *   <li>the index after which followers that catch up from a snapshot need the log.
  * </ul>
  *
  * <p>While the durable index limits compaction, it is fetched again with every applied batch. The

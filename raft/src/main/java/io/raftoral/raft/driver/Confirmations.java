@@ -34,7 +34,9 @@ final class Confirmations {
 
   /** Requests confirmation for {@code term}, which this node leads. */
   void ask(long term, ReadListener listener) {
-    Question question = new Question(--context, term, driver.clock.now() + driver.config.readTimeoutTicks(), listener);
+    Question question =
+        new Question(
+            --context, term, driver.clock.now() + driver.config.readTimeoutTicks(), listener);
     asked.add(question);
     if (!core.confirmLeadership(question.context)) {
       asked.remove(question);

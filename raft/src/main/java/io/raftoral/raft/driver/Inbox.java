@@ -134,7 +134,8 @@ final class Inbox {
   @Nullable Input poll() {
     Input next = head.next;
     if (next != null) {
-      // Without this a consumed input that was moved to the old generation would keep all later ones alive until the old
+      // Without this a consumed input that was moved to the old generation would keep all later
+      // ones alive until the old
       // generation is collected.
       Input.NEXT.setOpaque(head, (Input) null);
       head = next;

@@ -81,7 +81,9 @@ final class LeaseClock {
    *     RawNode#NO_LEASE}
    */
   long leaseUntilNanos(long startTick, int durationTicks) {
-    return isOver(startTick, durationTicks) ? Long.MIN_VALUE : times[slot(startTick)] + durationTicks * tickNanos;
+    return isOver(startTick, durationTicks)
+        ? Long.MIN_VALUE
+        : times[slot(startTick)] + durationTicks * tickNanos;
   }
 
   /** Returns the lease expiry on the wall clock, or {@code Long.MIN_VALUE} if there is no lease. */
@@ -92,7 +94,9 @@ final class LeaseClock {
   }
 
   private boolean isOver(long startTick, int durationTicks) {
-    return startTick == RawNode.NO_LEASE || startTick + durationTicks < tick || tick - startTick >= times.length;
+    return startTick == RawNode.NO_LEASE
+        || startTick + durationTicks < tick
+        || tick - startTick >= times.length;
   }
 
   private int slot(long tick) {

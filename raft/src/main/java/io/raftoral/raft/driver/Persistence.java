@@ -25,12 +25,12 @@ import org.jspecify.annotations.Nullable;
  * <p>Three kinds of Ready need special handling:
  *
  * <ul>
- * <li>A Ready with a snapshot, and all after it, wait until the state machine has durably installed
- * the snapshot. Otherwise a crash could leave neither the log nor the state.
- * <li>A Ready that changes only the commit index needs no write of its own. The index is included
- * in the next write, or written without a sync at a later tick.
- * <li>A Ready that writes nothing, but whose messages must follow earlier writes, is attached to
- * the last write in flight.
+ *   <li>A Ready with a snapshot, and all after it, wait until the state machine has durably
+ *       installed the snapshot. Otherwise a crash could leave neither the log nor the state.
+ *   <li>A Ready that changes only the commit index needs no write of its own. The index is included
+ *       in the next write, or written without a sync at a later tick.
+ *   <li>A Ready that writes nothing, but whose messages must follow earlier writes, is attached to
+ *       the last write in flight.
  * </ul>
  *
  * <p><b>The commit index may be written late, but never after an entry that depends on it.</b> A
@@ -47,15 +47,15 @@ import org.jspecify.annotations.Nullable;
  * crash:
  *
  * <ul>
- * <li>Usually the state is behind the log, and the missing entries are applied again.
- * <li>If the state is ahead of the stored commit index, the index is raised, because applied
- * entries were committed.
- * <li>If the log ends before the state or has a different entry at its index, the node crashed
- * between installing a snapshot and the following log write. The first write then resets the log to
- * the state's index. Until it completes, this class shows the core the log as if it had been reset.
- * The core's votes and acknowledgements wait for later writes, so they never promise more than is
- * on disk.
- * <li>If the log begins after the state, entries are lost and recovery is impossible.
+ *   <li>Usually the state is behind the log, and the missing entries are applied again.
+ *   <li>If the state is ahead of the stored commit index, the index is raised, because applied
+ *       entries were committed.
+ *   <li>If the log ends before the state or has a different entry at its index, the node crashed
+ *       between installing a snapshot and the following log write. The first write then resets the
+ *       log to the state's index. Until it completes, this class shows the core the log as if it
+ *       had been reset. The core's votes and acknowledgements wait for later writes, so they never
+ *       promise more than is on disk.
+ *   <li>If the log begins after the state, entries are lost and recovery is impossible.
  * </ul>
  */
 final class Persistence implements LogStorage {

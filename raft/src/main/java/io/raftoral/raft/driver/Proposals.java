@@ -154,7 +154,9 @@ final class Proposals {
   private void refuseOfOtherTerms() {
     long term = core.term();
     List<Proposal> late =
-        waiting.stream().filter(proposal -> proposal.term != Group.ANY_TERM && proposal.term != term).toList();
+        waiting.stream()
+            .filter(proposal -> proposal.term != Group.ANY_TERM && proposal.term != term)
+            .toList();
     if (!late.isEmpty()) {
       waiting.removeAll(late);
       rounds.waits(-late.size());

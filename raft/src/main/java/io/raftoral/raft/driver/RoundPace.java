@@ -123,7 +123,8 @@ final class RoundPace {
     long nowNanos = host.nanoTime();
     long sinceNanos = nowNanos - endedNanos;
     long queuedNanos = roundNanos - quickest;
-    long pauseNanos = queuedNanos < quickest || meanwhile == 0 ? 0 : Math.min(MAX_PAUSE_NANOS, queuedNanos);
+    long pauseNanos =
+        queuedNanos < quickest || meanwhile == 0 ? 0 : Math.min(MAX_PAUSE_NANOS, queuedNanos);
     long patienceNanos = Math.min(MAX_PAUSE_NANOS, PATIENCE_ROUNDS * roundNanos);
     if (sinceNanos < patienceNanos && lockstep.waits(waiting, nowNanos)) {
       pauseNanos = patienceNanos;

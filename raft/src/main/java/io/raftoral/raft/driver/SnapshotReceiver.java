@@ -64,7 +64,11 @@ final class SnapshotReceiver {
 
   /** Creates a receiver, which is idle until {@link #announced} is called. */
   SnapshotReceiver(
-      GroupLoop group, DriverContext driver, StateMachine machine, RawNode core, Message.InstallSnapshot announcement) {
+      GroupLoop group,
+      DriverContext driver,
+      StateMachine machine,
+      RawNode core,
+      Message.InstallSnapshot announcement) {
     this.group = group;
     this.driver = driver;
     this.machine = machine;
@@ -124,7 +128,8 @@ final class SnapshotReceiver {
     driver.send(
         group.id(),
         List.of(
-            new Message.SnapshotRequest(driver.node, from, metadata.index(), metadata.term(), cursor)));
+            new Message.SnapshotRequest(
+                driver.node, from, metadata.index(), metadata.term(), cursor)));
   }
 
   /** Handles a chunk. Unrequested, duplicate and corrupt chunks are dropped. */

@@ -166,7 +166,9 @@ final class UnstableTail {
       snapshotWrite = 0;
     }
     long stable = offset - 1;
-    for (Write write = writes.peekFirst(); write != null && write.number <= number; write = writes.peekFirst()) {
+    for (Write write = writes.peekFirst();
+        write != null && write.number <= number;
+        write = writes.peekFirst()) {
       stable = Math.max(stable, write.lastIndex);
       writes.removeFirst();
     }

@@ -30,12 +30,13 @@ class BundleTest {
 
   private static Told submit(Node node, long term, String... commands) {
     Told told = new Told();
-    node.group().propose(Stream.of(commands).map(command -> command.getBytes(UTF_8)).toList(), term, told);
+    node.group()
+        .propose(Stream.of(commands).map(command -> command.getBytes(UTF_8)).toList(), term, told);
     return told;
   }
 
   @Test
-  void theFollowerThatTheyComeFromHearsAtOnceThatTheyAreCommitted() {
+  void originatingFollowerIsNotifiedOfTheCommitImmediately() {
     TestCluster cluster = TestCluster.ofThree();
     Node leader = cluster.elect(1);
     long term = leader.status().term();
@@ -58,7 +59,7 @@ class BundleTest {
   }
 
   @Test
-  void areAppendedInTheirOrder() {
+  void bundledCommandsAreAppendedInOrder() {
     TestCluster cluster = TestCluster.ofThree();
     Node leader = cluster.elect(1);
     long term = leader.status().term();
@@ -69,7 +70,7 @@ class BundleTest {
   }
 
   @Test
-  void areRefusedInAnyOtherTermAlsoIfTheNodeLeadsAgain() {
+  void bundleForAnotherTermIsRejectedEvenAfterReelection() {
     TestCluster cluster = TestCluster.ofThree();
     Node leader = cluster.elect(1);
     long term = leader.status().term();
@@ -89,11 +90,13 @@ class BundleTest {
     assertThat(late.each).containsExactly("NOT_LEADER", "NOT_LEADER");
     assertThat(early.each).containsExactly("NOT_LEADER");
     assertThat(other.each).containsExactly("term " + leader.status().term());
-    assertThat(cluster.node(2).machine().commands()).doesNotContain("late", "later", "early").endsWith("x");
+    assertThat(cluster.node(2).machine().commands())
+        .doesNotContain("late", "later", "early")
+        .endsWith("x");
   }
 
   @Test
-  void areAllRefusedIfThereIsNoRoomForOneOfThem() {
+  void wholeBundleIsRejectedIfOneCommandExceedsTheQuota() {
     TestCluster cluster = TestCluster.ofThree();
     Node leader = cluster.elect(1);
     int most = DriverConfig.defaults(1).limits().maxProposals();

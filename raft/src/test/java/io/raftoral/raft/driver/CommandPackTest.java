@@ -32,7 +32,7 @@ class CommandPackTest {
   }
 
   @Test
-  void commandsAreReadWhereTheyLie() {
+  void commandsAreReadWithoutCopying() {
     byte[] data = pack(List.of("one".getBytes(UTF_8), new byte[0], "three".getBytes(UTF_8)));
     Committed.Commands entry = new Committed.Commands(1, 1, CommandPack.unpack(data));
     List<String> read = new ArrayList<>();
@@ -46,8 +46,9 @@ class CommandPackTest {
   }
 
   @Test
-  void commandsThatWereNeverPackedAreReadAlike() {
-    Committed.Commands entry = new Committed.Commands(1, 1, List.of("one".getBytes(UTF_8), new byte[2]));
+  void readerAlsoSupportsPlainCommandLists() {
+    Committed.Commands entry =
+        new Committed.Commands(1, 1, List.of("one".getBytes(UTF_8), new byte[2]));
     List<Integer> lengths = new ArrayList<>();
     entry.read((bytes, at, length) -> lengths.add(length));
     assertThat(lengths).containsExactly(3, 2);
@@ -55,20 +56,21 @@ class CommandPackTest {
   }
 
   @Test
-  void holdsCommandsLargerThanOneLengthByteCanSay() {
+  void supportsCommandsWithMultiByteLengths() {
     byte[] large = new byte[3 << 20];
     large[large.length - 1] = 42;
-    assertThat(CommandPack.unpack(pack(List.of(large, new byte[0], large)))).containsExactly(large, new byte[0], large);
+    assertThat(CommandPack.unpack(pack(List.of(large, new byte[0], large))))
+        .containsExactly(large, new byte[0], large);
   }
 
   @Test
-  void costsTwoBytesForASmallCommandMoreOrLess() {
+  void addsAboutTwoBytesPerSmallCommand() {
     assertThat(pack(List.of("x".getBytes(UTF_8)))).hasSize(4);
     assertThat(pack(List.of(new byte[256], new byte[256]))).hasSize(2 + 2 * 2 + 2 * 256);
   }
 
   @Test
-  void takesEmptyDataForABlankEntry() {
+  void treatsEmptyDataAsABlankEntry() {
     assertThat(CommandPack.unpack(new byte[0])).isEmpty();
   }
 
@@ -84,7 +86,8 @@ class CommandPackTest {
     byte[] data = pack(List.of("hello".getBytes(UTF_8), new byte[300]));
     for (int length = 1; length < data.length; length++) {
       byte[] cut = Arrays.copyOf(data, length);
-      assertThatThrownBy(() -> CommandPack.unpack(cut)).isInstanceOf(IllegalArgumentException.class);
+      assertThatThrownBy(() -> CommandPack.unpack(cut))
+          .isInstanceOf(IllegalArgumentException.class);
     }
   }
 
@@ -92,11 +95,13 @@ class CommandPackTest {
   void refusesTrailingBytesAndOverlongNumbers() {
     byte[] data = pack(List.of("hello".getBytes(UTF_8)));
     byte[] longer = Arrays.copyOf(data, data.length + 1);
-    assertThatThrownBy(() -> CommandPack.unpack(longer)).hasMessageContaining("claim 5 bytes, but 6");
+    assertThatThrownBy(() -> CommandPack.unpack(longer))
+        .hasMessageContaining("claim 5 bytes, but 6");
     byte[] huge = {1, -1, -1, -1, -1, -1, -1};
     assertThatThrownBy(() -> CommandPack.unpack(huge)).isInstanceOf(IllegalArgumentException.class);
     byte[] manyCommands = {1, -1, -1, 127};
-    assertThatThrownBy(() -> CommandPack.unpack(manyCommands)).hasMessageContaining("claims to hold");
+    assertThatThrownBy(() -> CommandPack.unpack(manyCommands))
+        .hasMessageContaining("claims to hold");
   }
 
   private static byte[] pack(List<byte[]> commands) {

@@ -33,7 +33,7 @@ class CommitNewsTest {
   }
 
   @Test
-  void newsLeavesAtOnceWhereEntriesAreRare() {
+  void commitNotificationIsSentImmediatelyWhenEntriesAreRare() {
     assertThat(news.sift(List.of(append(2, 8)))).containsExactly(append(2, 8));
     entriesEvery(GAP);
     entriesEvery(CommitNews.MAX_HELD_NANOS);
@@ -42,9 +42,10 @@ class CommitNewsTest {
   }
 
   @Test
-  void newsWaitsForTheNextEntriesOfASeries() {
+  void commitNotificationIsDelayedWhenEntriesAreFrequent() {
     entriesEvery(GAP);
-    assertThat(news.sift(List.of(append(2, 8), HEARTBEAT, append(3, 8)))).containsExactly(HEARTBEAT);
+    assertThat(news.sift(List.of(append(2, 8), HEARTBEAT, append(3, 8))))
+        .containsExactly(HEARTBEAT);
     assertThat(news.due()).isEmpty();
     assertThat(clock.wakesWithinNanos).isCloseTo(2 * GAP, within(10L));
     clock.nanos += clock.wakesWithinNanos;
@@ -53,7 +54,7 @@ class CommitNewsTest {
   }
 
   @Test
-  void newerNewsReplacesOlderAndDoesNotWaitLonger() {
+  void newerNotificationReplacesTheOlderWithoutExtendingTheDelay() {
     entriesEvery(GAP);
     assertThat(news.sift(List.of(append(2, 7)))).isEmpty();
     assertThat(news.due()).isEmpty();
@@ -64,20 +65,22 @@ class CommitNewsTest {
   }
 
   @Test
-  void newsForWhichAFollowerWaitsLeavesAtOnceAndOnlyToIt() {
+  void onlyAWaitingFollowerIsNotifiedImmediately() {
     entriesEvery(GAP);
     news.await(2, 8);
     news.await(2, 10);
     assertThat(news.sift(List.of(append(2, 7), append(3, 7)))).as("of others' commands").isEmpty();
     assertThat(news.sift(List.of(append(2, 8), append(3, 8)))).containsExactly(append(2, 8));
     assertThat(news.sift(List.of(append(2, 10), append(3, 10)))).containsExactly(append(2, 10));
-    assertThat(news.sift(List.of(append(2, 11)))).as("it has been told all that it waited for").isEmpty();
+    assertThat(news.sift(List.of(append(2, 11))))
+        .as("it has been told all that it waited for")
+        .isEmpty();
     clock.nanos += CommitNews.MAX_HELD_NANOS;
     assertThat(news.due()).containsExactly(append(2, 11), append(3, 10));
   }
 
   @Test
-  void newsThatALaterEntryBringsIsNotAwaitedAnyMoreNorIsThatOfAnotherTerm() {
+  void followerStopsWaitingAfterAnAppendReportsTheCommitOrTheTermChanges() {
     entriesEvery(GAP);
     news.await(2, 8);
     assertThat(news.sift(List.of(append(2, 8, entry())))).hasSize(1);
@@ -88,7 +91,7 @@ class CommitNewsTest {
   }
 
   @Test
-  void entriesForTheSameFollowerMakeNewsObsolete() {
+  void appendSupersedesTheFollowersDelayedNotification() {
     entriesEvery(GAP);
     assertThat(news.sift(List.of(append(2, 8), append(3, 8)))).isEmpty();
     Message entries = append(2, 8, entry());

@@ -28,19 +28,19 @@ class CompactionTest {
   }
 
   @Test
-  void ofSmallEntriesTheTailIsKept() {
+  void tailOfSmallEntriesIsLimitedByCount() {
     apply(1, 1_000, 1);
     assertThat(compaction.compactTo(NOBODY)).isEqualTo(900);
   }
 
   @Test
-  void ofLargeEntriesTheTailIsKeptUpToItsSizeInBytes() {
+  void tailOfLargeEntriesIsLimitedByBytes() {
     apply(1, 64, 100);
     assertThat(compaction.compactTo(NOBODY)).isEqualTo(48);
   }
 
   @Test
-  void fewEntriesAreWorthCompactingIfTheyAreLargeAlthoughTheStateIsBehind() {
+  void compactsUpToALaggingDurableIndexIfThatFreesEnoughBytes() {
     for (long index = 1; index <= 64; index++) {
       compaction.applied(index, 1, 100);
       if (compaction.isDue()) {

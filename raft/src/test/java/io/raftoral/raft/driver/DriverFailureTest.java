@@ -63,7 +63,9 @@ class DriverFailureTest {
     leader.group().fail("the state could not be written", new IllegalStateException("no room"));
     cluster.settle();
 
-    assertThat(leader.failure).hasMessageContaining("group 1: the state could not be written").hasMessageContaining("no room");
+    assertThat(leader.failure)
+        .hasMessageContaining("group 1: the state could not be written")
+        .hasMessageContaining("no room");
   }
 
   @Test
@@ -104,10 +106,17 @@ class DriverFailureTest {
     leader.group().transferLeadership(2);
     leader.driver().pump();
     leader.driver().tick();
-    assertThat(List.of(appended.timesTold, waiting.timesTold, change.timesTold, read.timesTold, late.timesTold))
+    assertThat(
+            List.of(
+                appended.timesTold,
+                waiting.timesTold,
+                change.timesTold,
+                read.timesTold,
+                late.timesTold))
         .containsOnly(1);
     assertThat(appended.refusal).isNull();
-    assertThat(List.of(waiting, change, late)).allMatch(outcome -> outcome.refusal == Reason.STOPPED);
+    assertThat(List.of(waiting, change, late))
+        .allMatch(outcome -> outcome.refusal == Reason.STOPPED);
     assertThat(read.failed).isTrue();
     assertThat(lateRead.failed).isTrue();
     assertThat(seen).hasSize(2);
@@ -134,13 +143,15 @@ class DriverFailureTest {
             });
     Outcome after = leader.submit("after");
     cluster.settle();
-    assertThat(leader.failure).isInstanceOf(DriverException.class).hasMessageContaining("broken listener");
+    assertThat(leader.failure)
+        .isInstanceOf(DriverException.class)
+        .hasMessageContaining("broken listener");
     assertThat(List.of(before.timesTold, after.timesTold)).containsOnly(1);
     assertThat(after.refusal).isNull();
   }
 
   @Test
-  void stopsWhenTheStoreAnswersTwice() {
+  void stopsWhenTheLogStoreCompletesAWriteTwice() {
     TestCluster cluster = TestCluster.ofThree();
     Node leader = cluster.elect(1);
     leader.disk.answersTwice = true;

@@ -35,7 +35,7 @@ class DriverGroupsTest {
   }
 
   @Test
-  void aSoleVoterLeadsAtOnceAndAfterARestartWhenNobodyCanHaveALeaseAnyMore() {
+  void soleVoterLeadsImmediatelyButWaitsForLeaseExpiryAfterARestart() {
     TestCluster cluster = new TestCluster(1).start();
     Node node = cluster.node(1);
     assertThat(node.leads()).isTrue();
@@ -79,7 +79,7 @@ class DriverGroupsTest {
   }
 
   @Test
-  void aGroupWhoseStateMachineStandsStillDoesNotHoldTheOthers() {
+  void stalledStateMachineDoesNotBlockOtherGroups() {
     TestCluster cluster = new TestCluster(1);
     cluster.groupIds = List.of(1L, 2L);
     cluster.drivers = config -> config.withLimits(DriverLimits.DEFAULTS.withApply(100, 100));

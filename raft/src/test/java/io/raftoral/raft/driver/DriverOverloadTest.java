@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Timeout;
 class DriverOverloadTest {
 
   @Test
-  void refusesCommandsBeyondTheCountAndTakesThemAgainLater() {
+  void rejectsCommandsOverTheCountLimitAndRecovers() {
     TestCluster cluster = with(DriverLimits.DEFAULTS.withProposals(10, 1 << 20));
     Node leader = cluster.elect(1);
     List<Outcome> outcomes = IntStream.range(0, 15).mapToObj(i -> leader.submit("c" + i)).toList();
@@ -30,24 +30,27 @@ class DriverOverloadTest {
         .as("refused at the call")
         .allMatch(outcome -> outcome.timesTold == 1 && outcome.refusal == Reason.OVERLOADED);
     cluster.settle();
-    assertThat(outcomes.subList(0, 10)).allMatch(outcome -> outcome.timesTold == 1 && outcome.refusal == null);
+    assertThat(outcomes.subList(0, 10))
+        .allMatch(outcome -> outcome.timesTold == 1 && outcome.refusal == null);
     assertThat(leader.propose("later").refusal).isNull();
     assertThat(leader.machine().commands()).hasSize(11);
   }
 
   @Test
-  void refusesCommandsBeyondTheBytes() {
+  void rejectsCommandsOverTheByteLimit() {
     TestCluster cluster = with(DriverLimits.DEFAULTS.withProposals(1000, 1000));
     Node leader = cluster.elect(1);
-    List<Outcome> outcomes = IntStream.range(0, 15).mapToObj(i -> leader.submit("x".repeat(100))).toList();
+    List<Outcome> outcomes =
+        IntStream.range(0, 15).mapToObj(i -> leader.submit("x".repeat(100))).toList();
     cluster.settle();
-    assertThat(outcomes.stream().filter(outcome -> outcome.refusal == Reason.OVERLOADED)).hasSize(5);
+    assertThat(outcomes.stream().filter(outcome -> outcome.refusal == Reason.OVERLOADED))
+        .hasSize(5);
     assertThat(outcomes).allMatch(outcome -> outcome.timesTold == 1);
     assertThat(leader.machine().commands()).hasSize(10);
   }
 
   @Test
-  void refusesCommandsWhileTheStateMachineLagsAndDropsNothingThatRuns() {
+  void applyLagRejectsNewCommandsButKeepsAcceptedOnes() {
     TestCluster cluster = with(DriverLimits.DEFAULTS.withEntryBytes(100).withApply(200, 2000));
     Node leader = cluster.elect(1);
     leader.applyStalled = true;
@@ -68,22 +71,27 @@ class DriverOverloadTest {
   }
 
   @Test
-  void refusesOnlyTheEntriesThatTheCoreHasNoRoomFor() {
+  void rejectsOnlyEntriesOverTheUncommittedLimit() {
     TestCluster cluster = new TestCluster(3);
     cluster.drivers = config -> config.withLimits(DriverLimits.DEFAULTS.withEntryBytes(100));
     cluster.groups =
         group ->
-            GroupConfig.of(group.raft().withMaxUncommittedSizeBytes(350), group.bootstrapVoters(), group.random())
+            GroupConfig.of(
+                    group.raft().withMaxUncommittedSizeBytes(350),
+                    group.bootstrapVoters(),
+                    group.random())
                 .withCompaction(1000, 1 << 20, 10);
     Node leader = cluster.start().elect(1);
     cluster.ticks(2);
     // The core accepts a proposal of any size if no other is pending.
     leader.applyStalled = true;
     leader.propose("x".repeat(90));
-    List<Outcome> outcomes = IntStream.range(0, 4).mapToObj(i -> leader.submit(i + "x".repeat(90))).toList();
+    List<Outcome> outcomes =
+        IntStream.range(0, 4).mapToObj(i -> leader.submit(i + "x".repeat(90))).toList();
     cluster.settle();
     assertThat(outcomes).allMatch(outcome -> outcome.timesTold == 1);
-    assertThat(outcomes.stream().map(outcome -> outcome.refusal == null)).containsExactly(true, true, false, false);
+    assertThat(outcomes.stream().map(outcome -> outcome.refusal == null))
+        .containsExactly(true, true, false, false);
     leader.applyStalled = false;
     cluster.settle();
     assertThat(leader.machine().commands()).hasSize(3);
@@ -91,7 +99,7 @@ class DriverOverloadTest {
   }
 
   @Test
-  void holdsACommittedTailBackThatAFollowerIsTooSlowFor() {
+  void slowFollowerAppliesItsBacklogInBoundedBatches() {
     TestCluster cluster = with(DriverLimits.DEFAULTS.withEntryBytes(100).withApply(200, 2000));
     Node leader = cluster.elect(1);
     Node slow = cluster.node(3);
@@ -122,13 +130,20 @@ class DriverOverloadTest {
   }
 
   @Test
-  void dropsForwardedCommandsAtTheDoor() {
+  void dropsForwardedCommandsBeforeTheyReachTheInbox() {
     TestCluster cluster = with(DriverLimits.DEFAULTS.withPeers(5, 10_000));
     Node leader = cluster.elect(1);
     cluster.ticks(1);
-    leader.driver().received(TestCluster.GROUP, new Message.ForwardedProposal(2, 1, List.of(new byte[5_000])));
-    leader.driver().received(TestCluster.GROUP, new Message.ForwardedConfChange(2, 1, ConfChange.leaveJoint()));
-    assertThat(leader.driver().stats().droppedMessages()).as("before the loop has run").isEqualTo(2);
+    leader
+        .driver()
+        .received(TestCluster.GROUP, new Message.ForwardedProposal(2, 1, List.of(new byte[5_000])));
+    leader
+        .driver()
+        .received(
+            TestCluster.GROUP, new Message.ForwardedConfChange(2, 1, ConfChange.leaveJoint()));
+    assertThat(leader.driver().stats().droppedMessages())
+        .as("before the loop has run")
+        .isEqualTo(2);
     cluster.settle();
     assertThat(leader.driver().stats().droppedMessages()).isEqualTo(2);
   }
@@ -148,16 +163,25 @@ class DriverOverloadTest {
   }
 
   @Test
-  void takesAFewInputsAtATimeAndComesBackForTheRest() {
+  void limitsInputsPerPumpAndProcessesTheRestLater() {
     TestCluster cluster = new TestCluster(3);
     DriverLimits some = DriverLimits.DEFAULTS;
     cluster.drivers =
         config ->
             config.withLimits(
                 new DriverLimits(
-                    7, some.maxPeerMessages(), some.maxPeerBytes(), some.maxProposals(), some.maxProposalBytes(),
-                    some.maxReads(), some.maxCommandBytes(), some.maxEntryBytes(), some.maxWritesInFlight(),
-                    some.maxWriteBytes(), some.maxApplyBatchBytes(), some.maxApplyLagBytes()));
+                    7,
+                    some.maxPeerMessages(),
+                    some.maxPeerBytes(),
+                    some.maxProposals(),
+                    some.maxProposalBytes(),
+                    some.maxReads(),
+                    some.maxCommandBytes(),
+                    some.maxEntryBytes(),
+                    some.maxWritesInFlight(),
+                    some.maxWriteBytes(),
+                    some.maxApplyBatchBytes(),
+                    some.maxApplyLagBytes()));
     Node leader = cluster.start().elect(1);
     DriverStats before = leader.driver().stats();
     IntStream.range(0, 70).forEach(i -> leader.submit("c" + i));

@@ -27,11 +27,12 @@ class DriverReadTest {
     Outcome written = leader.propose("written");
     List<ReadOutcome> reads = cluster.all().stream().map(Node::read).toList();
     cluster.ticks(2);
-    assertThat(reads).allMatch(read -> read.timesTold == 1 && !read.failed && read.index >= written.index);
+    assertThat(reads)
+        .allMatch(read -> read.timesTold == 1 && !read.failed && read.index >= written.index);
   }
 
   @Test
-  void asksOnceForReadsThatArriveTogether() {
+  void concurrentReadsShareOneReadIndexRequest() {
     TestCluster cluster = TestCluster.ofThree();
     cluster.elect(1);
     Node follower = cluster.node(2);
@@ -39,11 +40,12 @@ class DriverReadTest {
     List<ReadOutcome> reads = IntStream.range(0, 100).mapToObj(i -> follower.read()).toList();
     cluster.ticks(2);
     assertThat(reads).allMatch(read -> read.timesTold == 1 && !read.failed);
-    assertThat(cluster.sent.stream().filter(message -> message instanceof Message.ReadIndexRequest)).hasSize(1);
+    assertThat(cluster.sent.stream().filter(message -> message instanceof Message.ReadIndexRequest))
+        .hasSize(1);
   }
 
   @Test
-  void waitsForALeaderAndFailsInTimeIfThereIsNone() {
+  void readWaitsForALeaderAndTimesOutWithoutOne() {
     TestCluster cluster = new TestCluster(3);
     cluster.drivers = config -> config.withReads(100, 5);
     cluster.start();
@@ -65,7 +67,7 @@ class DriverReadTest {
   }
 
   @Test
-  void asksAgainWhenAQuestionGotLost() {
+  void retriesALostReadIndexRequest() {
     TestCluster cluster = new TestCluster(3);
     cluster.drivers = config -> config.withReads(100, 5);
     Node leader = cluster.start().elect(1);
@@ -80,7 +82,7 @@ class DriverReadTest {
   }
 
   @Test
-  void takesTheAnswerToAnEarlierQuestionWhenTheWayIsLongerThanTheRetry() {
+  void acceptsAnEarlierResponseWhenLatencyExceedsTheRetryInterval() {
     TestCluster cluster = new TestCluster(3);
     cluster.drivers = config -> config.withReads(100, 2);
     cluster.start().elect(1);
@@ -98,7 +100,7 @@ class DriverReadTest {
   }
 
   @Test
-  void givesALeaseToALeaderWhoseQuorumAnswersAndToNobodyElse() {
+  void onlyALeaderWithAResponsiveQuorumHasALease() {
     TestCluster cluster = TestCluster.ofThree();
     Node leader = cluster.elect(1);
     cluster.ticks(3);
@@ -116,7 +118,9 @@ class DriverReadTest {
     assertThat(leader.leaseUntilNanos()).isGreaterThan(leader.nanos);
 
     leader.wallAheadMs += 60_000;
-    assertThat(leader.leaseUntilNanos()).as("before any turn of the loop").isEqualTo(Long.MIN_VALUE);
+    assertThat(leader.leaseUntilNanos())
+        .as("before any turn of the loop")
+        .isEqualTo(Long.MIN_VALUE);
     leader.isolated = true;
     cluster.ticks(3);
     assertThat(leader.leaseUntilNanos()).as("nobody answers").isEqualTo(Long.MIN_VALUE);
@@ -126,7 +130,7 @@ class DriverReadTest {
   }
 
   @Test
-  void aWallClockThatIsSetBackMakesNoLeaseLonger() {
+  void settingTheWallClockBackDoesNotExtendTheLease() {
     TestCluster cluster = TestCluster.ofThree();
     Node leader = cluster.elect(1);
     cluster.ticks(3);
@@ -137,7 +141,7 @@ class DriverReadTest {
   }
 
   @Test
-  void aLeaderThatRemainsAloneAfterATransferThatFailedGetsALeaseByBeginningANewTerm() {
+  void soleVoterRegainsItsLeaseInANewTermAfterAFailedTransfer() {
     TestCluster cluster = new TestCluster(2).start();
     Node leader = cluster.elect(1);
     cluster.lost = message -> message instanceof Message.TimeoutNow;
@@ -150,7 +154,9 @@ class DriverReadTest {
 
     leader.change(ConfChange.simple(ConfChange.Kind.REMOVE, 2));
     cluster.ticks(15);
-    assertThat(leader.leaseUntilNanos()).as("somebody was told to campaign in this term").isEqualTo(Long.MIN_VALUE);
+    assertThat(leader.leaseUntilNanos())
+        .as("somebody was told to campaign in this term")
+        .isEqualTo(Long.MIN_VALUE);
     leader.group().transferLeadership(1);
     cluster.ticks(3);
     assertThat(leader.leads()).isTrue();
@@ -159,11 +165,13 @@ class DriverReadTest {
 
     leader.group().transferLeadership(1);
     cluster.ticks(3);
-    assertThat(leader.status().term()).as("it has a lease, and nothing to gain").isEqualTo(term + 1);
+    assertThat(leader.status().term())
+        .as("it has a lease, and nothing to gain")
+        .isEqualTo(term + 1);
   }
 
   @Test
-  void aWishToHandOverAnEarlierLeadershipLeavesTheLeaseOfThisOne() {
+  void transferRequestForAnEarlierTermKeepsTheCurrentLease() {
     TestCluster cluster = TestCluster.ofThree();
     Node leader = cluster.elect(1);
     cluster.ticks(3);
@@ -179,7 +187,7 @@ class DriverReadTest {
   }
 
   @Test
-  void givesALeaseForTheTermThatItLeadsAndForNoOther() {
+  void leaseIsValidOnlyForTheCurrentTerm() {
     TestCluster cluster = TestCluster.ofThree();
     Node leader = cluster.elect(1);
     cluster.ticks(3);
@@ -190,7 +198,7 @@ class DriverReadTest {
   }
 
   @Test
-  void handsLeadershipOverWhereItLeadsAlone() {
+  void deposedLeaderIgnoresATransferRequest() {
     TestCluster cluster = TestCluster.ofThree();
     Node old = cluster.elect(1);
     old.paused = true;
@@ -238,7 +246,7 @@ class DriverReadTest {
   }
 
   @Test
-  void publishesNoLongLeaseForALeaderWhoseTicksCameLate() {
+  void lateTicksDoNotExtendTheLease() {
     TestCluster cluster = TestCluster.ofThree();
     Node leader = cluster.elect(1);
     cluster.ticks(3);
@@ -264,11 +272,13 @@ class DriverReadTest {
     assertThat(leader.status().term()).isEqualTo(term);
     assertThat(leader.leads()).isTrue();
     assertThat(leader.propose("the transfer was given up").refusal).isNull();
-    assertThat(leader.leaseUntilNanos()).as("TimeoutNow may still arrive").isEqualTo(Long.MIN_VALUE);
+    assertThat(leader.leaseUntilNanos())
+        .as("TimeoutNow may still arrive")
+        .isEqualTo(Long.MIN_VALUE);
   }
 
   @Test
-  void takesNoCommandsOrChangesWhileItIsLeaving() {
+  void rejectsCommandsAndMembershipChangesDuringShutdown() {
     TestCluster cluster = TestCluster.ofThree();
     Node leader = cluster.elect(1);
     Outcome before = leader.submit("before");
@@ -322,13 +332,15 @@ class DriverReadTest {
   }
 
   @Test
-  void anAnswerFromBeforeTheQuestionConfirmsNoLeader() {
+  void earlierHeartbeatResponsesDoNotConfirmLeadership() {
     TestCluster cluster = new TestCluster(3);
     // Reads may use the lease, but a leadership confirmation may not.
     cluster.groups =
         config ->
             GroupConfig.of(
-                config.raft().withReadMode(RaftConfig.ReadMode.LEASE), config.bootstrapVoters(), config.random());
+                config.raft().withReadMode(RaftConfig.ReadMode.LEASE),
+                config.bootstrapVoters(),
+                config.random());
     Node leader = cluster.start().elect(1);
     cluster.ticks(3);
     cluster.lost = _ -> true;
@@ -344,18 +356,19 @@ class DriverReadTest {
   }
 
   @Test
-  void onlyTheLeaderOfTheTermInQuestionIsConfirmed() {
+  void onlyTheLeaderOfTheRequestedTermIsConfirmed() {
     TestCluster cluster = TestCluster.ofThree();
     Node leader = cluster.elect(1);
     long term = leader.status().term();
     List<ReadOutcome> others =
-        List.of(confirm(cluster.node(2), term), confirm(leader, term - 1), confirm(leader, term + 1));
+        List.of(
+            confirm(cluster.node(2), term), confirm(leader, term - 1), confirm(leader, term + 1));
     cluster.settle();
     assertThat(others).allMatch(other -> other.timesTold == 1 && other.failed);
   }
 
   @Test
-  void aLeaderThatWasDeposedMeanwhileIsNotConfirmedByItsSuccessorNorInALaterTermOfItsOwn() {
+  void deposedLeadersConfirmationFailsEvenAfterReelection() {
     TestCluster cluster = TestCluster.ofThree();
     Node leader = cluster.elect(1);
     long term = leader.status().term();
@@ -391,12 +404,14 @@ class DriverReadTest {
   }
 
   @Test
-  void aSoleVoterHasALeaseHoweverLongItStoodStillUntilThereIsAnother() {
+  void soleVoterHasAnUnlimitedLeaseUntilAnotherVoterJoins() {
     TestCluster cluster = new TestCluster(2, 1).start();
     Node leader = cluster.elect(1);
     leader.nanos += 1_000_000 * TICK;
     leader.wallAheadMs += 1_000_000;
-    assertThat(leader.leaseUntilNanos() - leader.nanos).as("before any turn of the loop").isGreaterThan(1_000 * TICK);
+    assertThat(leader.leaseUntilNanos() - leader.nanos)
+        .as("before any turn of the loop")
+        .isGreaterThan(1_000 * TICK);
 
     leader.change(ConfChange.simple(ConfChange.Kind.ADD_VOTER, 2));
     cluster.ticks(15);
@@ -406,7 +421,7 @@ class DriverReadTest {
   }
 
   @Test
-  void handsLeadershipToTheMemberThatIsBestPrepared() {
+  void transfersLeadershipToTheMostUpToDateMember() {
     TestCluster cluster = TestCluster.ofThree();
     Node leader = cluster.elect(1);
     cluster.node(2).isolated = true;

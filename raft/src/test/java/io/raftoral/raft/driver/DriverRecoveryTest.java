@@ -71,13 +71,14 @@ class DriverRecoveryTest {
   }
 
   @Test
-  void writesTheCommitIndexWhenThereIsTimeForIt() {
+  void eventuallyPersistsTheCommitIndex() {
     TestCluster cluster = TestCluster.ofThree();
     Node leader = cluster.elect(1);
     Outcome outcome = leader.propose("one");
     cluster.ticks(1);
     leader.propose("two");
-    assertThat(leader.disk.image(TestCluster.GROUP).hardState().commit()).isGreaterThanOrEqualTo(outcome.index);
+    assertThat(leader.disk.image(TestCluster.GROUP).hardState().commit())
+        .isGreaterThanOrEqualTo(outcome.index);
   }
 
   @Test
@@ -117,7 +118,7 @@ class DriverRecoveryTest {
   }
 
   @Test
-  void sendsASnapshotAgainThatGotLost() {
+  void resendsALostSnapshot() {
     TestCluster cluster = compacting(new TestCluster(3));
     cluster.drivers = config -> config.withTransfer(TestCluster.transfer(30));
     Node leader = cluster.start().elect(1);
@@ -149,7 +150,7 @@ class DriverRecoveryTest {
   }
 
   @Test
-  void restartsTheLogWhenACrashFellBetweenTheStateAndTheLogOfASnapshot() {
+  void resetsTheLogAfterACrashBetweenSnapshotInstallationAndLogWrite() {
     TestCluster cluster = compacting(new TestCluster(3)).start();
     Node leader = cluster.elect(1);
     Node late = cluster.node(3);
@@ -176,7 +177,9 @@ class DriverRecoveryTest {
     assertThat(late.disk.image(TestCluster.GROUP).firstIndex()).isEqualTo(restored + 1);
     leader.propose("afterwards");
     cluster.ticks(5);
-    assertThat(late.machine().commands()).isEqualTo(leader.machine().commands()).endsWith("afterwards");
+    assertThat(late.machine().commands())
+        .isEqualTo(leader.machine().commands())
+        .endsWith("afterwards");
     // The recovered node counts towards a quorum again.
     cluster.node(2).crash();
     leader.propose("needs the late one");
@@ -199,13 +202,15 @@ class DriverRecoveryTest {
   }
 
   @Test
-  void neverCompactsWhatTheStateDoesNotHoldDurably() {
+  void neverCompactsPastTheDurableIndex() {
     TestCluster cluster = new TestCluster(3);
     cluster.groups = group -> group.withCompaction(20, 1 << 30, 0);
     Node leader = cluster.start().elect(1);
     propose(cluster, leader, 50);
     assertThat(leader.machine().timesMadeDurable).isPositive();
-    assertThat(leader.disk.image(TestCluster.GROUP).firstIndex()).as("nothing was flushed").isEqualTo(1);
+    assertThat(leader.disk.image(TestCluster.GROUP).firstIndex())
+        .as("nothing was flushed")
+        .isEqualTo(1);
     leader.machine().flush();
     long flushed = leader.machine().durableIndex();
     propose(cluster, leader, 1);

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Timeout;
 class DriverReplicationTest {
 
   @Test
-  void electsALeaderOfWhomEveryStateMachineHears() {
+  void everyStateMachineIsNotifiedOfTheElectedLeader() {
     TestCluster cluster = TestCluster.ofThree();
     Node leader = cluster.elect();
     long term = leader.status().term();
@@ -49,7 +49,7 @@ class DriverReplicationTest {
   }
 
   @Test
-  void refusesCommandsWhereNobodyLeads() {
+  void rejectsCommandsUnlessThisNodeLeads() {
     TestCluster cluster = TestCluster.ofThree();
     Outcome outcome = cluster.node(1).propose("too early");
     assertThat(outcome.timesTold).isEqualTo(1);
@@ -65,13 +65,18 @@ class DriverReplicationTest {
     TestCluster cluster = TestCluster.ofThree();
     Node leader = cluster.elect();
     DriverStats before = leader.driver().stats();
-    List<Outcome> outcomes = IntStream.range(0, 1000).mapToObj(i -> leader.submit("c" + i)).toList();
+    List<Outcome> outcomes =
+        IntStream.range(0, 1000).mapToObj(i -> leader.submit("c" + i)).toList();
     cluster.settle();
     DriverStats after = leader.driver().stats();
     assertThat(after.commands() - before.commands()).isEqualTo(1000);
     assertThat(after.entries() - before.entries()).isEqualTo(1);
-    assertThat(outcomes).allMatch(outcome -> outcome.timesTold == 1 && outcome.index == outcomes.getFirst().index);
-    assertThat(leader.machine().commands()).hasSize(1000).startsWith("c0", "c1", "c2").endsWith("c998", "c999");
+    assertThat(outcomes)
+        .allMatch(outcome -> outcome.timesTold == 1 && outcome.index == outcomes.getFirst().index);
+    assertThat(leader.machine().commands())
+        .hasSize(1000)
+        .startsWith("c0", "c1", "c2")
+        .endsWith("c998", "c999");
   }
 
   @Test
@@ -120,7 +125,7 @@ class DriverReplicationTest {
   }
 
   @Test
-  void proposesWhatWaitedForARoundWithoutBeingAskedAgain() {
+  void proposesDelayedCommandsWithoutFurtherInput() {
     TestCluster cluster = new TestCluster(1).start();
     Node leader = cluster.elect();
     for (int i = 0; i < 50; i++) {
@@ -141,7 +146,8 @@ class DriverReplicationTest {
   void refusesCommandsThatWaitForARoundWhenTheStateMachineLagsTooFarBehind() {
     TestCluster cluster = new TestCluster(1);
     cluster.drivers =
-        config -> config.withLimits(DriverLimits.DEFAULTS.withEntryBytes(1_000).withApply(1_000, 1_000));
+        config ->
+            config.withLimits(DriverLimits.DEFAULTS.withEntryBytes(1_000).withApply(1_000, 1_000));
     Node leader = cluster.start().elect();
     for (int i = 0; i < 50; i++) {
       slowRound(cluster, leader, i);
@@ -182,7 +188,8 @@ class DriverReplicationTest {
     Node leader = cluster.start().elect();
     DriverStats before = leader.driver().stats();
     // 40 bytes and one for the length: two fit into 100 bytes.
-    List<Outcome> outcomes = IntStream.range(0, 21).mapToObj(i -> leader.submit("%040d".formatted(i))).toList();
+    List<Outcome> outcomes =
+        IntStream.range(0, 21).mapToObj(i -> leader.submit("%040d".formatted(i))).toList();
     cluster.settle();
     assertThat(leader.driver().stats().entries() - before.entries()).isEqualTo(11);
     long first = outcomes.getFirst().index;
@@ -194,7 +201,7 @@ class DriverReplicationTest {
   }
 
   @Test
-  void givesACommandThatFitsIntoNoEntryOneOfItsOwn() {
+  void oversizedCommandGetsItsOwnEntry() {
     TestCluster cluster = new TestCluster(3);
     cluster.drivers = config -> config.withLimits(DriverLimits.DEFAULTS.withEntryBytes(10));
     Node leader = cluster.start().elect();
@@ -202,11 +209,12 @@ class DriverReplicationTest {
     leader.submit("a command of more than ten bytes");
     leader.submit("b");
     cluster.settle();
-    assertThat(leader.machine().commands()).containsExactly("a", "a command of more than ten bytes", "b");
+    assertThat(leader.machine().commands())
+        .containsExactly("a", "a command of more than ten bytes", "b");
   }
 
   @Test
-  void refusesACommandBeyondTheLimitAtTheCall() {
+  void proposeThrowsForACommandOverTheSizeLimit() {
     TestCluster cluster = TestCluster.ofThree();
     Node leader = cluster.elect();
     byte[] tooLarge = new byte[DriverLimits.DEFAULTS.maxCommandBytes() + 1];
@@ -226,7 +234,9 @@ class DriverReplicationTest {
     Outcome outcome = leader.propose("parallel");
     cluster.ticks(2);
     assertThat(follower.disk.image(TestCluster.GROUP).lastIndex()).isEqualTo(outcome.index);
-    assertThat(follower.machine().commands()).as("two of three hold it durably").containsExactly("parallel");
+    assertThat(follower.machine().commands())
+        .as("two of three hold it durably")
+        .containsExactly("parallel");
     assertThat(leader.disk.image(TestCluster.GROUP).lastIndex()).isLessThan(outcome.index);
     assertThat(leader.machine().commands()).as("not durable here").isEmpty();
     leader.disk.stalled = false;
@@ -235,7 +245,7 @@ class DriverReplicationTest {
   }
 
   @Test
-  void holdsAppendsBackWhileTheWayIsCongestedAndGoesOnWithoutWaitingForAHeartbeat() {
+  void pausesAppendsDuringCongestionAndResumesWithoutAHeartbeat() {
     TestCluster cluster = TestCluster.ofThree();
     Node leader = cluster.elect(1);
     leader.driver().congested(3, true);
@@ -266,14 +276,16 @@ class DriverReplicationTest {
     cluster.ticks(1);
     assertThat(leader.status().commit()).isLessThan(outcome.index);
     assertThat(cluster.sent)
-        .noneMatch(message -> message instanceof Message.AppendAccepted ack && ack.matchIndex() >= outcome.index);
+        .noneMatch(
+            message ->
+                message instanceof Message.AppendAccepted ack && ack.matchIndex() >= outcome.index);
     cluster.follower().disk.stalled = false;
     cluster.settle();
     assertThat(leader.status().commit()).isEqualTo(outcome.index);
   }
 
   @Test
-  void writesWhatArrivesDuringAWriteInOneGo() {
+  void batchesEntriesThatArriveDuringAWrite() {
     TestCluster cluster = TestCluster.ofThree();
     Node leader = cluster.elect();
     leader.disk.stalled = true;
@@ -282,7 +294,9 @@ class DriverReplicationTest {
       leader.submit("c" + i);
       leader.pump();
     }
-    assertThat(leader.disk.inFlight()).as("writes in flight").isEqualTo(DriverLimits.DEFAULTS.maxWritesInFlight());
+    assertThat(leader.disk.inFlight())
+        .as("writes in flight")
+        .isEqualTo(DriverLimits.DEFAULTS.maxWritesInFlight());
     leader.disk.stalled = false;
     cluster.settle();
     assertThat(leader.disk.writes - before).as("writes for fifty commands").isEqualTo(3);
@@ -290,9 +304,11 @@ class DriverReplicationTest {
   }
 
   @Test
-  void cutsWhatIsCommittedIntoBoundedBatches() {
+  void appliesCommittedEntriesInBoundedBatches() {
     TestCluster cluster = new TestCluster(3);
-    cluster.drivers = config -> config.withLimits(DriverLimits.DEFAULTS.withEntryBytes(20).withApply(500, 1 << 20));
+    cluster.drivers =
+        config ->
+            config.withLimits(DriverLimits.DEFAULTS.withEntryBytes(20).withApply(500, 1 << 20));
     Node leader = cluster.start().elect();
     leader.machine().batches.clear();
     IntStream.range(0, 200).forEach(i -> leader.submit("command-%09d".formatted(i)));
@@ -316,7 +332,9 @@ class DriverReplicationTest {
     long term = successor.status().term();
     for (Node node : cluster.all()) {
       List<String> events = new ArrayList<>(node.machine().events);
-      events.removeIf(event -> !event.equals("before") && !event.equals("after") && !event.endsWith(" in " + term));
+      events.removeIf(
+          event ->
+              !event.equals("before") && !event.equals("after") && !event.endsWith(" in " + term));
       assertThat(events.getFirst()).isEqualTo("before");
       assertThat(events.getLast()).isEqualTo("after");
       assertThat(events).contains(node == successor ? "leads in " + term : "follows 2 in " + term);
@@ -324,7 +342,7 @@ class DriverReplicationTest {
   }
 
   @Test
-  void showsTheStateMachineANewConfigurationAtItsPlaceInTheLog() {
+  void deliversConfigurationChangesInLogOrder() {
     TestCluster cluster = TestCluster.ofThree();
     Node leader = cluster.elect(1);
     leader.submit("before");
@@ -351,7 +369,9 @@ class DriverReplicationTest {
     TestCluster cluster = TestCluster.ofThree();
     Node leader = cluster.elect(1);
     byte[] notPacked = "not packed".getBytes(StandardCharsets.UTF_8);
-    leader.driver().received(TestCluster.GROUP, new Message.ForwardedProposal(2, 1, List.of(notPacked)));
+    leader
+        .driver()
+        .received(TestCluster.GROUP, new Message.ForwardedProposal(2, 1, List.of(notPacked)));
     leader.driver().received(77, new Message.Heartbeat(2, 1, 1, 0, 0));
     leader.driver().received(TestCluster.GROUP, new Message.Heartbeat(2, 3, 1, 0, 0));
     cluster.settle();

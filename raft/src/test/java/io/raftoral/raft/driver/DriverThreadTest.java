@@ -99,7 +99,7 @@ class DriverThreadTest {
   }
 
   @Test
-  void aThreadThatIsLentRunsTheTurnItself() throws Exception {
+  void lentThreadRunsTheLoopIterationItself() throws Exception {
     Live alone = new Live(1, List.of(1L));
     nodes.put(1L, alone);
     alone.host.start(alone.driver);
@@ -118,7 +118,7 @@ class DriverThreadTest {
   }
 
   @Test
-  void threadsThatAreLentTakeTurnsWithTheLoopsOwn() throws Exception {
+  void lentThreadsShareTheLoopWithTheDedicatedThread() throws Exception {
     startAll();
     Live leader = awaitLeader();
     int each = 2_000;

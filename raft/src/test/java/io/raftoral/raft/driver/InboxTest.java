@@ -30,7 +30,7 @@ class InboxTest {
   }
 
   @Test
-  void givesOutInputsInTheOrderTheyCame() {
+  void returnsInputsInFifoOrder() {
     Inbox inbox = new Inbox(() -> {});
     List<Input> inputs = List.of(new Numbered(1), new Numbered(2), new Numbered(3));
     inputs.forEach(inbox::post);
@@ -40,7 +40,7 @@ class InboxTest {
   }
 
   @Test
-  void wakesTheHostOnceForABurstAndAgainAfterTheLoopRested() {
+  void wakesTheHostOncePerLoopIteration() {
     int[] wakes = {0};
     Inbox inbox = new Inbox(() -> wakes[0]++);
     for (int i = 0; i < 100; i++) {
@@ -58,7 +58,7 @@ class InboxTest {
   }
 
   @Test
-  void wakesAgainIfTheLoopRestsWithInputsLeft() {
+  void wakesAgainIfAnIterationEndsWithInputsLeft() {
     int[] wakes = {0};
     Inbox inbox = new Inbox(() -> wakes[0]++);
     inbox.post(new Numbered(0));
@@ -67,7 +67,7 @@ class InboxTest {
   }
 
   @Test
-  void takesNothingOnceShutButKeepsWhatItHas() {
+  void closedInboxRejectsNewInputsButKeepsQueuedOnes() {
     Inbox inbox = new Inbox(() -> {});
     Input before = new Numbered(0);
     assertThat(inbox.post(before)).isTrue();
@@ -138,7 +138,7 @@ class InboxTest {
   }
 
   @Test
-  void aQuotaLetsTheTooLargeInAlone() {
+  void quotaAdmitsAnOversizedItemOnlyWhenEmpty() {
     Quota quota = new Quota(100, 1000);
     assertThat(quota.tryAcquire(5000)).isTrue();
     assertThat(quota.tryAcquire(1)).isFalse();

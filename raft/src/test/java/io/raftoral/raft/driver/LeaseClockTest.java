@@ -11,18 +11,20 @@ class LeaseClockTest {
   private final LeaseClock clock = new LeaseClock(TICK * MS, 7, 1000 * MS);
 
   @Test
-  void countsFromTheMomentAtWhichTheTickWasGiven() {
+  void leaseStartsAtTheRecordedTickTime() {
     clock.prepare(10);
     clock.tick(0, 1010 * MS);
     clock.tick(0, 1027 * MS);
     clock.tick(0, 1030 * MS);
     assertThat(clock.now()).isEqualTo(3);
     assertThat(clock.leaseUntilNanos(2, 7)).isEqualTo((1027 + 7 * TICK) * MS);
-    assertThat(clock.leaseUntilNanos(0, 7)).as("before the first tick").isEqualTo((1000 + 7 * TICK) * MS);
+    assertThat(clock.leaseUntilNanos(0, 7))
+        .as("before the first tick")
+        .isEqualTo((1000 + 7 * TICK) * MS);
   }
 
   @Test
-  void isNotFooledByTicksThatCameLate() {
+  void lateTicksDoNotExtendTheLease() {
     clock.prepare(10);
     clock.tick(0, 1010 * MS);
     clock.tick(0, 9000 * MS);
@@ -30,7 +32,7 @@ class LeaseClockTest {
   }
 
   @Test
-  void knowsNoLeaseThatIsNoneOrLongOver() {
+  void reportsNoExpiryForAMissingOrExpiredLease() {
     clock.prepare(10);
     for (int tick = 1; tick <= 30; tick++) {
       clock.tick(0, (1000 + tick * TICK) * MS);
@@ -41,7 +43,7 @@ class LeaseClockTest {
   }
 
   @Test
-  void countsOnTheWallClockToo() {
+  void leaseAlsoExpiresOnTheWallClock() {
     clock.prepare(10);
     clock.tick(500, 1010 * MS);
     clock.tick(4000, 1020 * MS);

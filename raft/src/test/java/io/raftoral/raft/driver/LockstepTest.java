@@ -103,7 +103,7 @@ class LockstepTest {
 
   @ParameterizedTest
   @ValueSource(ints = {2, 4, 16, 30})
-  void clientsThatComeBackAtOnceSoonShareEachRound(int clients) {
+  void fastSequentialClientsConvergeOnSharedRounds(int clients) {
     join(clients);
     rounds(3 * Lockstep.TRY_EVERY, LockstepTest::atOnce);
     assertThat(rounds(100, LockstepTest::atOnce)).extracting(Round::commands).containsOnly(clients);
@@ -116,7 +116,7 @@ class LockstepTest {
   }
 
   @Test
-  void aClientThatLeavesIsWaitedForOnceAndNoLongerThanTwoRoundsTake() {
+  void departedClientCausesOneDelayOfAtMostTwoRounds() {
     join(16);
     rounds(3 * Lockstep.TRY_EVERY, LockstepTest::atOnce);
     rounds(1, place -> place == 15 ? NEVER : atOnce(place));
@@ -130,22 +130,26 @@ class LockstepTest {
 
   @ParameterizedTest
   @ValueSource(ints = {4, 16, 64, 256})
-  void clientsThatTakeTheirTimeAreSeldomKeptWaiting(int clients) {
+  void slowClientsAreRarelyDelayed(int clients) {
     join(clients);
-    assertThat(delayed(rounds(ROUNDS, _ -> random.nextLong(40 * ROUND_NANOS)))).isLessThan(ROUNDS / 25);
+    assertThat(delayed(rounds(ROUNDS, _ -> random.nextLong(40 * ROUND_NANOS))))
+        .isLessThan(ROUNDS / 25);
   }
 
   @ParameterizedTest
   @ValueSource(ints = {2, 16})
-  void quickClientsAreNotHeldUpByOneThatComesJustInTime(int clients) {
+  void oneStragglerDoesNotKeepDelayingFastClients(int clients) {
     join(clients);
     rounds(3 * Lockstep.TRY_EVERY, LockstepTest::atOnce);
-    List<Round> rounds = rounds(Lockstep.TRY_EVERY / 2, place -> place == 0 ? 2 * ROUND_NANOS - 2 * STEP_NANOS : STEP_NANOS);
+    List<Round> rounds =
+        rounds(
+            Lockstep.TRY_EVERY / 2,
+            place -> place == 0 ? 2 * ROUND_NANOS - 2 * STEP_NANOS : STEP_NANOS);
     assertThat(delayed(rounds)).isLessThanOrEqualTo(Lockstep.MAX_CREDIT);
   }
 
   @Test
-  void waitingEndsWhenClientsBeginToTakeTheirTime() {
+  void stopsDelayingRoundsWhenClientsSlowDown() {
     join(16);
     rounds(3 * Lockstep.TRY_EVERY, LockstepTest::atOnce);
     assertThat(delayed(rounds(Lockstep.TRY_EVERY / 2, _ -> random.nextLong(10 * ROUND_NANOS))))

@@ -21,12 +21,16 @@ class LostDataTest {
 
   private static void isBack(TestCluster cluster, Node node) {
     assertThat(node.failure).isNull();
-    assertThat(node.machine().commands()).isEqualTo(cluster.elect().machine().commands()).isNotEmpty();
-    assertThat(node.disk.image(TestCluster.GROUP).hardState().amnesic()).as("it has no vote").isFalse();
+    assertThat(node.machine().commands())
+        .isEqualTo(cluster.elect().machine().commands())
+        .isNotEmpty();
+    assertThat(node.disk.image(TestCluster.GROUP).hardState().amnesic())
+        .as("it has no vote")
+        .isFalse();
   }
 
   @Test
-  void aFollowerComesBackWhileTheLeaderGoesOn() {
+  void wipedFollowerRecoversWithoutALeaderChange() {
     TestCluster cluster = TestCluster.ofThree();
     Node leader = cluster.elect(1);
     long term = leader.status().term();
@@ -48,7 +52,7 @@ class LostDataTest {
   }
 
   @Test
-  void aFormerLeaderComesBack() {
+  void wipedLeaderRecoversAsAFollower() {
     TestCluster cluster = TestCluster.ofThree();
     Node lost = cluster.elect(1);
     lost.propose("one");
@@ -62,7 +66,7 @@ class LostDataTest {
   }
 
   @Test
-  void aLearnerComesBack() {
+  void wipedLearnerRecovers() {
     TestCluster cluster = new TestCluster(4, 3).start();
     Node leader = cluster.elect(1);
     leader.change(new ConfChange(Transition.AUTO, List.of(new Change(Kind.ADD_LEARNER, 4))));
@@ -80,9 +84,11 @@ class LostDataTest {
   }
 
   @Test
-  void aLeaderThatJoinedLaterTakesAFounderIn() {
+  void leaderThatJoinedLaterReadmitsAWipedInitialMember() {
     TestCluster cluster = new TestCluster(4, 3).start();
-    cluster.elect(1).change(new ConfChange(Transition.AUTO, List.of(new Change(Kind.ADD_VOTER, 4))));
+    cluster
+        .elect(1)
+        .change(new ConfChange(Transition.AUTO, List.of(new Change(Kind.ADD_VOTER, 4))));
     cluster.ticks(5);
     cluster.node(1).group().transferLeadership(4);
     cluster.ticks(5);
@@ -97,7 +103,7 @@ class LostDataTest {
   }
 
   @Test
-  void aSnapshotBringsItBackToo() {
+  void wipedFollowerRecoversFromASnapshot() {
     TestCluster cluster = new TestCluster(3);
     cluster.statesWriteThrough = true;
     cluster.groups = config -> config.withCompaction(10, 1 << 20, 0);
@@ -114,7 +120,7 @@ class LostDataTest {
   }
 
   @Test
-  void powerMayFailBetweenItsSnapshotAndItsLogWhereverItsClockStands() {
+  void wipedNodeWithClockSkewSurvivesACrashBetweenSnapshotAndLogWrite() {
     TestCluster cluster = new TestCluster(3);
     cluster.statesWriteThrough = true;
     cluster.groups = config -> config.withCompaction(10, 1 << 20, 0);
@@ -132,14 +138,16 @@ class LostDataTest {
         cluster.all().forEach(Node::tick);
       }
     }
-    assertThat(lost.disk.image(TestCluster.GROUP).lastIndex()).as("the log is not written yet").isZero();
+    assertThat(lost.disk.image(TestCluster.GROUP).lastIndex())
+        .as("the log is not written yet")
+        .isZero();
     lost.crashAndRestart();
     cluster.ticks(60);
     isBack(cluster, lost);
   }
 
   @Test
-  void oneOfTwoComesBack() {
+  void wipedFollowerRecoversInATwoNodeGroup() {
     TestCluster cluster = new TestCluster(2).start();
     Node leader = cluster.elect(1);
     leader.propose("one");
@@ -152,7 +160,7 @@ class LostDataTest {
   }
 
   @Test
-  void doesNotHelpSomebodyIntoOfficeWhoLacksWhatItOnceAcknowledged() {
+  void wipedNodeDoesNotElectACandidateThatLacksAcknowledgedEntries() {
     TestCluster cluster = TestCluster.ofThree();
     Node leader = cluster.elect(1);
     Node behind = cluster.node(2);
@@ -176,10 +184,14 @@ class LostDataTest {
   }
 
   @Test
-  void goesOnAskingAfterARestartHalfWay() {
+  void recoveryResumesAfterARestart() {
     TestCluster cluster = new TestCluster(3);
     cluster.groups =
-        config -> GroupConfig.of(config.raft().withMaxSizePerMessageBytes(1), config.bootstrapVoters(), config.random())
+        config ->
+            GroupConfig.of(
+                    config.raft().withMaxSizePerMessageBytes(1),
+                    config.bootstrapVoters(),
+                    config.random())
                 .withCompaction(100, 1 << 20, 10);
     Node leader = cluster.start().elect(1);
     leader.propose("one");
@@ -187,7 +199,8 @@ class LostDataTest {
     Node lost = cluster.node(3);
     lost.loseData();
     lost.start();
-    cluster.lost = message -> message.to() == 3 && lost.disk.image(TestCluster.GROUP).lastIndex() > 0;
+    cluster.lost =
+        message -> message.to() == 3 && lost.disk.image(TestCluster.GROUP).lastIndex() > 0;
     cluster.ticks(5);
     HardState stored = lost.disk.image(TestCluster.GROUP).hardState();
     assertThat(stored.amnesic()).as("it holds something, but cannot know that it is all").isTrue();
@@ -198,7 +211,7 @@ class LostDataTest {
   }
 
   @Test
-  void waitsUntilALeaderOfAnOlderReleaseHasASuccessor() {
+  void wipedNodeWaitsForANewLeaderIfReadmissionIsUnsupported() {
     TestCluster cluster = TestCluster.ofThree();
     cluster.oldRelease.addAll(List.of(1L, 2L));
     Node leader = cluster.elect(1);
@@ -218,7 +231,7 @@ class LostDataTest {
   }
 
   @Test
-  void aFounderThatStartsLaterThanTheOthersIsTakenIn() {
+  void initialMemberThatStartsLateIsAdmitted() {
     TestCluster cluster = new TestCluster(3);
     cluster.node(1).start();
     cluster.node(2).start();
@@ -232,11 +245,15 @@ class LostDataTest {
   }
 
   @Test
-  void theOthersGoOnIfTheFirstLeaderIsLostAtOnce() {
+  void groupSurvivesLosingItsFirstLeaderImmediately() {
     TestCluster cluster = new TestCluster(3).start();
     // The leader's first entry reaches only one follower before the leader crashes.
-    cluster.lost = message -> message.from() == 1 && message.to() == 3 && !(message instanceof Message.PreVoteRequest)
-        && !(message instanceof Message.VoteRequest);
+    cluster.lost =
+        message ->
+            message.from() == 1
+                && message.to() == 3
+                && !(message instanceof Message.PreVoteRequest)
+                && !(message instanceof Message.VoteRequest);
     cluster.elect(1).crash();
     cluster.lost = _ -> false;
     assertThat(cluster.elect().propose("one").index).isPositive();
@@ -244,7 +261,7 @@ class LostDataTest {
 
   /** The loser cannot rule out that it has lost its data, including a promise to that leader. */
   @Test
-  void aFounderThatLostTheFirstElectionHasNoVoteUntilTheWinnerHasTakenItIn() {
+  void loserOfTheFirstElectionCannotVoteUntilReadmitted() {
     TestCluster cluster = new TestCluster(3).start();
     Node rival = cluster.node(3);
     // Node 3 campaigns too, but its vote requests and readmission request are lost.
@@ -268,7 +285,7 @@ class LostDataTest {
   }
 
   @Test
-  void aMajorityWithoutDataFoundsAGroup() {
+  void majorityWithoutDataBootstrapsAGroup() {
     TestCluster cluster = new TestCluster(3);
     cluster.node(2).start();
     cluster.node(3).start();
@@ -302,12 +319,15 @@ class LostDataTest {
     cluster.ticks(5);
     assertThat(cluster.node(3).failure).hasMessageContaining("leads a group that was founded anew");
     assertThat(cluster.node(3).machine().commands()).containsExactly("payment", "invoice");
-    assertThat(cluster.node(1).machine().commands()).startsWith("later 0", "later 1").endsWith("later 2");
-    assertThat(cluster.node(2).machine().commands()).isEqualTo(cluster.node(1).machine().commands());
+    assertThat(cluster.node(1).machine().commands())
+        .startsWith("later 0", "later 1")
+        .endsWith("later 2");
+    assertThat(cluster.node(2).machine().commands())
+        .isEqualTo(cluster.node(1).machine().commands());
   }
 
   @Test
-  void aNodeWithDataDoesNotFollowAGroupThatWasFoundedWithoutIt() {
+  void nodeWithDataRejectsALeaderOfALaterBootstrap() {
     TestCluster cluster = new TestCluster(3);
     cluster.statesWriteThrough = true;
     foundedAnew(cluster.start());
@@ -321,7 +341,7 @@ class LostDataTest {
   }
 
   @Test
-  void norDoesItTakeASnapshotOfThatGroup() {
+  void nodeWithDataRejectsASnapshotOfALaterBootstrap() {
     TestCluster cluster = new TestCluster(3);
     cluster.statesWriteThrough = true;
     cluster.groups = config -> config.withCompaction(10, 1 << 20, 0);
@@ -336,7 +356,7 @@ class LostDataTest {
   }
 
   @Test
-  void norDoesTheFormerLeader() {
+  void formerLeaderRejectsALeaderOfALaterBootstrap() {
     TestCluster cluster = TestCluster.ofThree();
     cluster.elect(3).propose("payment");
     cluster.node(3).propose("invoice");
@@ -345,7 +365,7 @@ class LostDataTest {
   }
 
   @Test
-  void norDoesANodeThatHasAppliedNothingYet() {
+  void nodeWithOnlyUnappliedEntriesRejectsALaterBootstrap() {
     TestCluster cluster = TestCluster.ofThree();
     cluster.node(3).applyStalled = true;
     foundedAnew(cluster);
@@ -355,7 +375,7 @@ class LostDataTest {
   }
 
   @Test
-  void dataOfOlderReleasesCountFromWhenTheyAreOpened() {
+  void logWithoutABootstrapIdIsDatedWhenItIsOpened() {
     TestCluster cluster = new TestCluster(3);
     cluster.start().elect(1).propose("payment");
     cluster.node(1).propose("invoice");
@@ -363,7 +383,9 @@ class LostDataTest {
     for (Node node : cluster.all()) {
       node.crash();
       HardState state = node.disk.image(TestCluster.GROUP).hardState().withFounding(0);
-      node.disk.image(TestCluster.GROUP).persisted(new LogWrite(TestCluster.GROUP, state, null, List.of(), true));
+      node.disk
+          .image(TestCluster.GROUP)
+          .persisted(new LogWrite(TestCluster.GROUP, state, null, List.of(), true));
       node.start();
     }
     cluster.elect();
@@ -373,10 +395,12 @@ class LostDataTest {
   }
 
   @Test
-  void aNodeThatFoundsAGroupForItselfGivesWayToTheOneThatLives() {
+  void nodeThatBootstrapsAloneStopsIfTheOriginalGroupIsAlive() {
     TestCluster cluster = new TestCluster(3, 1).start();
     for (long id = 2; id <= 3; id++) {
-      cluster.elect(1).change(new ConfChange(Transition.AUTO, List.of(new Change(Kind.ADD_VOTER, id))));
+      cluster
+          .elect(1)
+          .change(new ConfChange(Transition.AUTO, List.of(new Change(Kind.ADD_VOTER, id))));
       cluster.ticks(5);
     }
     Node lost = cluster.node(1);
@@ -393,7 +417,7 @@ class LostDataTest {
   }
 
   @Test
-  void noGroupIsFoundedWhileANodeWithDataIsHeardOf() {
+  void noBootstrapHappensWhileANodeWithDataIsReachable() {
     TestCluster cluster = TestCluster.ofThree();
     cluster.elect(1).propose("payment");
     cluster.ticks(2);

@@ -22,7 +22,7 @@ class LostDisksTest {
   private static final int STEPS = 60;
 
   @Test
-  void dataOfTwoFoundingsAreNeverMixed() {
+  void dataFromDifferentBootstrapsIsNeverMixed() {
     int stopped = 0;
     for (int seed = 0; seed < SEEDS; seed++) {
       stopped += new Trial(seed).run();
@@ -78,7 +78,9 @@ class LostDisksTest {
       List<Node> stopped = cluster.all().stream().filter(node -> node.failure != null).toList();
       for (Node node : stopped) {
         assertThat(node.failure).as("%s", history).hasMessageContaining("founded anew");
-        assertThat(lostMost).as("%s: node %s had a reason to stop: %s", history, node.id, node.failure).isTrue();
+        assertThat(lostMost)
+            .as("%s: node %s had a reason to stop: %s", history, node.id, node.failure)
+            .isTrue();
       }
       return stopped.size();
     }
@@ -140,7 +142,10 @@ class LostDisksTest {
      * have reconnected, or without a leader, their commands may instead be disjoint.
      */
     private void check(boolean met) {
-      long blank = cluster.all().stream().filter(node -> node.disk.image(TestCluster.GROUP).lastIndex() == 0).count();
+      long blank =
+          cluster.all().stream()
+              .filter(node -> node.disk.image(TestCluster.GROUP).lastIndex() == 0)
+              .count();
       boolean most = blank > cluster.nodes.size() / 2;
       lostMost |= begun && most;
       begun |= !most;
@@ -150,7 +155,8 @@ class LostDisksTest {
           if (isUp(one) && isUp(other)) {
             List<String> shorter = one.machine().commands();
             List<String> longer = other.machine().commands();
-            if (shorter.size() <= longer.size() && (together || !Collections.disjoint(shorter, longer))) {
+            if (shorter.size() <= longer.size()
+                && (together || !Collections.disjoint(shorter, longer))) {
               assertThat(shorter)
                   .as("%s: node %s, beside node %s", history, one.id, other.id)
                   .isEqualTo(longer.subList(0, shorter.size()));

@@ -16,9 +16,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Node 3 loses power between two writes while the members change. It holds the entry that leaves the joint configuration;
- * if it had forgotten that the entry before it, which enters it, is committed, it would be elected by the old voters while
- * the new ones have a leader of their own.
+ * Node 3 loses power between two writes while the members change. It holds the entry that leaves
+ * the joint configuration; if it had forgotten that the entry before it, which enters it, is
+ * committed, it would be elected by the old voters while the new ones have a leader of their own.
  */
 @Timeout(60)
 class MembershipCrashTest {
@@ -53,7 +53,8 @@ class MembershipCrashTest {
     long left = leader.status().lastIndex();
     assertThat(leader.status().commit()).as("the change is through").isEqualTo(left);
     assertThat(leader.status().confState().votersOutgoing()).isEmpty();
-    // One more entry, which reaches the crashing node alone, and is too large to be written with the others.
+    // One more entry, which reaches the crashing node alone, and is too large to be written with
+    // the others.
     cluster.lost = message -> message instanceof Message.AppendRequest && message.to() != 3;
     Outcome contested = leader.propose("x".repeat(4_000));
     assertThat(contested.index).isEqualTo(left + 1);
@@ -65,13 +66,16 @@ class MembershipCrashTest {
     assertThat(crashing.disk.image(TestCluster.GROUP).lastIndex()).isEqualTo(left);
     crashing.crash();
 
-    cluster.lost = message -> leadersSide.contains(message.from()) != leadersSide.contains(message.to());
+    cluster.lost =
+        message -> leadersSide.contains(message.from()) != leadersSide.contains(message.to());
     crashing.start();
     cluster.ticks(10 * TestCluster.ELECTION);
     assertThat(leader.machine().commands()).as("acknowledged by the new majority").hasSize(3);
     for (Node node : cluster.all()) {
       if (!leadersSide.contains(node.id)) {
-        assertThat(node.status().commit()).as("committed by node " + node.id).isLessThanOrEqualTo(left);
+        assertThat(node.status().commit())
+            .as("committed by node " + node.id)
+            .isLessThanOrEqualTo(left);
       }
     }
   }

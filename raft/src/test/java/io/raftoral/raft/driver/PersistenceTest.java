@@ -25,15 +25,19 @@ class PersistenceTest {
 
   private Persistence open() {
     log.persisted(new LogWrite(1, new HardState(1, 1, 0), null, List.of(), true));
-    DriverConfig config = DriverConfig.defaults(1).withLimits(DriverLimits.DEFAULTS.withWrites(2, 10_000));
-    return new Persistence(config, 1, log, SnapshotMetadata.EMPTY, ConfState.EMPTY, false, 0, () -> null);
+    DriverConfig config =
+        DriverConfig.defaults(1).withLimits(DriverLimits.DEFAULTS.withWrites(2, 10_000));
+    return new Persistence(
+        config, 1, log, SnapshotMetadata.EMPTY, ConfState.EMPTY, false, 0, () -> null);
   }
 
   @Test
-  void mergesWhatWaitsIntoOneWrite() {
-    assertThat(persistence.add(ready(1, new HardState(2, 1, 0), null, entries(2, 1, 2), ack(1)))).isFalse();
+  void mergesQueuedReadysIntoOneWrite() {
+    assertThat(persistence.add(ready(1, new HardState(2, 1, 0), null, entries(2, 1, 2), ack(1))))
+        .isFalse();
     assertThat(persistence.add(ready(2, null, null, entries(2, 3, 3), ack(2)))).isFalse();
-    assertThat(persistence.add(ready(3, new HardState(3, 0, 1), null, List.of(), ack(3)))).isFalse();
+    assertThat(persistence.add(ready(3, new HardState(3, 0, 1), null, List.of(), ack(3))))
+        .isFalse();
     Persistence.Part part = persistence.next();
     assertThat(part.write.hardState()).isEqualTo(new HardState(3, 0, 1));
     assertThat(part.write.entries()).isEqualTo(entries(2, 1, 3));
@@ -62,7 +66,9 @@ class PersistenceTest {
   void findsAGapBetweenEntries() {
     persistence.add(ready(1, null, null, entries(1, 1, 2)));
     persistence.add(ready(2, null, null, entries(1, 4, 4)));
-    assertThatThrownBy(persistence::next).isInstanceOf(RaftInvariantViolation.class).hasMessageContaining("gap");
+    assertThatThrownBy(persistence::next)
+        .isInstanceOf(RaftInvariantViolation.class)
+        .hasMessageContaining("gap");
   }
 
   @Test
@@ -85,7 +91,7 @@ class PersistenceTest {
   }
 
   @Test
-  void letsACommitIndexRideOnTheNextWrite() {
+  void includesTheCommitIndexInTheNextWrite() {
     log.persisted(new LogWrite(1, null, null, entries(1, 1, 7), true));
     assertThat(persistence.add(ready(1, new HardState(1, 1, 7), null, List.of()))).isTrue();
     assertThat(persistence.hasNext()).isFalse();
@@ -104,11 +110,12 @@ class PersistenceTest {
     assertThat(persistence.nextCommit()).as("while a write is in flight").isNull();
     persistence.written();
     Persistence.Part part = Objects.requireNonNull(persistence.nextCommit());
-    assertThat(part.write).isEqualTo(new LogWrite(1, new HardState(1, 1, 1), null, List.of(), false));
+    assertThat(part.write)
+        .isEqualTo(new LogWrite(1, new HardState(1, 1, 1), null, List.of(), false));
   }
 
   @Test
-  void sendsMessagesThatNeedNoWriteAfterWhatIsInFlight() {
+  void messagesWithoutAWriteWaitForInFlightWrites() {
     persistence.add(ready(1, null, null, entries(1, 1, 1), ack(1)));
     Persistence.Part part = persistence.next();
     assertThat(persistence.add(ready(2, null, null, List.of(), ack(2)))).isFalse();
@@ -116,11 +123,13 @@ class PersistenceTest {
     assertThat(part.number).isEqualTo(2);
     assertThat(part.messages).containsExactly(ack(1), ack(2));
     persistence.written();
-    assertThat(persistence.add(ready(3, null, null, List.of(), ack(3)))).as("nothing to wait for").isTrue();
+    assertThat(persistence.add(ready(3, null, null, List.of(), ack(3))))
+        .as("nothing to wait for")
+        .isTrue();
   }
 
   @Test
-  void cutsAWriteWhereItGetsTooLarge() {
+  void splitsWritesAtTheSizeLimit() {
     for (int i = 1; i <= 4; i++) {
       persistence.add(ready(i, null, null, List.of(new Entry.Normal(1, i, new byte[4000]))));
     }
@@ -144,7 +153,7 @@ class PersistenceTest {
   }
 
   @Test
-  void neverCommitsMoreThanTheLogThatAWriteLeaves() {
+  void storedCommitIndexNeverExceedsTheStoredLog() {
     for (int i = 1; i <= 5; i++) {
       persistence.add(ready(i, i == 1 ? new HardState(1, 1, 0) : null, null, large(1, i), ack(i)));
     }
@@ -161,7 +170,9 @@ class PersistenceTest {
     persistence.add(ready(3, null, null, large(1, 3)));
     persistence.add(ready(4, new HardState(1, 1, 3), null, List.of()));
     persistence.add(ready(5, new HardState(2, 3, 3), null, List.of(), ack(5)));
-    assertThat(persistence.next().write.hardState()).as("not the later vote").isEqualTo(new HardState(1, 1, 2));
+    assertThat(persistence.next().write.hardState())
+        .as("not the later vote")
+        .isEqualTo(new HardState(1, 1, 2));
     assertThat(persistence.next().write.hardState()).isEqualTo(new HardState(2, 3, 3));
   }
 
@@ -180,7 +191,9 @@ class PersistenceTest {
     persistence.add(ready(1, new HardState(1, 1, 0), null, large(1, 1), ack(1)));
     persistence.add(ready(2, null, null, large(1, 2)));
     persistence.add(ready(3, new HardState(2, 3, 2), null, large(2, 2), ack(3)));
-    assertThat(persistence.next().write.hardState()).as("entry 2 of term 1 is not committed").isEqualTo(new HardState(1, 1, 1));
+    assertThat(persistence.next().write.hardState())
+        .as("entry 2 of term 1 is not committed")
+        .isEqualTo(new HardState(1, 1, 1));
     assertThat(persistence.next().write.hardState()).isEqualTo(new HardState(2, 3, 2));
   }
 
@@ -200,19 +213,35 @@ class PersistenceTest {
   }
 
   private static Ready ready(
-      long number, @Nullable HardState hardState, @Nullable Snapshot snapshot, List<Entry> entries, Message... after) {
+      long number,
+      @Nullable HardState hardState,
+      @Nullable Snapshot snapshot,
+      List<Entry> entries,
+      Message... after) {
     boolean voteChanged = hardState != null && (after.length > 0 || snapshot != null);
     boolean sync = snapshot != null || !entries.isEmpty() || voteChanged;
     return new Ready(
-        number, null, hardState, entries, snapshot, sync, List.of(), List.of(), List.of(after), List.of());
+        number,
+        null,
+        hardState,
+        entries,
+        snapshot,
+        sync,
+        List.of(),
+        List.of(),
+        List.of(after),
+        List.of());
   }
 
   private static List<Entry> entries(long term, long from, long to) {
-    return LongStream.rangeClosed(from, to).<Entry>mapToObj(i -> Entry.Normal.blank(term, i)).toList();
+    return LongStream.rangeClosed(from, to)
+        .<Entry>mapToObj(i -> Entry.Normal.blank(term, i))
+        .toList();
   }
 
   private static Snapshot snapshot(long index) {
-    return new Snapshot(new SnapshotMetadata(index, 2, ConfState.ofVoters(List.of(1L, 2L))), new byte[0]);
+    return new Snapshot(
+        new SnapshotMetadata(index, 2, ConfState.ofVoters(List.of(1L, 2L))), new byte[0]);
   }
 
   private static Message ack(long index) {

@@ -25,13 +25,13 @@ class RoundPaceTest {
   }
 
   @Test
-  void holdsNothingBeforeAnythingWasMeasured() {
+  void doesNotDelayCommandsBeforeTheFirstMeasurement() {
     pace.proposed(1, 1);
     assertThat(pace.holds(1)).isFalse();
   }
 
   @Test
-  void holdsCommandsUntilTheRoundIsOverWhereItIsMostlyTheDisk() {
+  void delaysCommandsDuringARoundWhenDiskLatencyDominates() {
     rounds(200_000, 300_000);
     assertThat(pace.holds(1)).isFalse();
     pace.proposed(index + 2, 1);
@@ -44,7 +44,7 @@ class RoundPaceTest {
   }
 
   @Test
-  void roundsOverlapWhenManyWaitAndNoFewerThanAreUnderWay() {
+  void roundsOverlapWhenALargeBatchIsAtLeastAsBigAsTheOneInFlight() {
     rounds(200_000, 300_000);
     pace.proposed(++index, 3);
     assertThat(pace.holds(RoundPace.ENOUGH_COMMANDS - 1)).isTrue();
@@ -55,7 +55,7 @@ class RoundPaceTest {
   }
 
   @Test
-  void holdsNothingWhereTheNetworkTakesLongerThanTheDisk() {
+  void doesNotDelayCommandsWhenNetworkLatencyDominates() {
     rounds(200_000, 1_000_000);
     pace.proposed(index + 1, 1);
     assertThat(pace.holds(1)).isFalse();
@@ -70,7 +70,7 @@ class RoundPaceTest {
   }
 
   @Test
-  void takesRoundsThatWaitForBusyProcessorsForNoSlowNetwork() {
+  void doesNotMistakeCpuContentionForNetworkLatency() {
     rounds(200_000, 300_000);
     rounds(200_000, 2_000_000);
     pace.proposed(index + 1, 1);
@@ -78,7 +78,7 @@ class RoundPaceTest {
   }
 
   @Test
-  void forgetsTheQuickestRoundWhenTheMajorityHasMovedAway() {
+  void latencyEstimateAdaptsWhenTheQuorumBecomesSlower() {
     rounds(200_000, 300_000);
     for (long end = index + 2 * RoundPace.WINDOW_ROUNDS; index < end; ) {
       rounds(200_000, 1_000_000);
@@ -88,7 +88,7 @@ class RoundPaceTest {
   }
 
   @Test
-  void forgetsItWithinSecondsHoweverFewRoundsFitIntoThese() {
+  void latencyEstimateAdaptsWithinSecondsEvenWithFewRounds() {
     rounds(200_000, 300_000);
     for (long end = clock.nanos + 2 * RoundPace.WINDOW_NANOS; clock.nanos < end; ) {
       round(200_000, 100_000_000);
@@ -110,7 +110,7 @@ class RoundPaceTest {
   }
 
   @Test
-  void underLoadTheNextRoundBeginsAsMuchLaterAsRoundsHaveWaited() {
+  void underLoadTheNextRoundIsDelayedByTheQueueingTime() {
     endRoundUnderLoad(2_000_000, 10, 3);
     assertThat(pace.holds(3)).isTrue();
     assertThat(clock.wakesWithinNanos).isBetween(1_690_000L, 1_700_000L);
@@ -126,14 +126,14 @@ class RoundPaceTest {
   }
 
   @Test
-  void thePauseEndsWhenAllWhoWaitedAreBack() {
+  void pauseEndsWhenAllActiveClientsHaveSubmitted() {
     endRoundUnderLoad(2_000_000, 10, 3);
     assertThat(pace.holds(12)).isTrue();
     assertThat(pace.holds(13)).isFalse();
   }
 
   @Test
-  void thePauseEndsWhenThereAreEnoughForARound() {
+  void pauseEndsWhenTheBatchIsLargeEnough() {
     endRoundUnderLoad(2_000_000, 500, 3);
     assertThat(pace.holds(RoundPace.ENOUGH_COMMANDS - 1)).isTrue();
     assertThat(pace.holds(RoundPace.ENOUGH_COMMANDS)).isFalse();
@@ -146,7 +146,7 @@ class RoundPaceTest {
   }
 
   @Test
-  void nobodyPausesWhileRoundsAreNearlyAsQuickAsTheyCanBe() {
+  void doesNotPauseWhileRoundsAreCloseToTheMinimumLatency() {
     endRoundUnderLoad(500_000, 10, 3);
     assertThat(pace.holds(3)).isFalse();
   }

@@ -63,7 +63,7 @@ class RoundsTest {
   }
 
   @Test
-  void aRoundIsOverWhenItIsForAllOfItsGroups() {
+  void roundEndsOnlyWhenAllOfItsGroupsHaveFinished() {
     propose(one, other);
     end(one);
     assertThat(holds(one)).isTrue();
@@ -74,7 +74,7 @@ class RoundsTest {
   }
 
   @Test
-  void commandsOfAllGroupsTogetherAreWorthARound() {
+  void batchThresholdCountsTheCommandsOfAllGroups() {
     propose(one);
     other.waits(RoundPace.ENOUGH_COMMANDS - 2);
     assertThat(holds(one)).isTrue();
@@ -86,7 +86,7 @@ class RoundsTest {
   }
 
   @Test
-  void aGroupThatCannotCommitHoldsTheOthersUpForAMomentOnly() {
+  void stalledGroupDelaysOthersOnlyUpToTheLimit() {
     propose(one);
     assertThat(holds(other)).isTrue();
 
@@ -110,7 +110,7 @@ class RoundsTest {
   }
 
   @Test
-  void aGroupThatBeginsOneRoundAfterTheOtherHoldsTheOthersUpForAMomentOnly() {
+  void continuouslyBusyGroupDelaysOthersOnlyUpToTheLimit() {
     other.waits(1);
     for (long waited = 0; waited <= Rounds.MAX_WAIT_FOR_OTHERS_NANOS; waited += 1_000_000) {
       propose(one);
@@ -121,7 +121,7 @@ class RoundsTest {
   }
 
   @Test
-  void aRoundThatItsGroupLeavesBeforeItBeginsIsNone() {
+  void roundDoesNotStartIfItsOnlyGroupWasReset() {
     one.proposed(++index, 1);
     one.reset();
     rounds.begin();
@@ -130,7 +130,7 @@ class RoundsTest {
   }
 
   @Test
-  void nobodyWaitsForAnEntryOfAnEarlierTerm() {
+  void entriesOfAnEarlierTermDoNotDelayCommands() {
     propose(one);
     clock.nanos += 1_000_000_000;
 

@@ -42,24 +42,27 @@ class SnapshotTransferTest {
   }
 
   private static int restored(Node node) {
-    return (int) node.machine().events.stream().filter(event -> event.startsWith("restored")).count();
+    return (int)
+        node.machine().events.stream().filter(event -> event.startsWith("restored")).count();
   }
 
   @Test
-  void travelsInPartsOfBoundedSize() {
+  void snapshotIsSentInBoundedChunks() {
     Node leader = leaderAhead();
     late.start();
     cluster.ticks(40);
     assertThat(late.machine().commands()).isEqualTo(leader.machine().commands());
     assertThat(restored(late)).isEqualTo(1);
-    assertThat(parts()).hasSizeGreaterThan(40).allMatch(part -> part.data().length <= TestCluster.PART_BYTES);
+    assertThat(parts())
+        .hasSizeGreaterThan(40)
+        .allMatch(part -> part.data().length <= TestCluster.PART_BYTES);
     assertThat(cluster.sent)
         .filteredOn(Message.InstallSnapshot.class::isInstance)
         .allMatch(message -> ((Message.InstallSnapshot) message).snapshot().data().length == 0);
   }
 
   @Test
-  void sendsNoFasterThanItMay() {
+  void transferRespectsTheRateLimit() {
     Node leader = leaderAhead();
     int bytes = String.join("\n", leader.machine().commands()).length();
     late.start();
@@ -76,7 +79,7 @@ class SnapshotTransferTest {
   }
 
   @Test
-  void goesOnWhereItStoodAfterAConnectionBroke() {
+  void transferResumesAfterAReconnection() {
     Node leader = leaderAhead();
     late.start();
     cluster.ticks(4);
@@ -93,12 +96,16 @@ class SnapshotTransferTest {
     assertThat(late.machine().commands()).isEqualTo(leader.machine().commands());
     assertThat(late.machine().stagings).as("begun once").isEqualTo(1);
     assertThat(leader.machine().viewsOpened).isEqualTo(1);
-    long different = parts().stream().map(part -> List.of(part.cursor().length, part.data().length, part.crc())).distinct().count();
+    long different =
+        parts().stream()
+            .map(part -> List.of(part.cursor().length, part.data().length, part.crc()))
+            .distinct()
+            .count();
     assertThat(parts().size() - different).as("parts sent twice").isLessThanOrEqualTo(2);
   }
 
   @Test
-  void asksAgainForAPartThatGotLost() {
+  void lostChunkIsRequestedAgain() {
     Node leader = leaderAhead();
     int[] count = {0};
     cluster.lost =
@@ -112,7 +119,7 @@ class SnapshotTransferTest {
   }
 
   @Test
-  void doesNotStoreAPartThatIsDamagedOrOutOfPlace() {
+  void dropsCorruptAndUnexpectedChunks() {
     Node leader = leaderAhead();
     List<Message.SnapshotPart> damaged = new ArrayList<>();
     cluster.lost =
@@ -122,7 +129,14 @@ class SnapshotTransferTest {
             data[0] ^= 1;
             Message.SnapshotPart bad =
                 new Message.SnapshotPart(
-                    part.from(), part.to(), part.index(), part.indexTerm(), part.cursor(), part.next(), data, part.crc());
+                    part.from(),
+                    part.to(),
+                    part.index(),
+                    part.indexTerm(),
+                    part.cursor(),
+                    part.next(),
+                    data,
+                    part.crc());
             damaged.add(bad);
             late.driver().received(TestCluster.GROUP, bad);
             return true;
@@ -135,17 +149,23 @@ class SnapshotTransferTest {
     assertThat(late.machine().commands()).isEqualTo(leader.machine().commands());
     // Late chunks and invalid requests are harmless.
     late.driver().received(TestCluster.GROUP, damaged.getFirst());
-    leader.driver().received(
-        TestCluster.GROUP, new Message.SnapshotRequest(3, 1, damaged.getFirst().index(), 99, new byte[] {1}));
-    leader.driver().received(
-        TestCluster.GROUP, new Message.SnapshotRequest(3, 1, damaged.getFirst().index(), 1, new byte[77]));
+    leader
+        .driver()
+        .received(
+            TestCluster.GROUP,
+            new Message.SnapshotRequest(3, 1, damaged.getFirst().index(), 99, new byte[] {1}));
+    leader
+        .driver()
+        .received(
+            TestCluster.GROUP,
+            new Message.SnapshotRequest(3, 1, damaged.getFirst().index(), 1, new byte[77]));
     cluster.ticks(1);
     assertThat(leader.failure).isNull();
     assertThat(late.failure).isNull();
   }
 
   @Test
-  void beginsAnewWithAnotherLeadersSnapshot() {
+  void transferRestartsAfterALeaderChange() {
     Node leader = leaderAhead();
     late.start();
     cluster.ticks(4);
@@ -159,7 +179,7 @@ class SnapshotTransferTest {
   }
 
   @Test
-  void beginsAnewAfterTheReceiverCrashed() {
+  void transferRestartsAfterTheReceiverCrashes() {
     Node leader = leaderAhead();
     late.start();
     cluster.ticks(4);
@@ -171,7 +191,7 @@ class SnapshotTransferTest {
   }
 
   @Test
-  void keepsTheLogAfterTheViewUntilTheFollowerHasIt() {
+  void retainsTheLogAfterTheSnapshotUntilTheFollowerCatchesUp() {
     Node leader = leaderAhead();
     late.start();
     cluster.ticks(3);
@@ -180,13 +200,15 @@ class SnapshotTransferTest {
     assertThat(restored(late)).as("still under way").isZero();
     cluster.ticks(60);
     assertThat(restored(late)).as("one snapshot was enough").isEqualTo(1);
-    assertThat(late.machine().commands()).isEqualTo(leader.machine().commands()).hasSize(COMMANDS + 100);
+    assertThat(late.machine().commands())
+        .isEqualTo(leader.machine().commands())
+        .hasSize(COMMANDS + 100);
     propose(leader, 30);
     assertThat(leader.disk.image(TestCluster.GROUP).firstIndex()).isGreaterThanOrEqualTo(first);
   }
 
   @Test
-  void closesTheViewWhenNobodyWantsItAnyMore() {
+  void closesAnUnusedSnapshotView() {
     cluster.drivers = config -> config.withTransfer(TestCluster.transfer(60));
     Node leader = leaderAhead();
     late.start();
@@ -196,7 +218,8 @@ class SnapshotTransferTest {
     cluster.ticks(60);
     assertThat(leader.machine().viewsClosed).isEqualTo(1);
     propose(leader, 60);
-    assertThat(leader.machine().appliedIndex() - leader.disk.image(TestCluster.GROUP).firstIndex()).isLessThan(40);
+    assertThat(leader.machine().appliedIndex() - leader.disk.image(TestCluster.GROUP).firstIndex())
+        .isLessThan(40);
   }
 
   @Test

@@ -138,7 +138,9 @@ final class TestCluster {
   @Nullable Node leader() {
     Node leader = null;
     for (Node node : nodes.values()) {
-      if (node.running && !node.isolated && node.leads()
+      if (node.running
+          && !node.isolated
+          && node.leads()
           && (leader == null || node.status().term() > leader.status().term())) {
         leader = node;
       }
@@ -148,7 +150,10 @@ final class TestCluster {
 
   Node follower() {
     Node leader = leader();
-    return nodes.values().stream().filter(node -> node.running && node != leader).findFirst().orElseThrow();
+    return nodes.values().stream()
+        .filter(node -> node.running && node != leader)
+        .findFirst()
+        .orElseThrow();
   }
 
   Collection<Node> all() {
@@ -186,7 +191,12 @@ final class TestCluster {
       Node to = nodes.get(next.message.to());
       Node from = nodes.get(next.message.from());
       moved = true;
-      if (to != null && to.running && !to.isolated && from != null && !from.isolated && !lost.test(next.message)) {
+      if (to != null
+          && to.running
+          && !to.isolated
+          && from != null
+          && !from.isolated
+          && !lost.test(next.message)) {
         to.driver().received(next.group, asUnderstoodBy(next.message.to(), next.message));
       }
     }
@@ -249,7 +259,8 @@ final class TestCluster {
         ListMachine machine = machines.computeIfAbsent(group, _ -> new ListMachine(members));
         machine.writesThrough = statesWriteThrough;
         groupsById.put(
-            group, driver.open(group, groups.apply(GroupConfig.of(raft, members, random)), machine));
+            group,
+            driver.open(group, groups.apply(GroupConfig.of(raft, members, random)), machine));
       }
       running = true;
     }
@@ -434,7 +445,9 @@ final class TestCluster {
 
     @Override
     public void send(long group, List<Message> messages) {
-      assertThat(running && failure == null).as("node " + id + " sends although it stopped").isTrue();
+      assertThat(running && failure == null)
+          .as("node " + id + " sends although it stopped")
+          .isTrue();
       for (Message message : messages) {
         sent.add(message);
         network.add(new Sent(group, message));

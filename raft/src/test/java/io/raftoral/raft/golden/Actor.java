@@ -18,7 +18,10 @@ import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
-/** A node on the {@link Stage}: it writes and applies when it is told to. Its state machine survives a crash. */
+/**
+ * A node on the {@link Stage}: it writes and applies when it is told to. Its state machine survives
+ * a crash.
+ */
 final class Actor {
   final long id;
   final MemoryLogStorage storage;
@@ -53,7 +56,8 @@ final class Actor {
     configurations.tailMap(applied, false).clear();
     storage.confState(configurations.lastEntry().getValue());
     recording.starts(id, logTerms());
-    RawNode started = new RawNode(config.withAppliedIndex(applied), storage, new Random(id), recording.tracer());
+    RawNode started =
+        new RawNode(config.withAppliedIndex(applied), storage, new Random(id), recording.tracer());
     // The node that should campaign is told to, or is the only one to tick.
     started.fixElectionTimeout(config.electionTicks());
     raw = started;
@@ -129,7 +133,9 @@ final class Actor {
   }
 
   private List<Long> logTerms() {
-    return LongStream.rangeClosed(storage.firstIndex(), storage.lastIndex()).mapToObj(storage::term).toList();
+    return LongStream.rangeClosed(storage.firstIndex(), storage.lastIndex())
+        .mapToObj(storage::term)
+        .toList();
   }
 
   String terms() {

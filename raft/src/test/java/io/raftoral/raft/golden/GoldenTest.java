@@ -13,12 +13,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Plays the interactions in {@code src/test/resources/golden}: each command of a file (see {@link Stage}), and compares
- * what happens with the indented lines that follow it. The files are meant to be read.
+ * Plays the interactions in {@code src/test/resources/golden}: each command of a file (see {@link
+ * Stage}), and compares what happens with the indented lines that follow it. The files are meant to
+ * be read.
  *
- * <p>After a change that is right, {@code mvn -pl raft test -Dtest=GoldenTest -Dsurefire.extra=-Draftoral.golden=write}
- * writes the files anew; read the difference before you commit it. With {@code -Draftoral.traces=DIRECTORY} the runs are
- * written as TLA+ modules, which {@code docs/spec/raft/check.sh} compares with the specification of Raft.
+ * <p>After a change that is right, {@code mvn -pl raft test -Dtest=GoldenTest
+ * -Dsurefire.extra=-Draftoral.golden=write} writes the files anew; read the difference before you
+ * commit it. With {@code -Draftoral.traces=DIRECTORY} the runs are written as TLA+ modules, which
+ * {@code docs/spec/raft/check.sh} compares with the specification of Raft.
  */
 class GoldenTest {
   private static final Path FILES = Path.of("src/test/resources/golden");
@@ -32,7 +34,7 @@ class GoldenTest {
 
   @ParameterizedTest
   @MethodSource("files")
-  void playsAsWritten(String file) throws IOException {
+  void outputMatchesTheGoldenFile(String file) throws IOException {
     List<String> written = Files.readAllLines(FILES.resolve(file));
     Stage stage = new Stage();
     List<String> played = play(stage, written);
@@ -45,9 +47,12 @@ class GoldenTest {
   }
 
   @Test
-  void aDifferenceIsFound() {
-    assertThat(play(new Stage(), List.of("nodes 1", "campaign 1", "state"))).contains(INDENT + "1 candidate term=1 vote=1 leader=0"
-        + " commit=0 applied=0 last=0@0 voters=(1)");
+  void replayProducesOutputThatTheScriptLacks() {
+    assertThat(play(new Stage(), List.of("nodes 1", "campaign 1", "state")))
+        .contains(
+            INDENT
+                + "1 candidate term=1 vote=1 leader=0"
+                + " commit=0 applied=0 last=0@0 voters=(1)");
   }
 
   private static List<String> play(Stage stage, List<String> written) {

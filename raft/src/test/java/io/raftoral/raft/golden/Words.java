@@ -19,17 +19,23 @@ final class Words {
     String what =
         switch (message) {
           case Message.AppendRequest m ->
-              "Append prev=%d@%d commit=%d %s".formatted(m.prevIndex(), m.prevTerm(), m.commit(), of(m.entries()));
+              "Append prev=%d@%d commit=%d %s"
+                  .formatted(m.prevIndex(), m.prevTerm(), m.commit(), of(m.entries()));
           case Message.AppendAccepted m -> "AppendAccepted match=" + m.matchIndex();
           case Message.AppendRejected m ->
-              "AppendRejected at=%d hint=%d@%d".formatted(m.rejectedIndex(), m.hintIndex(), m.hintTerm());
-          case Message.Heartbeat m -> "Heartbeat commit=%d round=%d".formatted(m.commit(), m.round());
+              "AppendRejected at=%d hint=%d@%d"
+                  .formatted(m.rejectedIndex(), m.hintIndex(), m.hintTerm());
+          case Message.Heartbeat m ->
+              "Heartbeat commit=%d round=%d".formatted(m.commit(), m.round());
           case Message.HeartbeatResponse m -> "HeartbeatResponse round=" + m.round();
           case Message.VoteRequest m ->
-              "Vote? last=%d@%d%s".formatted(m.lastIndex(), m.lastTerm(), m.transfer() ? " transfer" : "");
+              "Vote? last=%d@%d%s"
+                  .formatted(m.lastIndex(), m.lastTerm(), m.transfer() ? " transfer" : "");
           case Message.VoteResponse m -> m.granted() ? "Vote yes" : "Vote no, commit=" + m.commit();
-          case Message.PreVoteRequest m -> "PreVote? last=%d@%d".formatted(m.lastIndex(), m.lastTerm());
-          case Message.PreVoteResponse m -> m.granted() ? "PreVote yes" : "PreVote no, commit=" + m.commit();
+          case Message.PreVoteRequest m ->
+              "PreVote? last=%d@%d".formatted(m.lastIndex(), m.lastTerm());
+          case Message.PreVoteResponse m ->
+              m.granted() ? "PreVote yes" : "PreVote no, commit=" + m.commit();
           case Message.InstallSnapshot m ->
               "Snapshot %d@%d %s"
                   .formatted(
@@ -39,7 +45,8 @@ final class Words {
           case Message.TimeoutNow _ -> "TimeoutNow";
           case Message.SnapshotRequest m -> "SnapshotRequest " + m.index();
           case Message.SnapshotPart m -> "SnapshotPart " + m.index();
-          case Message.ForwardedProposal m -> "Propose " + m.data().stream().map(Words::text).toList();
+          case Message.ForwardedProposal m ->
+              "Propose " + m.data().stream().map(Words::text).toList();
           case Message.ForwardedConfChange m -> "Change " + of(m.change());
           case Message.ReadIndexRequest _ -> "ReadIndex?";
           case Message.ReadIndexResponse m -> "ReadIndex " + m.index();
@@ -56,7 +63,8 @@ final class Words {
   static String of(Entry entry) {
     String position = entry.index() + "@" + entry.term();
     return switch (entry) {
-      case Entry.Normal normal -> normal.data().length == 0 ? position : position + ":" + text(normal.data());
+      case Entry.Normal normal ->
+          normal.data().length == 0 ? position : position + ":" + text(normal.data());
       case Entry.Membership membership -> position + ":" + of(membership.change());
     };
   }

@@ -65,7 +65,7 @@ class RaftLogTest {
   }
 
   @Test
-  void termsAreKnownAcrossBothPartsAndNotOutside() {
+  void termsAreAvailableOnlyForStoredAndUnstableEntries() {
     RaftLog log = log(1, 1, 2);
     log.append(entries(4, 3, 3));
     storage.compact(1);
@@ -90,7 +90,8 @@ class RaftLogTest {
     "4, 6, 1, 1",
     "2, 5, 9, 3"
   })
-  void entriesAreCutBySizeButAtLeastOne(long from, long to, int fitting, int expected) {
+  void readsRespectTheSizeLimitButReturnAtLeastOneEntry(
+      long from, long to, int fitting, int expected) {
     RaftLog log = log(1, 1, 2);
     log.append(entries(4, 3, 3));
     List<Entry> found = log.entries(from, to, (long) fitting * ENTRY_BYTES);
@@ -137,7 +138,7 @@ class RaftLogTest {
   }
 
   @Test
-  void anAppendTakesOverOnlyFromTheFirstConflict() {
+  void appendOverwritesOnlyFromTheFirstConflict() {
     RaftLog log = log(1, 1, 2, 2);
     assertThat(log.maybeAppend(2, 9, 0, List.of())).isEqualTo(RaftLog.MISMATCH);
     assertThat(log.maybeAppend(9, 2, 0, List.of())).isEqualTo(RaftLog.MISMATCH);
@@ -186,7 +187,7 @@ class RaftLogTest {
   }
 
   @Test
-  void theCommitIndexOfTheHardStateIsTakenUp() {
+  void commitIndexIsRestoredFromTheHardState() {
     storage.hardState(new HardState(1, 0, 2));
     assertThat(log(1, 1, 1).committed()).isEqualTo(2);
   }
@@ -225,7 +226,7 @@ class RaftLogTest {
   }
 
   @Test
-  void aCutHandOutIsFollowedByTheNextOnlyAfterAnAcknowledgement() {
+  void truncatedApplyBatchMustBeAcknowledgedBeforeTheNext() {
     storage.append(entries(1, 1, 1, 1));
     storage.hardState(new HardState(1, 0, 3));
     RaftLog log = new RaftLog(VIOLATIONS, storage, 0, 2L * ENTRY_BYTES + 1, true);
@@ -236,7 +237,7 @@ class RaftLogTest {
   }
 
   @Test
-  void aRepeatedAcknowledgementOpensNothing() {
+  void duplicateAcknowledgementDoesNotResumeApplying() {
     storage.append(entries(1, 1, 1, 1));
     storage.hardState(new HardState(1, 0, 3));
     RaftLog log = new RaftLog(VIOLATIONS, storage, 0, 2L * ENTRY_BYTES + 1, true);
@@ -246,7 +247,7 @@ class RaftLogTest {
   }
 
   @Test
-  void whatIsCommittedLaterIsHandedOutWithoutAnAcknowledgementAsFarAsThereIsRoom() {
+  void applyBatchesArePipelinedUpToTheSizeLimit() {
     storage.append(entries(1, 1, 1, 1, 1, 1, 1));
     RaftLog log = new RaftLog(VIOLATIONS, storage, 0, 3L * ENTRY_BYTES, true);
     log.commitTo(1);
@@ -289,7 +290,7 @@ class RaftLogTest {
   }
 
   @Test
-  void aSnapshotThatWasReplacedWhileItWasWrittenCountsForNothing() {
+  void acknowledgementOfASupersededSnapshotIsIgnored() {
     RaftLog log = log(1);
     log.restore(snapshot(5, 2));
     log.handOut(1);
@@ -301,7 +302,7 @@ class RaftLogTest {
   }
 
   @Test
-  void anOldWriteVouchesForNothingThatFollowsASnapshot() {
+  void writeFromBeforeASnapshotDoesNotCoverLaterEntries() {
     RaftLog log = log(1);
     log.append(entries(2, 1, 1, 1, 1, 1));
     log.handOut(1);
@@ -321,7 +322,7 @@ class RaftLogTest {
   }
 
   @Test
-  void aWriteVouchesOnlyForWhatWasNotOverwrittenSince() {
+  void writeDoesNotCoverOverwrittenEntries() {
     RaftLog log = log(1);
     log.append(entries(2, 1, 1, 1));
     log.handOut(1);
@@ -378,7 +379,7 @@ class RaftLogTest {
   }
 
   @Test
-  void whatIsInFlightIsARingThatGrowsOnDemand() {
+  void inFlightRingBufferGrowsOnDemand() {
     InFlights window = new InFlights();
     long sent = 0;
     long freed = 0;

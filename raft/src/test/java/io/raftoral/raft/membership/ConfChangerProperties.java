@@ -17,7 +17,10 @@ import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 import org.junit.jupiter.api.Test;
 
-/** Membership changes: a chain of simple changes against one joint change, and what each step must keep. */
+/**
+ * Membership changes: a chain of simple changes against one joint change, and what each step must
+ * keep.
+ */
 class ConfChangerProperties {
   private static final ConfState THREE = ConfState.ofVoters(List.of(1L, 2L, 3L));
 
@@ -53,8 +56,10 @@ class ConfChangerProperties {
     ConfState joint = ConfChanger.enterJoint(start(), false, changes);
     assertThat(Membership.isValid(joint)).isTrue();
     assertThat(Membership.isValid(ConfChanger.leaveJoint(joint))).isTrue();
-    assertThatThrownBy(() -> ConfChanger.enterJoint(joint, false, changes)).isInstanceOf(InvalidChangeException.class);
-    assertThatThrownBy(() -> ConfChanger.simple(joint, changes)).isInstanceOf(InvalidChangeException.class);
+    assertThatThrownBy(() -> ConfChanger.enterJoint(joint, false, changes))
+        .isInstanceOf(InvalidChangeException.class);
+    assertThatThrownBy(() -> ConfChanger.simple(joint, changes))
+        .isInstanceOf(InvalidChangeException.class);
   }
 
   @Property(edgeCases = EdgeCasesMode.NONE)
@@ -79,7 +84,10 @@ class ConfChangerProperties {
             THREE,
             new ConfChange(
                 Transition.AUTO,
-                List.of(new Change(Kind.ADD_LEARNER, 2), new Change(Kind.REMOVE, 3), new Change(Kind.ADD_LEARNER, 5))));
+                List.of(
+                    new Change(Kind.ADD_LEARNER, 2),
+                    new Change(Kind.REMOVE, 3),
+                    new Change(Kind.ADD_LEARNER, 5))));
     assertThat(joint)
         .isEqualTo(new ConfState(List.of(1L), List.of(5L), List.of(1L, 2L, 3L), List.of(2L), true));
     assertThat(ConfChanger.apply(joint, ConfChange.leaveJoint()))
@@ -89,13 +97,16 @@ class ConfChangerProperties {
   @Test
   void theTransitionDecidesHowOneChangeIsMade() {
     List<Change> one = List.of(new Change(Kind.ADD_VOTER, 4));
-    assertThat(ConfChanger.apply(THREE, new ConfChange(Transition.AUTO, one)).votersOutgoing()).isEmpty();
-    assertThat(ConfChanger.apply(THREE, new ConfChange(Transition.JOINT_IMPLICIT, one)).autoLeave()).isTrue();
+    assertThat(ConfChanger.apply(THREE, new ConfChange(Transition.AUTO, one)).votersOutgoing())
+        .isEmpty();
+    assertThat(ConfChanger.apply(THREE, new ConfChange(Transition.JOINT_IMPLICIT, one)).autoLeave())
+        .isTrue();
     ConfState explicit = ConfChanger.apply(THREE, new ConfChange(Transition.JOINT_EXPLICIT, one));
     assertThat(explicit.autoLeave()).isFalse();
     assertThat(explicit.votersOutgoing()).isEqualTo(THREE.voters());
     assertThat(ConfChanger.leavesJoint(ConfChange.leaveJoint())).isTrue();
-    assertThat(ConfChanger.leavesJoint(new ConfChange(Transition.JOINT_EXPLICIT, List.of()))).isFalse();
+    assertThat(ConfChanger.leavesJoint(new ConfChange(Transition.JOINT_EXPLICIT, List.of())))
+        .isFalse();
     assertThat(ConfChanger.leavesJoint(new ConfChange(Transition.AUTO, one))).isFalse();
   }
 
@@ -109,10 +120,14 @@ class ConfChangerProperties {
 
   @Test
   void impossibleChangesAreRefused() {
-    assertThatThrownBy(() -> ConfChanger.simple(ConfState.ofVoters(List.of(1L)), List.of(new Change(Kind.REMOVE, 1))))
+    assertThatThrownBy(
+            () ->
+                ConfChanger.simple(
+                    ConfState.ofVoters(List.of(1L)), List.of(new Change(Kind.REMOVE, 1))))
         .isInstanceOf(InvalidChangeException.class)
         .hasMessageContaining("no voter");
-    assertThatThrownBy(() -> ConfChanger.leaveJoint(THREE)).isInstanceOf(InvalidChangeException.class);
+    assertThatThrownBy(() -> ConfChanger.leaveJoint(THREE))
+        .isInstanceOf(InvalidChangeException.class);
     assertThatThrownBy(() -> ConfChanger.enterJoint(ConfState.EMPTY, true, List.of()))
         .isInstanceOf(InvalidChangeException.class);
     assertThatThrownBy(() -> ConfChanger.simple(THREE, List.of(new Change(Kind.ADD_VOTER, -1))))
@@ -121,16 +136,20 @@ class ConfChangerProperties {
   }
 
   @Test
-  void aChangeOfNobodyChangesNothing() {
+  void changeForNodeZeroHasNoEffect() {
     List<Change> nobody =
-        List.of(new Change(Kind.REMOVE, 0), new Change(Kind.ADD_VOTER, 0), new Change(Kind.ADD_LEARNER, 0));
+        List.of(
+            new Change(Kind.REMOVE, 0),
+            new Change(Kind.ADD_VOTER, 0),
+            new Change(Kind.ADD_LEARNER, 0));
     assertThat(ConfChanger.simple(THREE, nobody)).isEqualTo(THREE);
   }
 
   @Test
-  void aMembershipAnswersTheCoresQuestions() {
+  void membershipReportsVotersLearnersAndJointState() {
     Membership membership =
-        Membership.of(new ConfState(List.of(1L, 2L), List.of(5L), List.of(2L, 3L), List.of(3L), true));
+        Membership.of(
+            new ConfState(List.of(1L, 2L), List.of(5L), List.of(2L, 3L), List.of(3L), true));
     assertThat(membership.members()).containsExactly(1, 2, 3, 5);
     assertThat(membership.isVoter(3)).isTrue();
     assertThat(membership.isVoter(5)).isFalse();
@@ -143,7 +162,7 @@ class ConfChangerProperties {
   }
 
   @Test
-  void contradictoryConfigurationsAreFoundOut() {
+  void inconsistentConfigurationsAreRejected() {
     assertInvalid(new ConfState(List.of(1L, 2L), List.of(2L), List.of(), List.of(), false));
     assertInvalid(new ConfState(List.of(1L), List.of(2L), List.of(1L, 2L), List.of(), false));
     assertInvalid(new ConfState(List.of(1L), List.of(), List.of(1L, 2L), List.of(3L), false));

@@ -31,7 +31,8 @@ class QuorumProperties {
 
   @Provide
   Arbitrary<Map<Long, Long>> acknowledgements() {
-    return Arbitraries.maps(Arbitraries.longs().between(1, MAX_ID), Arbitraries.longs().between(0, 9))
+    return Arbitraries.maps(
+            Arbitraries.longs().between(1, MAX_ID), Arbitraries.longs().between(0, 9))
         .map(TreeMap::new);
   }
 
@@ -45,7 +46,7 @@ class QuorumProperties {
   }
 
   @Property(edgeCases = EdgeCasesMode.NONE)
-  void committedIsTheHighestIndexThatMoreThanHalfOfEachHalfHaveReached(
+  void commitIndexIsTheHighestAcknowledgedByBothMajorities(
       @ForAll("voters") List<Long> incoming,
       @ForAll("outgoing") List<Long> outgoing,
       @ForAll("acknowledgements") Map<Long, Long> acks) {
@@ -57,7 +58,7 @@ class QuorumProperties {
   }
 
   @Property(edgeCases = EdgeCasesMode.NONE)
-  void aQuorumAgreesIfMoreThanHalfOfEachHalfDo(
+  void jointQuorumRequiresAMajorityOfBothVoterSets(
       @ForAll("voters") List<Long> incoming,
       @ForAll("outgoing") List<Long> outgoing,
       @ForAll("acknowledgements") Map<Long, Long> acks) {
@@ -67,7 +68,7 @@ class QuorumProperties {
   }
 
   @Test
-  void whereNobodyVotesNobodyObjects() {
+  void emptyConfigurationAlwaysHasAQuorum() {
     Membership nobody = Membership.of(ConfState.EMPTY);
     assertThat(nobody.committed(id -> 0)).isEqualTo(Long.MAX_VALUE);
     assertThat(nobody.agree(id -> false)).isTrue();

@@ -11,8 +11,9 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What happened to a group of cores in one thread, as the TLA+ module that docs/spec/raft/RaftTrace.tla checks.
- * Modules are written if {@code -Draftoral.traces=DIRECTORY} is set.
+ * What happened to a group of cores in one thread, as the TLA+ module that
+ * docs/spec/raft/RaftTrace.tla checks. Modules are written if {@code -Draftoral.traces=DIRECTORY}
+ * is set.
  */
 public final class Recording {
   private static final @Nullable String DIRECTORY = System.getProperty("raftoral.traces");
@@ -44,10 +45,17 @@ public final class Recording {
   private String module() {
     String logs =
         firstLogs.entrySet().stream()
-            .map(log -> log.getKey() + " :> " + sequence(log.getValue().stream().map(String::valueOf).toList(), ", "))
+            .map(
+                log ->
+                    log.getKey()
+                        + " :> "
+                        + sequence(log.getValue().stream().map(String::valueOf).toList(), ", "))
             .collect(Collectors.joining(" @@ "));
-    return "---- MODULE Recorded ----\nEXTENDS Naturals, TLC\n\nFirstLogs == " + logs + "\n\nTrace == "
-        + sequence(events.subList(0, Math.min(events.size(), MAX_EVENTS)), ",\n  ") + "\n====\n";
+    return "---- MODULE Recorded ----\nEXTENDS Naturals, TLC\n\nFirstLogs == "
+        + logs
+        + "\n\nTrace == "
+        + sequence(events.subList(0, Math.min(events.size(), MAX_EVENTS)), ",\n  ")
+        + "\n====\n";
   }
 
   private static String sequence(List<String> elements, String separator) {
