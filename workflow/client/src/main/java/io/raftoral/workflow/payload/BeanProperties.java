@@ -1,5 +1,6 @@
 package io.raftoral.workflow.payload;
 
+import java.util.function.Predicate;
 import io.raftoral.workflow.base.ApplicationFrames;
 import java.lang.reflect.Type;
 import java.util.ArrayDeque;
@@ -71,6 +72,11 @@ public record BeanProperties(
    * #nameOf}.
    */
   public static SortedMap<String, Set<String>> reachableFrom(Collection<Type> roots) {
+    return reachableFrom(roots, _ -> true);
+  }
+
+  /** Like {@link #reachableFrom(Collection)}, for the properties whose type matches a filter. */
+  public static SortedMap<String, Set<String>> reachableFrom(Collection<Type> roots, Predicate<Type> filter) {
     Deque<JavaType> pending = new ArrayDeque<>();
     roots.stream()
         .flatMap(
@@ -82,8 +88,10 @@ public record BeanProperties(
       JavaType type = pending.remove();
       if (seen.add(type)) {
         BeanProperties bean = of(type.getRawClass());
-        if (!bean.types.isEmpty()) {
-          classes.put(nameOf(type.getRawClass()), bean.types.keySet());
+        Set<String> names = new TreeSet<>(bean.types.keySet());
+names.removeIf(name -> !filter.test(bean.types.get(name)));
+if (!names.isEmpty()) {
+          classes.put(nameOf(type.getRawClass()), names);
         }
         pending.addAll(bean.types.values());
         pending.addAll(type.getBindings().getTypeParameters());

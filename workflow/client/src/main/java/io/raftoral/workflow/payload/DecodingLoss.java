@@ -1,5 +1,6 @@
 package io.raftoral.workflow.payload;
 
+import java.lang.reflect.Type;
 import io.raftoral.workflow.PayloadException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -17,13 +18,26 @@ import tools.jackson.core.JsonPointer;
  */
 public final class DecodingLoss {
   /** For JSON that was encoded from a class, which therefore declared every name in it. */
-  public static final Predicate<Rename> ALL_DECLARED = rename -> true;
+  public static final Predicate<Change> ALL_DECLARED = change -> true;
+
+  /** A change of a class that would explain a difference between stored and decoded JSON. */
+  public sealed interface Change {}
+
+  /** A time or boolean that is stored as a number. Both names are empty for a top-level value. */
+  public record Conversion(String className, String property) implements Change {}
+
+  /**
+   * An object that may have been written from another class than the one that reads it.
+   *
+   * @param stored the property names in the JSON
+   */
+  public record Replacement(String className, Set<String> stored) implements Change {}
 
   /**
    * A class that has no property {@code lost}, although the JSON has it, and that reads {@code
    * missing} as absent. The names are equal if the property has moved to another class.
    */
-  public record Rename(String className, String lost, String missing) {}
+  public record Rename(String className, String lost, String missing) implements Change {}
 
   /** A property of the object at a JSON pointer. */
   private record Property(String object, Class<?> bean, String name) {}
@@ -32,13 +46,13 @@ public final class DecodingLoss {
   private static final int MAX_PROPERTIES = 100;
 
   private final Map<JsonPointer, Class<?>> beans;
-  private final Predicate<Rename> wasDeclared;
+  private final Predicate<Change> wasDeclared;
 
   private final List<Property> lost = new ArrayList<>();
   private final List<Property> missing = new ArrayList<>();
   private @Nullable String problem;
 
-  private DecodingLoss(Map<JsonPointer, Class<?>> beans, Predicate<Rename> wasDeclared) {
+  private DecodingLoss(Map<JsonPointer, Class<?>> beans, Predicate<Change> wasDeclared) {
     this.beans = beans;
     this.wasDeclared = wasDeclared;
   }
@@ -46,15 +60,15 @@ public final class DecodingLoss {
   /**
    * Returns a description of the loss and its remedy, or null. It contains no values.
    *
-   * @param wasDeclared whether the writer's class declared the lost name. A client or worker may
+   * @param wasDeclared whether the writer's class confirms a suspected change. A client or worker may
    *     also just send a property that no build knows
    */
   public static @Nullable String find(
-      TypedValue decoded, byte[] stored, Predicate<Rename> wasDeclared) {
+      TypedValue decoded, byte[] stored, Predicate<Change> wasDeclared) {
     Object value = decoded.value();
     if (value == null
         || value instanceof String
-        || value instanceof Boolean
+        || value instanceof Boolean && (stored[0] == 't' || stored[0] == 'f')
         || value instanceof Number) {
       return null;
     }
@@ -64,7 +78,12 @@ public final class DecodingLoss {
         return null;
       }
       DecodingLoss search = new DecodingLoss(decoded.beans(), wasDeclared);
-      search.compare(JsonPointer.empty(), JsonTrees.parse(stored), JsonTrees.parse(kept));
+      Object storedTree = JsonTrees.parse(stored);
+Object keptTree = JsonTrees.parse(kept);
+if (!(decoded.type() instanceof Payloads.Parts)) {
+search.checkConversion(new Conversion("", ""), decoded.type(), storedTree, keptTree);
+}
+search.compare(JsonPointer.empty(), storedTree, keptTree);
       return search.problem != null ? search.problem : search.findMove();
     } catch (PayloadException | JacksonException readOnly) {
       // A class that can only be decoded does not reveal what it has kept.
@@ -99,8 +118,24 @@ public final class DecodingLoss {
     Map<String, Object> resolved = bean == null ? stored : BeanProperties.of(bean).resolve(stored);
     if (bean != null) {
       compareNames(at, bean, resolved, kept);
+BeanProperties.of(bean).types().forEach((name, type) -> checkConversion(new Conversion(BeanProperties.nameOf(bean), name), type, resolved.get(name), kept.get(name)));
     }
     resolved.forEach((name, value) -> compare(at.appendProperty(name), value, kept.get(name)));
+  }
+
+  private void checkConversion(Conversion change, Type type, @Nullable Object stored, @Nullable Object kept) {
+    if (NumberMeaning.of(type) == NumberMeaning.TIME_OR_BOOLEAN && hasNumber(stored) && kept != null && !hasNumber(kept) && wasDeclared.test(change)) {
+      problem = (change.property.isEmpty() ? "the value" : "property \"" + change.property + "\" of " + change.className)
+          + " was a number, but is now a time or boolean. Restore its type, or register a new version";
+    }
+  }
+
+  private static boolean hasNumber(@Nullable Object json) {
+    return switch (json) {
+      case List<?> elements -> elements.stream().anyMatch(DecodingLoss::hasNumber);
+      case Map<?, ?> entries -> entries.values().stream().anyMatch(DecodingLoss::hasNumber);
+      case null, default -> JsonTrees.isNumber(json);
+    };
   }
 
   private void compareNames(
@@ -130,6 +165,8 @@ public final class DecodingLoss {
             problem =
                 "the JSON has \"%1$s\", but %2$s has %3$s instead. If it was renamed, annotate it with @JsonProperty(\"%1$s\") or @JsonAlias(\"%1$s\"); if it was removed, annotate the class with @JsonIgnoreProperties(\"%1$s\")"
                     .formatted(name, bean.getSimpleName(), candidates);
+          } else if (problem == null && !absent.isEmpty() && wasDeclared.test(new Replacement(BeanProperties.nameOf(bean), stored.keySet()))) {
+            problem = "the JSON was written from another class: it has \"%s\", but %s has %s instead. Restore the type, or register a new version".formatted(name, bean.getSimpleName(), absent);
           }
         });
   }

@@ -1,5 +1,6 @@
 package io.raftoral.workflow.payload;
 
+import io.raftoral.workflow.RaftoralException;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.bytecode.PlatformValues;
 import java.lang.reflect.Constructor;
@@ -70,6 +71,43 @@ public final class ExceptionFields {
       return made;
     } catch (ReflectiveOperationException | RuntimeException | LinkageError otherwise) {
       return null;
+    }
+  }
+
+  /** Returns whether a recorded field would be lost, because the class has changed since. */
+  public static boolean losesField(Class<? extends Exception> type, Map<String, String> json) {
+    // The engine's exceptions are recorded with the fields of the failure that they wrap.
+    if (json.isEmpty() || RaftoralException.class.isAssignableFrom(type)) {
+      return false;
+    }
+    Map<String, Field> fields;
+    try {
+      fields = fields(type);
+    } catch (RuntimeException | LinkageError noLongerSerializable) {
+      return true;
+    }
+    boolean hasNewField = !json.keySet().containsAll(fields.keySet());
+    for (Map.Entry<String, String> recorded : json.entrySet()) {
+      String name = recorded.getKey();
+      if (recorded.getValue().equals("null") || isSql(type) && (name.equals(SQL_STATE) || name.equals(SQL_CODE))) {
+        continue;
+      }
+      Field field = fields.get(name);
+      if (field == null ? hasNewField : misreads(field, recorded.getValue())) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private static boolean misreads(Field field, String json) {
+    try {
+      TypedValue decoded = new TypedValue(PAYLOADS, field.getGenericType(), value(field.getGenericType(), json));
+      return DecodingLoss.find(decoded, Payloads.bytes(json), DecodingLoss.ALL_DECLARED) != null;
+    } catch (PayloadException unreadable) {
+      // A value of another type may have been just as unreadable for the build that recorded it.
+      Class<?> type = field.getType();
+      return type.isPrimitive() || type.isEnum() || type == String.class;
     }
   }
 

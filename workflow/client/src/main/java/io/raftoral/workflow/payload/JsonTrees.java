@@ -47,6 +47,10 @@ final class JsonTrees {
         : new RawValue(parser.getString());
   }
 
+  static boolean isNumber(@Nullable Object node) {
+    return node instanceof RawValue literal && !Character.isLetter(literal.rawValue().toString().charAt(0));
+  }
+
   static byte[] write(Object tree) {
     return Mappers.PRESENT.writeValueAsBytes(tree);
   }

@@ -1,5 +1,6 @@
 package io.raftoral.workflow.engine.cluster;
 
+import java.util.Collections;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.bytecode.DeclaredNames;
 import io.raftoral.workflow.engine.state.codec.RecordCodec;
@@ -13,7 +14,6 @@ import io.raftoral.workflow.payload.TypedValue;
 import io.raftoral.workflow.wire.Schedule;
 import java.lang.reflect.Type;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
@@ -60,7 +60,7 @@ public final class SchemaChanges {
         Stream.concat(
                 deployed.stream(), announced.stream().filter(each -> !deployed.contains(each)))
             .toList();
-    classesDiffer = all.stream().anyMatch(schema -> !schema.classes().equals(local.classes()));
+    classesDiffer = all.stream().anyMatch(schema -> !schema.classes().equals(local.classes()) || !schema.numbers().equals(local.numbers()));
     for (Period period : history) {
       if (period.version == version && !computesNames) {
         retiredMessages.addAll(period.schema.handlers());
@@ -81,7 +81,7 @@ public final class SchemaChanges {
 
   /** Checks a decoded value for a property that another build has under a different name. */
   public @Nullable String checkValue(TypedValue decoded, byte[] json) {
-    return classesDiffer ? DecodingLoss.find(decoded, json, this::wasDeclared) : null;
+    return classesDiffer ? DecodingLoss.find(decoded, json, this::isConfirmed) : null;
   }
 
   /** Like {@link #checkValue}, for JSON that has not been decoded. Ignores JSON that cannot be. */
@@ -94,6 +94,36 @@ public final class SchemaChanges {
     } catch (PayloadException reportedByDecoding) {
       return null;
     }
+  }
+
+  private boolean isConfirmed(DecodingLoss.Change change) {
+    return switch (change) {
+      case DecodingLoss.Rename rename -> wasDeclared(rename);
+      case DecodingLoss.Conversion conversion -> wasNumber(conversion);
+      case DecodingLoss.Replacement replacement -> wasOtherClass(replacement);
+    };
+  }
+
+  private boolean wasNumber(DecodingLoss.Conversion conversion) {
+    return all.stream().anyMatch(schema -> counterpartNames(schema, conversion.className())
+        .anyMatch(name -> schema.numbers().getOrDefault(name, Set.of()).contains(conversion.property())));
+  }
+
+  /**
+   * Whether an object fits no build of the class that reads it, but fits a different class of another build.
+   * Clients may omit properties, so a partial fit counts if the reader would keep nothing.
+   */
+  private boolean wasOtherClass(DecodingLoss.Replacement replacement) {
+    Set<String> stored = replacement.stored();
+    Set<String> read = local.classes().get(replacement.className());
+    if (read == null || all.stream().flatMap(schema -> counterparts(schema, replacement.className()).stream()).anyMatch(properties -> properties.containsAll(stored))) {
+      return false;
+    }
+    boolean keepsNothing = Collections.disjoint(read, stored);
+    return all.stream()
+        .filter(schema -> !schema.classes().keySet().equals(local.classes().keySet()))
+        .flatMap(schema -> schema.classes().values().stream())
+        .anyMatch(properties -> keepsNothing ? properties.containsAll(stored) : properties.equals(stored));
   }
 
   /** Whether some build had the lost property instead of the missing one. */
@@ -121,13 +151,12 @@ public final class SchemaChanges {
    * lacks.
    */
   private List<Set<String>> counterparts(TypeSchema other, String className) {
-    Set<String> same = other.classes().get(className);
-    return same != null
-        ? List.of(same)
-        : other.classes().entrySet().stream()
-            .filter(each -> !local.classes().containsKey(each.getKey()))
-            .map(Map.Entry::getValue)
-            .toList();
+    return counterpartNames(other, className).map(name -> other.classes().getOrDefault(name, Set.of())).toList();
+  }
+
+  private Stream<String> counterpartNames(TypeSchema other, String className) {
+    return other.classes().containsKey(className) ? Stream.of(className)
+        : other.classes().keySet().stream().filter(name -> !local.classes().containsKey(name));
   }
 
   /** Whether {@link #checkMessageName} rejects any name. */
@@ -175,9 +204,9 @@ public final class SchemaChanges {
 
   /** Checks all parameter lists against the deployed ones, which running clients still use. */
   public @Nullable String checkParameters() {
-    return local.parameters().keySet().stream()
+    return local.parameterTypes().keySet().stream()
         .sorted()
-        .map(method -> reordering(method, period -> period.version == version))
+        .map(method -> parameterChange(method, period -> period.version == version))
         .filter(Objects::nonNull)
         .findFirst()
         .orElse(null);
@@ -188,7 +217,7 @@ public final class SchemaChanges {
    * read the store.
    */
   public @Nullable String checkInputOrder(StateReader reader, RunInfo run) {
-    if (!wasEverReordered(DeclaredNames.ENTRY)) {
+    if (!haveParametersChanged(DeclaredNames.ENTRY)) {
       return null;
     }
     RunInfo first = run;
@@ -207,7 +236,7 @@ public final class SchemaChanges {
             : null;
     return schedule != null && schedule.createdMs() <= writer.startedMs()
         ? checkScheduleOrder(schedule)
-        : reordering(
+        : parameterChange(
             DeclaredNames.ENTRY,
             period ->
                 period.version == writer.version() && period.since.firstRun() <= writer.run());
@@ -218,7 +247,7 @@ public final class SchemaChanges {
     Predicate<Period> earlier = period -> period.since.timeMs() <= schedule.createdMs();
     int newest = history.stream().filter(earlier).mapToInt(Period::version).max().orElse(version);
     String problem =
-        reordering(DeclaredNames.ENTRY, earlier.and(period -> period.version == newest));
+        parameterChange(DeclaredNames.ENTRY, earlier.and(period -> period.version == newest));
     return problem == null
         ? null
         : problem + ", or delete the schedule and create it again after the rollout";
@@ -230,31 +259,31 @@ public final class SchemaChanges {
    */
   public @Nullable String checkMessageOrder(
       StateReader reader, RunInfo run, Outcome.InboxEntry message) {
-    if (!wasEverReordered(message.name())) {
+    if (!haveParametersChanged(message.name())) {
       return null;
     }
     RecordCodec.RequestRecord request = reader.request(run.slot(), run.run(), message.requestId());
     long sentMs = request == null ? run.startedMs() : request.appliedMs();
-    return reordering(
+    return parameterChange(
         message.name(), period -> period.version == version && period.since.timeMs() <= sentMs);
   }
 
-  private boolean wasEverReordered(String method) {
-    return local.parameters().containsKey(method)
+  private boolean haveParametersChanged(String method) {
+    return local.parameterTypes().containsKey(method)
         && history.stream()
-            .anyMatch(period -> local.reorderingSince(period.schema, method) != null);
+            .anyMatch(period -> local.parameterChangeSince(period.schema, method) != null);
   }
 
   /**
    * Compares with the last matching period or, for a value that is older than the history, with the
    * first one.
    */
-  private @Nullable String reordering(String method, Predicate<Period> precedesValue) {
+  private @Nullable String parameterChange(String method, Predicate<Period> precedesValue) {
     return Stream.concat(
             history.reversed().stream().filter(precedesValue),
             history.stream().filter(period -> period.version == version))
         .findFirst()
-        .map(period -> local.reorderingSince(period.schema, method))
+        .map(period -> local.parameterChangeSince(period.schema, method))
         .orElse(null);
   }
 }

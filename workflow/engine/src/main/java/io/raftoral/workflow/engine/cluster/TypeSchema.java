@@ -1,5 +1,7 @@
 package io.raftoral.workflow.engine.cluster;
 
+import io.raftoral.workflow.payload.NumberMeaning;
+import java.util.Arrays;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.SignalTypes;
 import io.raftoral.workflow.WorkflowType;
@@ -28,15 +30,17 @@ import org.jspecify.annotations.Nullable;
  *     several; an empty list if they were not compiled in
  * @param handlers the signals and updates that the workflow declares
  * @param received those that its code names in calls of the plain API
+ * @param numbers the numeric properties of each payload class
+ * @param parameterTypes how the parameters of each method read a number
  */
 record TypeSchema(
     Map<String, Set<String>> classes,
     Map<String, List<String>> parameters,
     Set<String> handlers,
     Set<String> received,
-    Set<String> variables) {
+    Set<String> variables, Map<String, Set<String>> numbers, Map<String, List<NumberMeaning>> parameterTypes) {
   static final TypeSchema UNKNOWN =
-      new TypeSchema(Map.of(), Map.of(), Set.of(), Set.of(), Set.of());
+      new TypeSchema(Map.of(), Map.of(), Set.of(), Set.of(), Set.of(), Map.of(), Map.of());
 
   TypeSchema {
     classes = Map.copyOf(classes);
@@ -44,6 +48,8 @@ record TypeSchema(
     handlers = Set.copyOf(handlers);
     received = Set.copyOf(received);
     variables = Set.copyOf(variables);
+numbers = Map.copyOf(numbers);
+parameterTypes = Map.copyOf(parameterTypes);
   }
 
   static TypeSchema of(WorkflowType<?, ?> type) {
@@ -58,6 +64,7 @@ record TypeSchema(
     payloads.addAll(uses.types());
     Set<String> variables = new TreeSet<>(uses.variables());
     Map<String, List<String>> parameters = new TreeMap<>();
+Map<String, List<NumberMeaning>> parameterTypes = new TreeMap<>();
     if (type.code() instanceof DeclaredNames declared) {
       variables.addAll(declared.variables().keySet());
       payloads.addAll(declared.variables().values());
@@ -65,6 +72,7 @@ record TypeSchema(
           .methods()
           .forEach(
               (name, method) -> {
+parameterTypes.put(name, Arrays.stream(method.getGenericParameterTypes()).map(NumberMeaning::of).toList());
                 if (method.getParameterCount() > 1) {
                   parameters.put(name, ParameterNames.of(method));
                 }
@@ -75,7 +83,7 @@ record TypeSchema(
         parameters,
         handlers.keySet(),
         uses.messages().keySet(),
-        variables);
+variables, BeanProperties.reachableFrom(payloads, each -> NumberMeaning.of(each) == NumberMeaning.NUMBER), parameterTypes);
   }
 
   /** Returns {@link #UNKNOWN} for a schema that this release cannot read. */
@@ -100,6 +108,26 @@ record TypeSchema(
     return handlers.contains(message) || received.contains(message);
   }
 
+  /** Describes why a method would misread the arguments of an earlier schema; null if it would not. */
+  @Nullable String parameterChangeSince(TypeSchema earlier, String method) {
+    String reordering = reorderingSince(earlier, method);
+    List<NumberMeaning> before = earlier.parameterTypes.getOrDefault(method, List.of());
+    List<NumberMeaning> after = parameterTypes.getOrDefault(method, List.of());
+    if (reordering != null || before.size() != after.size()) {
+      return reordering;
+    }
+    for (int i = 0; i < before.size(); i++) {
+      if (before.get(i) == NumberMeaning.NUMBER && after.get(i) == NumberMeaning.TIME_OR_BOOLEAN) {
+        return "parameter " + (i + 1) + " of " + describe(method) + " was a number, but is now a time or boolean. Restore its type";
+      }
+    }
+    return null;
+  }
+
+  private static String describe(String method) {
+    return method.equals(DeclaredNames.ENTRY) ? "the entry method" : "handler " + method;
+  }
+
   /**
    * Describes how a method's parameters have moved since an earlier schema; null if none has. New
    * names are harmless.
@@ -115,7 +143,7 @@ record TypeSchema(
     return !moved
         ? null
         : "the parameters of "
-            + (method.equals(DeclaredNames.ENTRY) ? "the entry method" : "handler " + method)
+            + describe(method)
             + " were "
             + before
             + ", but are now "
