@@ -8,6 +8,7 @@ import io.raftoral.workflow.TypeRef;
 import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.annotation.SideEffect;
 import io.raftoral.workflow.bytecode.CodePrint;
 import io.raftoral.workflow.bytecode.DeclaredNames;
 import io.raftoral.workflow.lint.LintPolicy;
@@ -22,7 +23,9 @@ import io.raftoral.workflow.weave.WovenClass;
 import java.lang.reflect.Method;
 import java.lang.reflect.Type;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -130,6 +133,20 @@ public final class Registration {
     @Override
     public Map<String, Type> variables() {
       return objects.variableTypes();
+    }
+
+    @Override
+    public Set<String> voidEffects() {
+      Set<String> names = new TreeSet<>();
+      for (Class<?> each = workflow.type(); each != null; each = each.getSuperclass()) {
+        for (Method method : each.getDeclaredMethods()) {
+          SideEffect effect = method.getAnnotation(SideEffect.class);
+          if (effect != null && method.getReturnType() == void.class) {
+            names.add(effect.name().isEmpty() ? method.getName() : effect.name());
+          }
+        }
+      }
+      return names;
     }
 
     private Map<String, Type> handled(HandlerMethod.Kind kind) {

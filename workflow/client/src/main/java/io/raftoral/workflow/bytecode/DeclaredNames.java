@@ -3,6 +3,7 @@ package io.raftoral.workflow.bytecode;
 import java.lang.reflect.Method;
 import java.lang.reflect.Type;
 import java.util.Map;
+import java.util.Set;
 
 /** The code of a workflow class, whose stored values depend on the names that it declares. */
 public interface DeclaredNames {
@@ -14,4 +15,7 @@ public interface DeclaredNames {
 
   /** The types of the replicated fields, by variable name. */
   Map<String, Type> variables();
+
+  /** The names of the side effects that return nothing. */
+  Set<String> voidEffects();
 }

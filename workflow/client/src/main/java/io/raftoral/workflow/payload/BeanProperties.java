@@ -1,6 +1,5 @@
 package io.raftoral.workflow.payload;
 
-import java.util.function.Predicate;
 import io.raftoral.workflow.base.ApplicationFrames;
 import java.lang.reflect.Type;
 import java.util.ArrayDeque;
@@ -14,6 +13,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
@@ -76,7 +76,8 @@ public record BeanProperties(
   }
 
   /** Like {@link #reachableFrom(Collection)}, for the properties whose type matches a filter. */
-  public static SortedMap<String, Set<String>> reachableFrom(Collection<Type> roots, Predicate<Type> filter) {
+  public static SortedMap<String, Set<String>> reachableFrom(
+      Collection<Type> roots, Predicate<Type> filter) {
     Deque<JavaType> pending = new ArrayDeque<>();
     roots.stream()
         .flatMap(
@@ -89,8 +90,8 @@ public record BeanProperties(
       if (seen.add(type)) {
         BeanProperties bean = of(type.getRawClass());
         Set<String> names = new TreeSet<>(bean.types.keySet());
-names.removeIf(name -> !filter.test(bean.types.get(name)));
-if (!names.isEmpty()) {
+        names.removeIf(name -> !filter.test(bean.types.get(name)));
+        if (!names.isEmpty()) {
           classes.put(nameOf(type.getRawClass()), names);
         }
         pending.addAll(bean.types.values());

@@ -1,7 +1,7 @@
 package io.raftoral.workflow.payload;
 
-import java.lang.reflect.Type;
 import io.raftoral.workflow.PayloadException;
+import java.lang.reflect.Type;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -60,8 +60,8 @@ public final class DecodingLoss {
   /**
    * Returns a description of the loss and its remedy, or null. It contains no values.
    *
-   * @param wasDeclared whether the writer's class confirms a suspected change. A client or worker may
-   *     also just send a property that no build knows
+   * @param wasDeclared whether the writer's class confirms a suspected change. A client or worker
+   *     may also just send a property that no build knows
    */
   public static @Nullable String find(
       TypedValue decoded, byte[] stored, Predicate<Change> wasDeclared) {
@@ -79,11 +79,11 @@ public final class DecodingLoss {
       }
       DecodingLoss search = new DecodingLoss(decoded.beans(), wasDeclared);
       Object storedTree = JsonTrees.parse(stored);
-Object keptTree = JsonTrees.parse(kept);
-if (!(decoded.type() instanceof Payloads.Parts)) {
-search.checkConversion(new Conversion("", ""), decoded.type(), storedTree, keptTree);
-}
-search.compare(JsonPointer.empty(), storedTree, keptTree);
+      Object keptTree = JsonTrees.parse(kept);
+      if (!(decoded.type() instanceof Payloads.Parts)) {
+        search.checkConversion(new Conversion("", ""), decoded.type(), storedTree, keptTree);
+      }
+      search.compare(JsonPointer.empty(), storedTree, keptTree);
       return search.problem != null ? search.problem : search.findMove();
     } catch (PayloadException | JacksonException readOnly) {
       // A class that can only be decoded does not reveal what it has kept.
@@ -118,15 +118,31 @@ search.compare(JsonPointer.empty(), storedTree, keptTree);
     Map<String, Object> resolved = bean == null ? stored : BeanProperties.of(bean).resolve(stored);
     if (bean != null) {
       compareNames(at, bean, resolved, kept);
-BeanProperties.of(bean).types().forEach((name, type) -> checkConversion(new Conversion(BeanProperties.nameOf(bean), name), type, resolved.get(name), kept.get(name)));
+      BeanProperties.of(bean)
+          .types()
+          .forEach(
+              (name, type) ->
+                  checkConversion(
+                      new Conversion(BeanProperties.nameOf(bean), name),
+                      type,
+                      resolved.get(name),
+                      kept.get(name)));
     }
     resolved.forEach((name, value) -> compare(at.appendProperty(name), value, kept.get(name)));
   }
 
-  private void checkConversion(Conversion change, Type type, @Nullable Object stored, @Nullable Object kept) {
-    if (NumberMeaning.of(type) == NumberMeaning.TIME_OR_BOOLEAN && hasNumber(stored) && kept != null && !hasNumber(kept) && wasDeclared.test(change)) {
-      problem = (change.property.isEmpty() ? "the value" : "property \"" + change.property + "\" of " + change.className)
-          + " was a number, but is now a time or boolean. Restore its type, or register a new version";
+  private void checkConversion(
+      Conversion change, Type type, @Nullable Object stored, @Nullable Object kept) {
+    if (NumberMeaning.of(type) == NumberMeaning.TIME_OR_BOOLEAN
+        && hasNumber(stored)
+        && kept != null
+        && !hasNumber(kept)
+        && wasDeclared.test(change)) {
+      problem =
+          (change.property.isEmpty()
+                  ? "the value"
+                  : "property \"" + change.property + "\" of " + change.className)
+              + " was a number, but is now a time or boolean. Restore its type, or register a new version";
     }
   }
 
@@ -165,8 +181,12 @@ BeanProperties.of(bean).types().forEach((name, type) -> checkConversion(new Conv
             problem =
                 "the JSON has \"%1$s\", but %2$s has %3$s instead. If it was renamed, annotate it with @JsonProperty(\"%1$s\") or @JsonAlias(\"%1$s\"); if it was removed, annotate the class with @JsonIgnoreProperties(\"%1$s\")"
                     .formatted(name, bean.getSimpleName(), candidates);
-          } else if (problem == null && !absent.isEmpty() && wasDeclared.test(new Replacement(BeanProperties.nameOf(bean), stored.keySet()))) {
-            problem = "the JSON was written from another class: it has \"%s\", but %s has %s instead. Restore the type, or register a new version".formatted(name, bean.getSimpleName(), absent);
+          } else if (problem == null
+              && !absent.isEmpty()
+              && wasDeclared.test(new Replacement(BeanProperties.nameOf(bean), stored.keySet()))) {
+            problem =
+                "the JSON was written from another class: it has \"%s\", but %s has %s instead. Restore the type, or register a new version"
+                    .formatted(name, bean.getSimpleName(), absent);
           }
         });
   }

@@ -1,7 +1,7 @@
 package io.raftoral.workflow.payload;
 
-import io.raftoral.workflow.RaftoralException;
 import io.raftoral.workflow.PayloadException;
+import io.raftoral.workflow.RaftoralException;
 import io.raftoral.workflow.bytecode.PlatformValues;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Field;
@@ -16,8 +16,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an exception has besides a message, each field as JSON, and the exception made anew of that. Its own constructors are not
- * called, as in deserialization: they may want anything, and most change the message.
+ * What an exception has besides a message, each field as JSON, and the exception made anew of that.
+ * Its own constructors are not called, as in deserialization: they may want anything, and most
+ * change the message.
  */
 public final class ExceptionFields {
   /** How long all fields of an exception may be together, in characters of JSON. */
@@ -50,7 +51,8 @@ public final class ExceptionFields {
   }
 
   /** An exception with this message and these fields; null if it cannot be made of them. */
-  public static @Nullable Exception make(Class<? extends Exception> type, String message, Map<String, String> json) {
+  public static @Nullable Exception make(
+      Class<? extends Exception> type, String message, Map<String, String> json) {
     try {
       Map<String, Field> fields = fields(type);
       Class<?> platform = type;
@@ -89,7 +91,8 @@ public final class ExceptionFields {
     boolean hasNewField = !json.keySet().containsAll(fields.keySet());
     for (Map.Entry<String, String> recorded : json.entrySet()) {
       String name = recorded.getKey();
-      if (recorded.getValue().equals("null") || isSql(type) && (name.equals(SQL_STATE) || name.equals(SQL_CODE))) {
+      if (recorded.getValue().equals("null")
+          || isSql(type) && (name.equals(SQL_STATE) || name.equals(SQL_CODE))) {
         continue;
       }
       Field field = fields.get(name);
@@ -102,7 +105,8 @@ public final class ExceptionFields {
 
   private static boolean misreads(Field field, String json) {
     try {
-      TypedValue decoded = new TypedValue(PAYLOADS, field.getGenericType(), value(field.getGenericType(), json));
+      TypedValue decoded =
+          new TypedValue(PAYLOADS, field.getGenericType(), value(field.getGenericType(), json));
       return DecodingLoss.find(decoded, Payloads.bytes(json), DecodingLoss.ALL_DECLARED) != null;
     } catch (PayloadException unreadable) {
       // A value of another type may have been just as unreadable for the build that recorded it.
@@ -111,10 +115,12 @@ public final class ExceptionFields {
     }
   }
 
-  private static Object create(Class<?> type, Class<?> platform, String message, Map<String, String> json)
+  private static Object create(
+      Class<?> type, Class<?> platform, String message, Map<String, String> json)
       throws ReflectiveOperationException {
     if (isSql(type)) {
-      Constructor<?> constructor = platform.getDeclaredConstructor(String.class, String.class, int.class);
+      Constructor<?> constructor =
+          platform.getDeclaredConstructor(String.class, String.class, int.class);
       Object state = value(String.class, json.getOrDefault(SQL_STATE, "null"));
       Object code = value(int.class, json.getOrDefault(SQL_CODE, "0"));
       return without(type, constructor).newInstance(message, state, code);
@@ -122,8 +128,12 @@ public final class ExceptionFields {
     return without(type, platform.getDeclaredConstructor(String.class)).newInstance(message);
   }
 
-  /** Makes an object of {@code type} by a constructor of a superclass. The JDK has this for libraries that deserialize. */
-  private static Constructor<?> without(Class<?> type, Constructor<?> ofSuperclass) throws ReflectiveOperationException {
+  /**
+   * Makes an object of {@code type} by a constructor of a superclass. The JDK has this for
+   * libraries that deserialize.
+   */
+  private static Constructor<?> without(Class<?> type, Constructor<?> ofSuperclass)
+      throws ReflectiveOperationException {
     if (ofSuperclass.getDeclaringClass() == type) {
       return ofSuperclass;
     }
@@ -135,12 +145,16 @@ public final class ExceptionFields {
             .invoke(instance, type, ofSuperclass);
   }
 
-  /** Those that the application's or a library's own classes declare, and that would be serialized. */
+  /**
+   * Those that the application's or a library's own classes declare, and that would be serialized.
+   */
   private static Map<String, Field> fields(Class<?> type) {
     Map<String, Field> fields = new LinkedHashMap<>();
     for (Class<?> each = type; each != null && !isPlatform(each); each = each.getSuperclass()) {
       for (Field field : each.getDeclaredFields()) {
-        if (!Modifier.isStatic(field.getModifiers()) && !Modifier.isTransient(field.getModifiers()) && !field.isSynthetic()) {
+        if (!Modifier.isStatic(field.getModifiers())
+            && !Modifier.isTransient(field.getModifiers())
+            && !field.isSynthetic()) {
           if (!isValue(field.getType())) {
             throw new IllegalArgumentException(field + " holds what is no value");
           }
@@ -161,7 +175,10 @@ public final class ExceptionFields {
     return type.isPrimitive()
         || (isPlatform(type)
             ? PlatformValues.contains(type.getName().replace('.', '/'))
-            : type.isEnum() || type.isRecord() || type.isSealed() || PAYLOADS.roundTrip(type).isEmpty());
+            : type.isEnum()
+                || type.isRecord()
+                || type.isSealed()
+                || PAYLOADS.roundTrip(type).isEmpty());
   }
 
   private static boolean isPlatform(Class<?> type) {
@@ -178,7 +195,8 @@ public final class ExceptionFields {
     return false;
   }
 
-  private static @Nullable Object get(Throwable thrown, String getter) throws ReflectiveOperationException {
+  private static @Nullable Object get(Throwable thrown, String getter)
+      throws ReflectiveOperationException {
     for (Class<?> each = thrown.getClass(); each != null; each = each.getSuperclass()) {
       if (each.getName().equals("java.sql.SQLException")) {
         Method method = each.getMethod(getter);

@@ -48,7 +48,8 @@ final class JsonTrees {
   }
 
   static boolean isNumber(@Nullable Object node) {
-    return node instanceof RawValue literal && !Character.isLetter(literal.rawValue().toString().charAt(0));
+    return node instanceof RawValue literal
+        && !Character.isLetter(literal.rawValue().toString().charAt(0));
   }
 
   static byte[] write(Object tree) {

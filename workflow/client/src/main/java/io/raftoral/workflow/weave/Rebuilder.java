@@ -70,8 +70,9 @@ final class Rebuilder {
   boolean canRebuild(SideEffectFailedException failed) {
     Map<String, String> fields =
         failed.getCause() instanceof RecordedException recorded ? recorded.fields() : null;
-    return made(failed.failureType(), failed.failureMessage(), fields, failed) instanceof Exception made
- && (fields == null || !ExceptionFields.losesField(made.getClass(), fields));
+    return made(failed.failureType(), failed.failureMessage(), fields, failed)
+            instanceof Exception made
+        && (fields == null || !ExceptionFields.losesField(made.getClass(), fields));
   }
 
   boolean hasClass(String name) {

@@ -32,8 +32,11 @@ class TypeChangeTest {
   @TempDir Path directory;
 
   @ParameterizedTest
-  @CsvSource(delimiter = ';', quoteCharacter = '`', textBlock =
-      """
+  @CsvSource(
+      delimiter = ';',
+      quoteCharacter = '`',
+      textBlock =
+          """
       [long|Duration];             5000;              in;              5000;   was a number
       Delay;                       {'time':5000};     in.time;         5000;   was a number
       Dates;                       {'all':[5]};       in.all;          [5];    was a number
@@ -41,7 +44,8 @@ class TypeChangeTest {
       [Request|Order];             {'order':{'id':2}}; in[.order|].id; 2;      another class
       Widened;                     {'n':1,'time':5};  in.time;         PT5S;
       """)
-  void changedInput(String type, String input, String value, String result, @Nullable String problem) {
+  void changedInput(
+      String type, String input, String value, String result, @Nullable String problem) {
     check(
         """
         public record Delay([long|Duration] time) {}
@@ -50,22 +54,36 @@ class TypeChangeTest {
         public record Request(Order order) {}
         public record Widened([int|long] n, Duration time[|, int added]) {}
         public String run(%s in) { finish(0); return "" + %s; }
-        """.formatted(type, value), input, result, problem);
+        """
+            .formatted(type, value),
+        input,
+        result,
+        problem);
   }
 
   @ParameterizedTest
-  @CsvSource({"[long|Duration], [5|null], was a number", "[int|boolean], [5|true], was a number", "[int|long], 5,"})
+  @CsvSource({
+    "[long|Duration], [5|null], was a number",
+    "[int|boolean], [5|true], was a number",
+    "[int|long], 5,"
+  })
   void changedResult(String type, String value, @Nullable String problem) {
     check(
         """
         @SideEffect %s fetch() { return %s; }
         public String run(int in) { return finish(fetch()); }
-        """.formatted(type, value), "1", "5", problem);
+        """
+            .formatted(type, value),
+        "1",
+        "5",
+        problem);
   }
 
   @ParameterizedTest
-  @CsvSource(delimiter = '#', textBlock =
-      """
+  @CsvSource(
+      delimiter = '#',
+      textBlock =
+          """
       String [code|reason] = "A"               # [code|reason]       # one of its fields
       Code code = Code.[A|B]                   # code                # one of its fields
       Detail detail = new Detail("A")          # detail.[text|body]  # one of its fields
@@ -82,12 +100,37 @@ class TypeChangeTest {
         public String run(int in) {
           try { return charge(); } catch (Declined e) { return finish(e.%s); }
         }
-        """.formatted(fields, value), "1", "A", problem);
+        """
+            .formatted(fields, value),
+        "1",
+        "A",
+        problem);
   }
 
-  /** The rollout stops with the problem, or passes if that is null. The run is unharmed either way. */
+  @ParameterizedTest
+  @CsvSource({
+    "[void|String], [|return null;], was void",
+    "String, return null;,",
+    "[String|void], [return null;|],"
+  })
+  void nullResult(String type, String body, @Nullable String problem) {
+    check(
+        """
+        @SideEffect %s fetch() { %s }
+        public String run(int in) { fetch(); return finish(in); }
+        """
+            .formatted(type, body),
+        "1",
+        "1",
+        problem);
+  }
+
+  /**
+   * The rollout stops with the problem, or passes if that is null. The run is unharmed either way.
+   */
   private void check(String members, String input, String result, @Nullable String problem) {
-    RefactoringScenario scenario = new RefactoringScenario(compile(members, "$1"), OwnersMode.EVERY_NODE, Set.of());
+    RefactoringScenario scenario =
+        new RefactoringScenario(compile(members, "$1"), OwnersMode.EVERY_NODE, Set.of());
     scenario.cluster.start("open", input);
 
     String reported = scenario.rollOut(compile(members, "$2"), ReplayCheck.ENFORCE);
@@ -102,6 +145,8 @@ class TypeChangeTest {
   }
 
   private Class<?> compile(String members, String alternative) {
-    return new GeneratedCheckout(HEADER + members.replaceAll("\\[(.*?)\\|(.*?)]", alternative) + "}---").compile(directory);
+    return new GeneratedCheckout(
+            HEADER + members.replaceAll("\\[(.*?)\\|(.*?)]", alternative) + "}---")
+        .compile(directory);
   }
 }

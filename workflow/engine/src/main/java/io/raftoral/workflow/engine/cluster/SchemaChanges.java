@@ -1,6 +1,5 @@
 package io.raftoral.workflow.engine.cluster;
 
-import java.util.Collections;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.bytecode.DeclaredNames;
 import io.raftoral.workflow.engine.state.codec.RecordCodec;
@@ -13,6 +12,7 @@ import io.raftoral.workflow.payload.Payloads;
 import io.raftoral.workflow.payload.TypedValue;
 import io.raftoral.workflow.wire.Schedule;
 import java.lang.reflect.Type;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -60,7 +60,12 @@ public final class SchemaChanges {
         Stream.concat(
                 deployed.stream(), announced.stream().filter(each -> !deployed.contains(each)))
             .toList();
-    classesDiffer = all.stream().anyMatch(schema -> !schema.classes().equals(local.classes()) || !schema.numbers().equals(local.numbers()));
+    classesDiffer =
+        all.stream()
+            .anyMatch(
+                schema ->
+                    !schema.classes().equals(local.classes())
+                        || !schema.numbers().equals(local.numbers()));
     for (Period period : history) {
       if (period.version == version && !computesNames) {
         retiredMessages.addAll(period.schema.handlers());
@@ -105,25 +110,39 @@ public final class SchemaChanges {
   }
 
   private boolean wasNumber(DecodingLoss.Conversion conversion) {
-    return all.stream().anyMatch(schema -> counterpartNames(schema, conversion.className())
-        .anyMatch(name -> schema.numbers().getOrDefault(name, Set.of()).contains(conversion.property())));
+    return all.stream()
+        .anyMatch(
+            schema ->
+                counterpartNames(schema, conversion.className())
+                    .anyMatch(
+                        name ->
+                            schema
+                                .numbers()
+                                .getOrDefault(name, Set.of())
+                                .contains(conversion.property())));
   }
 
   /**
-   * Whether an object fits no build of the class that reads it, but fits a different class of another build.
-   * Clients may omit properties, so a partial fit counts if the reader would keep nothing.
+   * Whether an object fits no build of the class that reads it, but fits a different class of
+   * another build. Clients may omit properties, so a partial fit counts if the reader would keep
+   * nothing.
    */
   private boolean wasOtherClass(DecodingLoss.Replacement replacement) {
     Set<String> stored = replacement.stored();
     Set<String> read = local.classes().get(replacement.className());
-    if (read == null || all.stream().flatMap(schema -> counterparts(schema, replacement.className()).stream()).anyMatch(properties -> properties.containsAll(stored))) {
+    if (read == null
+        || all.stream()
+            .flatMap(schema -> counterparts(schema, replacement.className()).stream())
+            .anyMatch(properties -> properties.containsAll(stored))) {
       return false;
     }
     boolean keepsNothing = Collections.disjoint(read, stored);
     return all.stream()
         .filter(schema -> !schema.classes().keySet().equals(local.classes().keySet()))
         .flatMap(schema -> schema.classes().values().stream())
-        .anyMatch(properties -> keepsNothing ? properties.containsAll(stored) : properties.equals(stored));
+        .anyMatch(
+            properties ->
+                keepsNothing ? properties.containsAll(stored) : properties.equals(stored));
   }
 
   /** Whether some build had the lost property instead of the missing one. */
@@ -151,12 +170,32 @@ public final class SchemaChanges {
    * lacks.
    */
   private List<Set<String>> counterparts(TypeSchema other, String className) {
-    return counterpartNames(other, className).map(name -> other.classes().getOrDefault(name, Set.of())).toList();
+    return counterpartNames(other, className)
+        .map(name -> other.classes().getOrDefault(name, Set.of()))
+        .toList();
   }
 
   private Stream<String> counterpartNames(TypeSchema other, String className) {
-    return other.classes().containsKey(className) ? Stream.of(className)
+    return other.classes().containsKey(className)
+        ? Stream.of(className)
         : other.classes().keySet().stream().filter(name -> !local.classes().containsKey(name));
+  }
+
+  /**
+   * Checks whether a side effect has recorded null only because it is void in the deployed build.
+   */
+  public @Nullable String checkNullResult(String effect) {
+    return history.reversed().stream()
+        .filter(period -> period.version == version)
+        .findFirst()
+        .filter(
+            deployed ->
+                deployed.schema.voidEffects().contains(effect)
+                    && !local.voidEffects().contains(effect))
+        .map(
+            _ ->
+                "the side effect was void, so its recorded calls would return null. Give it a new name, behind changed(...)")
+        .orElse(null);
   }
 
   /** Whether {@link #checkMessageName} rejects any name. */

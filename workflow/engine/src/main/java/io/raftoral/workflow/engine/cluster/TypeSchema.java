@@ -1,7 +1,5 @@
 package io.raftoral.workflow.engine.cluster;
 
-import io.raftoral.workflow.payload.NumberMeaning;
-import java.util.Arrays;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.SignalTypes;
 import io.raftoral.workflow.WorkflowType;
@@ -9,11 +7,13 @@ import io.raftoral.workflow.bytecode.DeclaredNames;
 import io.raftoral.workflow.bytecode.ParameterNames;
 import io.raftoral.workflow.bytecode.PayloadScanner;
 import io.raftoral.workflow.payload.BeanProperties;
+import io.raftoral.workflow.payload.NumberMeaning;
 import io.raftoral.workflow.payload.Payloads;
 import io.raftoral.workflow.wire.Format;
 import java.lang.reflect.Type;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -38,9 +38,13 @@ record TypeSchema(
     Map<String, List<String>> parameters,
     Set<String> handlers,
     Set<String> received,
-    Set<String> variables, Map<String, Set<String>> numbers, Map<String, List<NumberMeaning>> parameterTypes) {
+    Set<String> variables,
+    Map<String, Set<String>> numbers,
+    Map<String, List<NumberMeaning>> parameterTypes,
+    Set<String> voidEffects) {
   static final TypeSchema UNKNOWN =
-      new TypeSchema(Map.of(), Map.of(), Set.of(), Set.of(), Set.of(), Map.of(), Map.of());
+      new TypeSchema(
+          Map.of(), Map.of(), Set.of(), Set.of(), Set.of(), Map.of(), Map.of(), Set.of());
 
   TypeSchema {
     classes = Map.copyOf(classes);
@@ -48,8 +52,9 @@ record TypeSchema(
     handlers = Set.copyOf(handlers);
     received = Set.copyOf(received);
     variables = Set.copyOf(variables);
-numbers = Map.copyOf(numbers);
-parameterTypes = Map.copyOf(parameterTypes);
+    voidEffects = Set.copyOf(voidEffects);
+    numbers = Map.copyOf(numbers);
+    parameterTypes = Map.copyOf(parameterTypes);
   }
 
   static TypeSchema of(WorkflowType<?, ?> type) {
@@ -64,7 +69,7 @@ parameterTypes = Map.copyOf(parameterTypes);
     payloads.addAll(uses.types());
     Set<String> variables = new TreeSet<>(uses.variables());
     Map<String, List<String>> parameters = new TreeMap<>();
-Map<String, List<NumberMeaning>> parameterTypes = new TreeMap<>();
+    Map<String, List<NumberMeaning>> parameterTypes = new TreeMap<>();
     if (type.code() instanceof DeclaredNames declared) {
       variables.addAll(declared.variables().keySet());
       payloads.addAll(declared.variables().values());
@@ -72,7 +77,11 @@ Map<String, List<NumberMeaning>> parameterTypes = new TreeMap<>();
           .methods()
           .forEach(
               (name, method) -> {
-parameterTypes.put(name, Arrays.stream(method.getGenericParameterTypes()).map(NumberMeaning::of).toList());
+                parameterTypes.put(
+                    name,
+                    Arrays.stream(method.getGenericParameterTypes())
+                        .map(NumberMeaning::of)
+                        .toList());
                 if (method.getParameterCount() > 1) {
                   parameters.put(name, ParameterNames.of(method));
                 }
@@ -83,7 +92,11 @@ parameterTypes.put(name, Arrays.stream(method.getGenericParameterTypes()).map(Nu
         parameters,
         handlers.keySet(),
         uses.messages().keySet(),
-variables, BeanProperties.reachableFrom(payloads, each -> NumberMeaning.of(each) == NumberMeaning.NUMBER), parameterTypes);
+        variables,
+        BeanProperties.reachableFrom(
+            payloads, each -> NumberMeaning.of(each) == NumberMeaning.NUMBER),
+        parameterTypes,
+        type.code() instanceof DeclaredNames names ? names.voidEffects() : Set.of());
   }
 
   /** Returns {@link #UNKNOWN} for a schema that this release cannot read. */
@@ -108,7 +121,9 @@ variables, BeanProperties.reachableFrom(payloads, each -> NumberMeaning.of(each)
     return handlers.contains(message) || received.contains(message);
   }
 
-  /** Describes why a method would misread the arguments of an earlier schema; null if it would not. */
+  /**
+   * Describes why a method would misread the arguments of an earlier schema; null if it would not.
+   */
   @Nullable String parameterChangeSince(TypeSchema earlier, String method) {
     String reordering = reorderingSince(earlier, method);
     List<NumberMeaning> before = earlier.parameterTypes.getOrDefault(method, List.of());
@@ -118,7 +133,11 @@ variables, BeanProperties.reachableFrom(payloads, each -> NumberMeaning.of(each)
     }
     for (int i = 0; i < before.size(); i++) {
       if (before.get(i) == NumberMeaning.NUMBER && after.get(i) == NumberMeaning.TIME_OR_BOOLEAN) {
-        return "parameter " + (i + 1) + " of " + describe(method) + " was a number, but is now a time or boolean. Restore its type";
+        return "parameter "
+            + (i + 1)
+            + " of "
+            + describe(method)
+            + " was a number, but is now a time or boolean. Restore its type";
       }
     }
     return null;

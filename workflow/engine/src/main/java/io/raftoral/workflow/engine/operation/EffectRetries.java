@@ -149,7 +149,8 @@ final class EffectRetries<T extends @Nullable Object> {
         new UnreadableHistory(
             context,
             "the failure of effect " + options.name(),
-            failure.type() + " is missing or cannot be instantiated, or one of its fields has another name or type");
+            failure.type()
+                + " is missing or cannot be instantiated, or one of its fields has another name or type");
     FailureHandling handling = failed.handling();
     if (handling != null && handling.rebuildable() && !rules.canRebuild(failure)) {
       throw history.block();

@@ -71,6 +71,9 @@ final class ResultCodec<T extends @Nullable Object> {
       case Result.Value value -> {
         context.branch().incarnation().chargeJsonBytes(value.json().length);
         Object decoded = result == verified ? verifiedValue : readOrBlock(value);
+        if (decoded == null && type != Void.class && kind.equals("effect")) {
+          new StoredValues(context).checkNullResult(name);
+        }
         String loss =
             result == verified && !fromWorker
                 ? null

@@ -55,6 +55,16 @@ record StoredValues(RunContext context) {
         : null;
   }
 
+  /**
+   * Only the replay check rejects a null result: the journal does not show whether the body
+   * returned it.
+   */
+  void checkNullResult(String effect) {
+    if (isCheck()) {
+      blockIfPresent("the result of effect " + effect, changes().checkNullResult(effect));
+    }
+  }
+
   private @Nullable String findLoss(Type type, @Nullable Object value, byte[] json) {
     return changes().checkValue(new TypedValue(context.payloads(), type, value), json);
   }
