@@ -13,22 +13,22 @@ import java.util.HexFormat;
 import java.util.zip.CRC32C;
 
 /**
- * Small files of text whose last line is a checksum of those before it, {@code crc32c 1a2b3c4d}: a person can read them,
- * and a program can tell whether they are whole.
+ * Small, human-readable text files with corruption detection. The last line is a checksum of the
+ * preceding lines, such as {@code crc32c 1a2b3c4d}.
  */
 public final class ChecksummedText {
   private static final String CHECKSUM = "crc32c ";
 
-  /** A file this large is none of these; nothing of it is read into memory. */
+  /** Larger files are treated as invalid without being read. */
   private static final long MAX_BYTES = 1 << 20;
 
   private ChecksummedText() {}
 
   /**
-   * Writes the file so that a crash at any point leaves the old one (or none), or the new: temporary file beside it, fsync,
-   * rename, fsync of the directory.
+   * Replaces the file atomically, so that a crash leaves the old file (if any) or the new one.
+   * Writes and syncs a temporary file, renames it, then syncs the directory.
    *
-   * @param body lines, the last one ended
+   * @param body the content, ending with a newline
    */
   public static void write(Path file, String body) throws IOException {
     Path target = file.toAbsolutePath();
@@ -46,23 +46,23 @@ public final class ChecksummedText {
     Directories.sync(target.resolveSibling("."));
   }
 
-  /** What the file says, unchecked; empty if it is too large to be such a file. */
+  /** Returns the unverified content, or an empty string if the file is too large. */
   static String readRaw(Path file) throws IOException {
     return Files.size(file) > MAX_BYTES ? "" : new String(Files.readAllBytes(file), StandardCharsets.UTF_8);
   }
 
-  /** What a file holds that says {@code body}: lines, the last one ended. */
+  /** Returns {@code body}, which must end with a newline, followed by its checksum line. */
   public static byte[] sealed(String body) {
     return (body + checksum(body)).getBytes(StandardCharsets.UTF_8);
   }
 
-  /** The lines before the checksum; empty if the text is not what was written. */
+  /** Returns the lines before the checksum, or an empty string if the checksum does not match. */
   public static String body(String text) {
     int end = text.lastIndexOf(CHECKSUM);
     return end >= 0 && text.substring(end).equals(checksum(text.substring(0, end))) ? text.substring(0, end) : "";
   }
 
-  /** The lines before the checksum; empty if the file is not what was written. */
+  /** Reads the lines before the checksum. Returns an empty string if the file is corrupt. */
   public static String read(Path file) throws IOException {
     return body(readRaw(file));
   }

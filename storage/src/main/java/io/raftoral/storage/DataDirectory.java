@@ -20,15 +20,15 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One node's directory: held by one node at a time, and by the node it belongs to.
+ * A node's data directory. It is locked while open, and only the node that owns it can open it.
  *
  * <pre>
  * DIR/lock       locked as long as a node runs
- * DIR/identity   whom the directory belongs to
- * DIR/life       the number of the node's last process
+ * DIR/identity   the node that owns the directory
+ * DIR/life       the last process generation
  * DIR/log/       the Raft log (RocksDB)
  * DIR/state/     the applied state (RocksDB)
- * DIR/filling    there while a backup is being restored into the directory
+ * DIR/filling    exists while a backup is being restored into the directory
  * DIR/superseded why the node must not start: its cluster was bootstrapped by mistake
  * DIR/*.created  left by each store once it exists, so that its absence is noticed
  * </pre>
@@ -43,15 +43,15 @@ public final class DataDirectory implements AutoCloseable {
   private static final String STATE = "state";
   private static final String SUPERSEDED = "superseded";
 
-  /** There as long as the directory is being filled with data that was made elsewhere. */
+  /** Marker file that exists while external data is being restored into the directory. */
   private static final String FILLING = "filling";
 
-  /** What a store's marker is called, after the store. */
+  /** Suffix that turns a store's name into the name of its marker file. */
   private static final String CREATED = ".created";
 
   /**
-   * What may lie in a directory that has no identity yet: traces of a first start that was cut
-   * short, or of mkfs.
+   * Files allowed in a directory without an identity: leftovers of an interrupted first start or of
+   * mkfs.
    */
   private static final Set<String> HARMLESS = Set.of(LOCK, IDENTITY_TEMPORARY, "lost+found");
 
@@ -60,8 +60,7 @@ public final class DataDirectory implements AutoCloseable {
   private final DirectoryLock lock;
 
   /**
-   * Tells the file of the lock from any other that may be put there, null where the file system
-   * cannot.
+   * The lock file's file key, used to detect its replacement. Null if the file system has no keys.
    */
   private final @Nullable Object key;
 
@@ -73,11 +72,11 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /**
-   * Takes a directory for a node. It is created if it does not exist, and marked with the node's
-   * identity if it is empty.
+   * Opens and locks a node's directory. Creates it if necessary, and writes the identity if it is
+   * empty.
    *
-   * @throws StorageException if the directory is in use, belongs to another node, is damaged or
-   *     cannot be written to
+   * @throws StorageException if the directory is in use, belongs to another node, is damaged or is
+   *     not writable
    */
   public static DataDirectory open(Path directory, Identity identity) {
     try {
@@ -95,13 +94,12 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /**
-   * Fills an empty directory with a node's data that was made elsewhere, such as a backup. Until
-   * {@code filler} has returned no node opens the directory, whatever happens; what a filling that
-   * was cut short left behind is removed.
+   * Fills an empty directory with external data, such as a backup. No node can open the directory
+   * until {@code filler} has returned, even after a crash. Leftovers of an interrupted attempt are
+   * removed first.
    *
-   * @param filler puts the data where the directory that it is given wants them, and makes them
-   *     durable
-   * @throws StorageException if the directory holds anything, is in use, or cannot be written to
+   * @param filler writes the data to the given directory's paths and makes it durable
+   * @throws StorageException if the directory is not empty, is in use or is not writable
    */
   public static void fill(Path directory, Identity identity, Consumer<DataDirectory> filler) {
     try {
@@ -131,7 +129,7 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
-  /** Removes what a filling that was cut short left; the marker goes last. */
+  /** Removes the leftovers of an interrupted restore, but keeps the lock and the marker. */
   private static void clear(Path directory) throws IOException {
     try (Stream<Path> all = Files.walk(directory)) {
       Set<Path> kept = Set.of(directory, directory.resolve(LOCK), directory.resolve(FILLING));
@@ -143,9 +141,9 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /**
-   * Reads which node a directory belongs to without taking it; it may be in use.
+   * Reads a directory's identity without locking it. The directory may be in use.
    *
-   * @throws StorageException if it belongs to no node, or its identity cannot be read
+   * @throws StorageException if the identity is missing or unreadable
    */
   public static Identity readIdentity(Path directory) {
     Path file = directory.resolve(IDENTITY);
@@ -175,8 +173,8 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /**
-   * Whether its files are still there. Open files outlive their removal, so a node whose directory
-   * was cleared or replaced works on, and has lost everything when its process ends.
+   * Returns whether the directory's files still exist. Open files survive deletion, so a node whose
+   * directory was cleared or replaced keeps running, and loses all its data when it exits.
    */
   public boolean isThere() {
     return isOwned(directory) && Objects.equals(key, key(directory.resolve(LOCK)));
@@ -214,10 +212,10 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /**
-   * A number for the node's present process: greater than that of each former one, also where the
-   * clock has gone back, and where the directory is new.
+   * Allocates a process generation greater than all of this node's earlier ones. The stored value
+   * covers a clock that was set back, and the clock covers a new directory.
    *
-   * @param nowMs the wall clock
+   * @param nowMs the wall-clock time
    */
   public long nextLife(long nowMs) {
     Path file = directory.resolve(LIFE);
@@ -273,7 +271,7 @@ public final class DataDirectory implements AutoCloseable {
     return directory.resolve("server");
   }
 
-  /** Lets go of the directory. Whatever was opened in it must be closed before. */
+  /** Releases the lock. The caller must close the directory's stores first. */
   @Override
   public void close() {
     lock.close();
@@ -293,7 +291,10 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
-  /** Whose directory it is from now on. */
+  /**
+   * Validates the stored identity, or writes {@code identity} to a new directory. Returns the
+   * owner.
+   */
   private static Identity claim(Path directory, Identity identity) throws IOException {
     if (Files.exists(directory.resolve(FILLING))) {
       throw new StorageException(
@@ -360,10 +361,10 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /**
-   * A node opens its log before its state, so where a state was once, a log was too. Without it the
-   * node would not know what it has voted and acknowledged. (A state that is gone is no such loss:
-   * it is applied again from the log, or the driver refuses because the log does not reach back far
-   * enough.)
+   * Rejects a directory that has lost its log, and with it the node's votes and acknowledged
+   * entries. A node creates its log before its state store, so a state marker implies that a log
+   * existed. A missing state store is safe: the driver rebuilds it from the log, or fails if the
+   * log has been compacted too far.
    */
   private static void requireLog(Path directory) {
     Path log = directory.resolve(LOG + CREATED);

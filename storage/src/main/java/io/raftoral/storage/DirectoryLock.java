@@ -11,12 +11,12 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps a second node out of a data directory.
+ * Prevents two nodes from opening the same data directory.
  *
- * <p>The file lock keeps other processes out; the operating system lets go of it when the process
- * dies, however it dies. It does not keep this process out (POSIX locks belong to the process, and
- * closing any descriptor of the file drops them), so the directories that are open in this JVM are
- * remembered as well.
+ * <p>A file lock excludes other processes, and the operating system releases it however the process
+ * exits. It does not protect against this process: POSIX locks are per process, and closing any
+ * descriptor of the file releases them. The directories open in this JVM are therefore tracked as
+ * well.
  */
 final class DirectoryLock implements AutoCloseable {
   private static final Set<Path> OPEN_IN_THIS_PROCESS = ConcurrentHashMap.newKeySet();

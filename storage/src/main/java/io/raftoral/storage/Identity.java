@@ -8,9 +8,9 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Which node a data directory belongs to. Written once, when the directory is first used, and never
- * changed: a disk that is mounted in the wrong place must not be taken for a node's memory of its
- * votes. It is kept as lines that a person can read, the last of which is a checksum of the others:
+ * Identifies the node that owns a data directory, so that a wrongly mounted disk is not mistaken
+ * for a node's record of its votes. Written on first use and never changed. The file is
+ * human-readable, and its last line is a checksum:
  *
  * <pre>
  * raftoral-identity 1
@@ -22,15 +22,15 @@ import java.util.TreeMap;
  * crc32c 1a2b3c4d
  * </pre>
  *
- * <p>Names come last on their line because they may contain blanks.
+ * <p>Names come last on their line because they may contain spaces.
  *
  * @param cluster the cluster's name; not blank
  * @param node this node's name, as in {@code n1}; not blank
- * @param nodeId this node's number in Raft; positive
- * @param initialMembers names and numbers of the members with which the cluster was founded;
- *     contains this node unless it joined later
- * @param origin the backup that the cluster was restored from, empty if it was founded without one.
- *     Two clusters of one name that differ in it have different pasts
+ * @param nodeId this node's Raft ID; positive
+ * @param initialMembers names and IDs of the members that bootstrapped the cluster; contains this
+ *     node unless it joined later
+ * @param origin the backup that the cluster was restored from, or empty. Clusters with the same
+ *     name but different origins have different histories
  */
 public record Identity(
     String cluster,
@@ -39,9 +39,7 @@ public record Identity(
     SortedMap<String, Long> initialMembers,
     String origin) {
 
-  /**
-   * The longest name, in characters: names travel in every handshake and stand in every log line.
-   */
+  /** Maximum name length in characters. Names appear in every handshake and log line. */
   public static final int MAX_NAME_LENGTH = 200;
 
   private static final String MAGIC = "raftoral-identity ";
@@ -52,7 +50,7 @@ public record Identity(
    */
   private static final int VERSION = 2;
 
-  /** Of a cluster that was founded without a backup. */
+  /** Creates the identity for a cluster that was not restored from a backup. */
   public Identity(
       String cluster, String node, long nodeId, SortedMap<String, Long> initialMembers) {
     this(cluster, node, nodeId, initialMembers, "");
@@ -93,7 +91,7 @@ public record Identity(
     return initialMembers.getOrDefault(node, 0L) == nodeId;
   }
 
-  /** The same with another origin. */
+  /** Returns a copy with the given origin. */
   public Identity withOrigin(String newOrigin) {
     return new Identity(cluster, node, nodeId, initialMembers, newOrigin);
   }
@@ -122,7 +120,7 @@ public record Identity(
   /** Reads and checks the file. */
   static Identity read(Path file) throws IOException {
     String text = ChecksummedText.readRaw(file);
-    // The version comes before the checksum: a newer format may have another one.
+    // Check the version first: a newer format may use a different checksum.
     if (!text.startsWith(MAGIC)) {
       throw damaged(file, "it does not begin with '" + MAGIC.trim() + "'");
     }

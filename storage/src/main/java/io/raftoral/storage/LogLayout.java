@@ -1,20 +1,22 @@
 package io.raftoral.storage;
 
 /**
- * How a node keeps the Raft log: its entries, votes and commit index. Both make the same promises and share one sync
- * among all writes that wait, and each takes over a directory that the other wrote. The nodes of a cluster may differ.
+ * How a node stores its Raft log: entries, votes and commit index. Both layouts give the same
+ * guarantees, use group commit, and migrate a directory written by the other. Nodes of one cluster
+ * may use different layouts.
  */
 public enum LogLayout {
   /**
-   * Entries live in segment files of a fixed size, which are written over in turn; those that are kept longer than these
-   * last move to a RocksDB behind them. The default: most entries are written once, and a sync does not wait for the file
-   * system's journal.
+   * Stores entries in fixed-size segment files that are reused in rotation. Entries still needed
+   * when their segment is reused move to RocksDB. This is the default: most entries are written
+   * once, and a sync does not wait for the file system's journal.
    */
   SEGMENTS,
 
   /**
-   * Everything is in one RocksDB with its own write-ahead log. Entries are written again when its memory is full, and each
-   * sync changes the size of a file. Release 0.1.0 refuses such a directory.
+   * Stores everything in one RocksDB with its own write-ahead log. Entries are written again when
+   * the memtable is flushed, and each sync changes a file's size. Release 0.1.0 rejects this
+   * layout.
    */
   ROCKSDB
 }

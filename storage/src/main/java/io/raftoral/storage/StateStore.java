@@ -5,12 +5,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * An ordered key-value store that holds the applied state of every group on a node.
  *
- * <p>Keys are ordered as unsigned bytes. Batches are atomic and are seen by reads at once. They
- * become durable later, in the order in which they were written: after a crash the store opens at a
- * prefix of them. The applier therefore puts the applied index into the same batch, and applies the
- * log again from there.
+ * <p>Keys are ordered as unsigned bytes. Batches are atomic and immediately visible. They become
+ * durable later, in write order, so a crash preserves a prefix of them. The applier therefore
+ * includes the applied index in each batch, and replays the log from there.
  *
- * <p>Reads may come from any thread; batches of one group from one thread at a time.
+ * <p>Any thread may read. Only one thread at a time may write a given group's batches.
  */
 public interface StateStore extends AutoCloseable {
 
@@ -24,9 +23,9 @@ public interface StateStore extends AutoCloseable {
   Batch newBatch();
 
   /**
-   * Walks over the keys in {@code [from, to)} of a state that does not change while the walk lasts.
+   * Iterates over the keys in {@code [from, to)} of a consistent snapshot.
    *
-   * @param visitor returns whether to go on
+   * @param visitor returns whether to continue
    */
   void scan(byte[] from, byte[] to, Visitor visitor);
 
@@ -34,8 +33,9 @@ public interface StateStore extends AutoCloseable {
   void scanBackwards(byte[] from, byte[] to, Visitor visitor);
 
   /**
-   * Walks upwards over some keys in {@code [from, to)}, and leaps over the others: cheaper than a
-   * {@link #scan} for each where many keys lie between them. The visitor may read the store.
+   * Performs an ascending skip scan of {@code [from, to)}, in which the visitor chooses the next
+   * key to seek to. Cheaper than one {@link #scan} per key when the keys are far apart. The visitor
+   * may read the store.
    */
   void leap(byte[] from, byte[] to, Leaper visitor);
 
@@ -49,17 +49,15 @@ public interface StateStore extends AutoCloseable {
   }
 
   /**
-   * Holds the store still as it is now, to be read while it moves on. Costs little, but must be
-   * closed.
+   * Returns a point-in-time view that later writes do not affect. It is cheap, but must be closed.
    */
   View view();
 
   /**
-   * Begins to replace all keys in {@code [from, to)} by others, which may be many more than fit
-   * into memory. What an earlier replacement of the same range has gathered is thrown away. There
-   * is one at a time for a range.
+   * Starts replacing all keys in {@code [from, to)}. The new content may be larger than memory. A
+   * range has one replacement at a time; data staged by an earlier one is discarded.
    *
-   * @param from also names the range: two replacements at a time must differ in it
+   * @param from also identifies the range, so it must differ between concurrent replacements
    */
   Replacement replace(byte[] from, byte[] to);
 
@@ -87,16 +85,16 @@ public interface StateStore extends AutoCloseable {
     void deleteRange(byte[] from, byte[] to);
   }
 
-  /** Writes a value where it is to be. */
+  /** Writes a value directly into the batch's buffer. */
   @FunctionalInterface
   interface ValueWriter {
-    /** Fills the bytes from {@code at} on, as many as were announced and no others. */
+    /** Writes exactly the declared number of bytes, starting at {@code at}. */
     void write(byte[] into, int at);
   }
 
-  /** The store as it was at one moment. For one thread at a time. */
+  /** A point-in-time view of the store. Not thread-safe. */
   interface View extends AutoCloseable {
-    /** Walks over the keys in {@code [from, to)}. */
+    /** Iterates over the keys in {@code [from, to)}. */
     void scan(byte[] from, byte[] to, Visitor visitor);
 
     /** May be called twice, and after the store was closed. */
@@ -104,40 +102,39 @@ public interface StateStore extends AutoCloseable {
     void close();
   }
 
-  /** New content for a range of keys, gathered aside. For one thread at a time. */
+  /** Staged content that will replace a key range. Not thread-safe. */
   interface Replacement extends AutoCloseable {
     /**
-     * Takes a key, which has to be greater than the one before and in the range.
+     * Stages a key and its value.
      *
-     * @throws IllegalArgumentException if it is not
+     * @throws IllegalArgumentException if the key is outside the range or not greater than the
+     *     previous key
      */
     void put(byte[] key, byte[] value);
 
     /**
-     * Puts the new content in the place of the old, all at once for those who read, and durably:
-     * when this returns it survives a power cut, and if power is cut before, the store opens with
-     * either the old content or the new. The range must not be written to meanwhile.
+     * Replaces the old content atomically and durably. After a power loss during the call, the
+     * store opens with either the old or the new content. The range must not be written
+     * concurrently.
      */
     void install();
 
-    /** Throws away what was gathered, unless it was installed. May be called twice. */
+    /** Discards the staged content unless it was installed. Idempotent. */
     @Override
     void close();
   }
 
-  /** Sees a key, and says where to go on. */
+  /** The visitor of a skip scan. */
   @FunctionalInterface
   interface Leaper {
-    /**
-     * Returns the least key that is of interest next, greater than {@code key}; null ends the walk.
-     */
+    /** Returns the key to seek to next, which must be greater than {@code key}, or null to stop. */
     byte @Nullable [] visit(byte[] key, byte[] value);
   }
 
-  /** Sees one key after the other. */
+  /** Receives the keys and values of a scan. */
   @FunctionalInterface
   interface Visitor {
-    /** Returns whether to go on. */
+    /** Returns whether to continue. */
     boolean visit(byte[] key, byte[] value);
   }
 }

@@ -13,26 +13,26 @@ public final class StorageException extends RuntimeException {
 
   private final Kind kind;
 
-  /** Kinds of failures, for programs. */
+  /** Machine-readable failure categories. */
   public enum Kind {
-    /** In use: another process, or another node in this one. */
+    /** The directory is in use by another process, or by another node in this process. */
     LOCKED,
-    /** It belongs to another cluster, node or membership, or to another program. */
+    /** The directory belongs to another cluster, node, membership or program. */
     FOREIGN,
-    /** It was written by a newer version of this software. */
+    /** The data was written by a newer release. */
     NEWER_FORMAT,
-    /** What is there is not what was written: a flipped bit, a missing file, a gap in the log. */
+    /** The data is corrupt: for example a flipped bit, a missing file or a gap in the log. */
     DAMAGED,
     /** The operating system reported an error, or the path does not name a directory. */
     IO,
-    /** It must be written to, and that is not permitted. */
+    /** The directory is not writable. */
     READ_ONLY,
-    /** The device has no space left, or takes no more files, or a quota is used up. */
+    /** The device has run out of space or inodes, or a quota is exceeded. */
     FULL,
     /** The store was closed or abandoned. */
     CLOSED;
 
-    /** What to do about it, for messages. */
+    /** Returns advice to include in error messages. */
     public String remedy() {
       return switch (this) {
         case FULL ->
@@ -48,23 +48,23 @@ public final class StorageException extends RuntimeException {
     }
   }
 
-  /** A failure that no exception of the system has caused. */
+  /** Creates an exception without a cause. */
   public StorageException(Kind kind, String message) {
     super(message);
     this.kind = kind;
   }
 
-  /** A failure, and the exception that caused it. */
+  /** Creates an exception with a cause. */
   public StorageException(Kind kind, String message, Throwable cause) {
     super(message, cause);
     this.kind = kind;
   }
 
   /**
-   * What the system has reported, and what to do about it.
+   * Classifies an I/O error and adds the remedy to its message.
    *
-   * @param store what and where, as in {@code log store /data/log}
-   * @param doing what was tried, as in {@code cannot be opened}
+   * @param store the store's kind and path, as in {@code log store /data/log}
+   * @param doing the failed operation, as in {@code cannot be opened}
    */
   public static StorageException of(String store, String doing, IOException e) {
     String message = String.valueOf(e).toLowerCase(Locale.ROOT);
@@ -77,12 +77,14 @@ public final class StorageException extends RuntimeException {
     return new StorageException(kind, store + " " + doing + ": " + e + "; " + kind.remedy(), e);
   }
 
-  /** Whether the system's message, in lower case, says that nothing more can be written. */
+  /** Returns whether a lowercased system error message reports a full disk or an exceeded quota. */
   public static boolean isFull(String message) {
     return message.contains("no space left") || message.contains("quota exceeded");
   }
 
-  /** Something that a store has written is missing or has changed, and may still be somewhere. */
+  /**
+   * Creates an exception for a missing or modified file that the operator may be able to restore.
+   */
   public static StorageException damaged(String store, String what) {
     return new StorageException(
         Kind.DAMAGED,
@@ -92,7 +94,7 @@ public final class StorageException extends RuntimeException {
             + ". Restore the original file, or let the node rejoin its cluster with an empty data directory");
   }
 
-  /** What went wrong, for programs. */
+  /** Returns the failure category. */
   public Kind kind() {
     return kind;
   }

@@ -9,7 +9,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** Waits for the answer to a write, and sees to it that there is only one. */
+/** Awaits a write's completion, and asserts that it completes only once. */
 public final class Answer implements LogStore.Completion {
   private static final long PATIENCE_SECONDS = 20;
   private final CompletableFuture<Boolean> answer = new CompletableFuture<>();
@@ -24,7 +24,7 @@ public final class Answer implements LogStore.Completion {
     assertThat(answer.completeExceptionally(cause)).as("first answer").isTrue();
   }
 
-  /** Whether an answer has come. */
+  /** Whether the write has completed. */
   public boolean isDone() {
     return answer.isDone();
   }

@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.Random;
 
 /**
- * What a group's log holds after the first n of an endless row of operations. The row follows from a seed, so any process
- * that knows the seed knows what ought to be there.
+ * A reference model of a group's log under an endless sequence of operations. The sequence is
+ * derived from a seed, so any process can compute the expected content.
  */
 public final class LogModel {
   private static final int MAX_ENTRIES_PER_WRITE = 20;
@@ -43,7 +43,7 @@ public final class LogModel {
     this.seed = seed;
   }
 
-  /** Whose log it is. */
+  /** The group's ID. */
   public long group() {
     return group;
   }
@@ -53,7 +53,7 @@ public final class LogModel {
     return operations;
   }
 
-  /** The next operation; the model holds its outcome. */
+  /** Generates the next operation and applies it to the model. */
   public Operation next() {
     operations++;
     Random random = new Random(seed * 1_000_003 + operations);

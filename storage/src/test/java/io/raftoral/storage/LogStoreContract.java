@@ -25,7 +25,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 
-/** What every log store does, whatever it stands on. */
+/** The contract that every log store implementation must satisfy. */
 public abstract class LogStoreContract {
   private Harness harness;
   private LogStore store;

@@ -9,14 +9,14 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Writes as a driver makes them. */
+/** Builds log writes like those of the Raft driver. */
 public final class LogWrites {
   /** The group most tests use. */
   public static final long GROUP = 1;
 
   private LogWrites() {}
 
-  /** An entry whose data names its place, so that no two are alike. */
+  /** Returns an entry with a payload unique to its term and index. */
   public static Entry entry(long term, long index) {
     return new Entry.Normal(term, index, ("entry " + index + " of term " + term).getBytes(StandardCharsets.UTF_8));
   }

@@ -27,13 +27,15 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What other file systems lack: a node works without, or says what is wrong. */
+/** On file systems that lack a feature, a node either works without it or reports a clear error. */
 class OddFileSystemsTest {
   private static final byte[] KEY = {1, 7};
 
   @TempDir private Path directory;
 
-  /** No hard links, for a reason that systems give; those that RocksDB makes itself work. */
+  /**
+   * A file system on which hard links fail with {@code reason}. RocksDB's native links still work.
+   */
   private static OddFileSystem withoutLinks(String reason) {
     return new OddFileSystem() {
       @Override
@@ -96,7 +98,7 @@ class OddFileSystemsTest {
     }
   }
 
-  /** Space may be there all the same: a disk also runs out of files, and users of their share. */
+  /** A disk with free space can still run out of inodes or quota. */
   @ParameterizedTest
   @ValueSource(strings = {"No space left on device", "Disk quota exceeded"})
   void aDiskThatTakesNothingMoreIsFullWhateverItLacks(String reason) {
@@ -116,7 +118,7 @@ class OddFileSystemsTest {
         .hasMessageContaining("df -i");
   }
 
-  /** As that of {@code /proc} does. */
+  /** The {@code /proc} file system rejects a sync with EINVAL. */
   @Test
   @EnabledOnOs(OS.LINUX)
   void aFileSystemThatCallsASyncAnInvalidArgumentIsLeftAlone() {

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 
-/** What every state store does, whatever it stands on. */
+/** The contract that every state store implementation must satisfy. */
 public abstract class StateStoreContract {
   private Harness harness;
   private StateStore store;
@@ -226,7 +226,7 @@ public abstract class StateStoreContract {
           bytes("e"),
           (key, value) -> {
             String name = new String(key, UTF_8);
-            // What it sees may be read meanwhile.
+            // The visitor may read the store during the scan.
             seen.add(name + get("e"));
             return name.equals("x") ? null : bytes(String.valueOf((char) (name.charAt(0) + 1)));
           });

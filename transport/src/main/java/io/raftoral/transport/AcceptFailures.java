@@ -4,8 +4,9 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 
 /**
- * Logs why connections cannot be accepted, such as too many open files. Last in the pipeline of the channel that listens: Netty,
- * which pauses for a second, would log it itself otherwise, on the event loop.
+ * Logs accept failures, such as too many open files. It is last in the server channel's pipeline.
+ * Otherwise Netty, which pauses accepting for a second, would log them synchronously on the event
+ * loop.
  */
 final class AcceptFailures extends ChannelInboundHandlerAdapter {
   private final String node;

@@ -17,18 +17,15 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The requests of one client. Counts what is outstanding and refuses what is too much; answers
- * leave in the order in which they become known, one flush for many. A client that does not read is
- * not read from, and in the end cut off.
+ * Serves one client's requests, and rejects those that exceed the in-flight limits. Responses are
+ * sent in completion order, with batched flushes. If the client stops reading, the node stops
+ * reading from it, and eventually disconnects it.
  */
 final class ClientSession {
-  /**
-   * A request keeps its place for so long after its time has passed, in case the answer is on its
-   * way.
-   */
+  /** How long a timed-out request stays outstanding, in case its response is about to complete. */
   private static final long GRACE_NS = TimeUnit.SECONDS.toNanos(1);
 
-  /** A timeout beyond this is cut: an hour is forever for a connection. */
+  /** Longer request timeouts are capped at this value. */
   private static final long MAX_TIMEOUT_MS = TimeUnit.HOURS.toMillis(1);
 
   private final NodeContext node;
@@ -41,8 +38,8 @@ final class ClientSession {
   private boolean closed;
 
   /**
-   * Whether this is a member's control connection: it has its own memory budget, and no part in the
-   * limit on all requests.
+   * Whether this is a member's control connection, which has a separate memory budget and is exempt
+   * from the node-wide request limit.
    */
   private final boolean control;
 
@@ -60,7 +57,7 @@ final class ClientSession {
     return control ? node.controlMemory : node.requestMemory;
   }
 
-  /** A request that waits for its answer. */
+  /** A request awaiting its response. */
   private final class Outstanding implements RequestHandler.Reply {
     private final long id;
     private final long deadlineNs;
@@ -157,8 +154,7 @@ final class ClientSession {
   private void refuse(long id, RequestRefused.Code code, String reason) {
     node.stats.requestsRefused.add(code, 1);
     write(Frames.refused(channel.alloc(), id, code, reason));
-    // Refusals are rare or come in floods; either way the flush belongs to the batch of reads that
-    // caused them.
+    // Rejections can come in bursts, so flush once per batch of reads.
     flushTask.schedule();
   }
 
@@ -212,10 +208,7 @@ final class ClientSession {
     }
   }
 
-  /**
-   * Gives up requests whose time has passed, so that a handler which forgets one does not hold its
-   * place for ever.
-   */
+  /** Expires timed-out requests, so that a handler that never responds does not leak capacity. */
   void tick() {
     long nowNs = System.nanoTime();
     for (Iterator<Outstanding> each = outstanding.values().iterator(); each.hasNext(); ) {

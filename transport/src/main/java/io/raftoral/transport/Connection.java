@@ -26,32 +26,31 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * One end of a connection. Cuts what arrives into frames, tells a dead connection from a quiet one,
- * and ends with a reason that both sides get to know; after that nothing more is looked at. What
- * the frames mean is up to the two kinds of ends. All on the connection's event loop.
+ * One end of a connection. Decodes frames, detects a dead peer, and closes with a reason that both
+ * sides learn; later input is discarded. Subclasses interpret the frames. Confined to the
+ * connection's event loop.
  *
- * <p>Holds at most one frame that is not complete. Frames above {@link Frames#MAX_CONTROL_BYTES}
- * count against a budget from the moment their length is known.
+ * <p>Buffers at most one incomplete frame. Frames larger than {@link Frames#MAX_CONTROL_BYTES}
+ * count against a memory budget as soon as their length is known.
  *
- * <p>This is also where the network's thread is lent: what the frames ask of the driver's loop it
- * does itself, once it has read all that there is.
+ * <p>This class also lends the I/O thread to the Raft driver: after reading all available input,
+ * the thread runs the driver work that the frames triggered.
  */
 abstract class Connection extends ByteToMessageDecoder {
   static final Logger LOG = QueuedLog.of(NettyTransport.class);
 
-  /** So many pings may be late before a connection is in doubt. */
+  /** After this many ping intervals without input, the other side counts as unresponsive. */
   private static final int PINGS_MISSED = 3;
 
-  /** How long a Close may take to leave before the connection is cut without it. */
+  /** How long to wait for a Close frame to be sent before closing without it. */
   private static final int LINGER_MS = 500;
 
   /**
    * Why a connection ended.
    *
-   * @param code what either side said, null if it just broke
-   * @param tls what was wrong if it failed because of TLS, null if a certificate or nothing of the
-   *     kind
-   * @param byOther true if the other side said it
+   * @param code the close code from either side, or null if the connection just broke
+   * @param tls the kind of TLS failure; null for certificate problems and non-TLS causes
+   * @param byOther whether the remote side gave the reason
    */
   record End(@Nullable CloseCode code, @Nullable TlsFailure tls, String reason, boolean byOther) {
     End {
@@ -68,7 +67,7 @@ abstract class Connection extends ByteToMessageDecoder {
   private final TransportLimits.Admission limits;
   private final boolean accepted;
 
-  /** How much of the magic has not come yet, or has to be sent. */
+  /** The number of magic bytes still to receive or send. */
   private int magicLeft = Frames.magicBytes();
 
   private int maxFrameBytes = Frames.MAX_CONTROL_BYTES;
@@ -79,11 +78,13 @@ abstract class Connection extends ByteToMessageDecoder {
   private @Nullable ScheduledFuture<?> timer;
   private @Nullable End end;
 
-  /** Nothing more is looked at. */
+  /** Whether further input is discarded. */
   private boolean deaf;
 
   /**
-   * @param accepted whether the other side has connected
+   * Creates the handler for a channel.
+   *
+   * @param accepted whether the connection is inbound
    */
   Connection(
       Channel channel, boolean accepted, TransportLimits.Admission limits, TransportStats stats) {
@@ -94,26 +95,25 @@ abstract class Connection extends ByteToMessageDecoder {
   }
 
   /**
-   * Frames may be sent from now on.
+   * Called once frames can be sent.
    *
-   * @param other whose certificate the other side has shown; null without TLS
+   * @param other the identity in the remote certificate; null without TLS
    */
   abstract void opened(@Nullable CertificateIdentity other) throws ProtocolException;
 
-  /** A whole frame, checked. The body is valid during the call only. */
+  /** Handles a complete, verified frame. The body is valid only during the call. */
   abstract void frame(FrameType type, ByteBuf body) throws ProtocolException;
 
-  /** Called about once an interval of the pings, after the handshake. */
+  /** Called about once per ping interval, after the handshake. */
   abstract void tick();
 
-  /** Told once, when it is decided that the connection ends. */
+  /** Called once, when the connection starts closing. */
   void ended(End how) {}
 
-  /** The connection has gone; told once. */
+  /** Called once, when the channel has closed. */
   abstract void closed(End how);
 
-  // ------------------------------------------------------------------------------------------ from
-  // begin to end
+  
 
   @Override
   public void channelActive(ChannelHandlerContext ctx) {
@@ -137,7 +137,7 @@ abstract class Connection extends ByteToMessageDecoder {
   @Override
   public void userEventTriggered(ChannelHandlerContext ctx, Object event) throws Exception {
     SslHandler tls = ctx.pipeline().get(SslHandler.class);
-    // It is gone where plaintext came instead.
+    // The TLS handler has been removed if the other side sent plaintext.
     if (event instanceof SslHandshakeCompletionEvent completion && tls != null && end == null) {
       if (completion.isSuccess()) {
         open(tls);
@@ -159,8 +159,8 @@ abstract class Connection extends ByteToMessageDecoder {
   }
 
   /**
-   * The handshake is done: takes frames up to this size, header excluded, the large ones from this
-   * budget if there is one.
+   * Completes the handshake. Sets the frame size limit, excluding the header, and the optional
+   * memory budget for large frames.
    */
   final void established(int newMaxFrameBytes, @Nullable Semaphore newBudget) {
     allowFrames(newMaxFrameBytes, newBudget);
@@ -178,14 +178,12 @@ abstract class Connection extends ByteToMessageDecoder {
   }
 
   /**
-   * The connecting side pings, the other answers, and whichever has heard nothing for too long
-   * closes.
+   * Enforces the idle timeout on either side. The dialing side sends pings, and the other responds.
    */
   private void check() {
     long nowNs = System.nanoTime();
     if (nowNs - lastCheckNs > TimeUnit.MILLISECONDS.toNanos(2L * limits.pingIntervalMs())) {
-      // It is this process that was stopped: what the other side sent may well lie in the socket,
-      // unread.
+      // This process was paused, so the other side's data may be waiting unread in the socket.
       lastHeardNs = nowNs;
     }
     lastCheckNs = nowNs;
@@ -196,7 +194,7 @@ abstract class Connection extends ByteToMessageDecoder {
     }
   }
 
-  /** Whether the other side lives, as far as its last pings tell. */
+  /** Whether the connection is open and has received a frame recently. */
   final boolean isHeard() {
     return channel.isActive()
         && end == null
@@ -218,7 +216,7 @@ abstract class Connection extends ByteToMessageDecoder {
     var ignored = channel.writeAndFlush(frame, channel.voidPromise());
   }
 
-  /** Without it the other side would not take the first frame for one, be it a Hello or a Close. */
+  /** Sends the magic bytes, which must precede the dialing side's first frame, even a Close. */
   private void sendMagic() {
     if (!accepted && magicLeft > 0) {
       magicLeft = 0;
@@ -231,17 +229,17 @@ abstract class Connection extends ByteToMessageDecoder {
     end(code, reason, reason);
   }
 
-  /** Ends the connection, and tells the other side something else than this one. */
+  /**
+   * Closes the connection, recording {@code reason} locally and sending {@code told} to the other
+   * side.
+   */
   private void end(CloseCode code, String reason, String told) {
     end(new End(code, reason, false), code, told);
   }
 
-  /**
-   * Ends a connection of which one side speaks TLS, and the other does not; tells it something else
-   * than this one.
-   */
+  /** Closes a connection on which only one side uses TLS. The other side receives {@code told}. */
   final void endWithoutTls(String reason, String told) {
-    // Peers and clients of every release take this code for one that lasts.
+    // Peers and clients of every release treat this code as a persistent failure.
     CloseCode code = CloseCode.CLOSE_CODE_CERTIFICATE;
     end(new End(code, TlsFailure.PLAINTEXT, reason, false), code, told);
   }
@@ -275,7 +273,7 @@ abstract class Connection extends ByteToMessageDecoder {
     Pipelines.reset(channel);
   }
 
-  /** False if it had ended before. */
+  /** Records why the connection ends. Returns false if a reason was already recorded. */
   private boolean decide(End how) {
     if (end != null) {
       return false;
@@ -310,7 +308,7 @@ abstract class Connection extends ByteToMessageDecoder {
   @Override
   public void channelInactive(ChannelHandlerContext ctx) throws Exception {
     super.channelInactive(ctx);
-    // What TLS held back until now came without the end of a read.
+    // Data buffered by TLS may just have been delivered without a channelReadComplete.
     LentThread.current().giveBack();
     cancelTimer();
     var ignored = decide(new End(null, "the connection broke", false));
@@ -319,7 +317,7 @@ abstract class Connection extends ByteToMessageDecoder {
     }
   }
 
-  // ------------------------------------------------------------------------------------------------ frames
+  
 
   @Override
   public void channelRead(ChannelHandlerContext ctx, Object bytes) throws Exception {
@@ -395,8 +393,7 @@ abstract class Connection extends ByteToMessageDecoder {
     }
     stats.frameReceived(Frames.PREFIX_BYTES + length);
     lastHeardNs = System.nanoTime();
-    // The slice lives as long as the bytes under it, which are given up only after the frame is
-    // done with.
+    // The slice shares the input buffer, which is advanced only after the frame has been handled.
     if (type == FrameType.FRAME_TYPE_CLOSE) {
       Close close = Frames.parse(Close.parser(), "a Close", content);
       var ignored = decide(new End(close.getCode(), close.getReason(), true));
@@ -408,7 +405,7 @@ abstract class Connection extends ByteToMessageDecoder {
     in.readerIndex(start + Frames.PREFIX_BYTES + length);
   }
 
-  /** Whether the first bytes are the beginning of an answer by HTTP. */
+  /** Whether the bytes are the start of an HTTP response. */
   private static boolean isHttp(int bytes) {
     return bytes == ('H' << 24 | 'T' << 16 | 'T' << 8 | 'P');
   }
@@ -432,16 +429,14 @@ abstract class Connection extends ByteToMessageDecoder {
   }
 
   /**
-   * Lets go of what has come of a frame, and looks at nothing more: the connection is about to
-   * close. Else a client that opens connections faster than they close would be given a frame's
-   * worth of memory for each.
+   * Frees any partial frame and discards further input on a closing connection. Otherwise a client
+   * that opens connections faster than they close could hold one frame's memory on each.
    */
   final void giveUp() throws Exception {
-    // Why it closes may not be known yet: TLS closes first, and then says so.
+    // The reason may not be known yet: the TLS handler closes before it reports the failure.
     deaf = true;
     internalBuffer().skipBytes(internalBuffer().readableBytes());
-    // Netty gives an empty buffer back when it has read, be it nothing; this puts itself off while
-    // decode() runs.
+    // An empty read makes Netty release the drained buffer. It is deferred if decode() is running.
     super.channelRead(channel.pipeline().context(this), Unpooled.EMPTY_BUFFER);
   }
 

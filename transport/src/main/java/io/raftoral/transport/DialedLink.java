@@ -22,9 +22,8 @@ import java.net.InetSocketAddress;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A link to one node that this side connects: looks up where the node is, opens a connection there,
- * says Hello, and pings. One connection at a time, all on the link's event loop. What travels on it
- * is the business of the two kinds of links.
+ * An outbound link to one node. Resolves the address, connects, sends the Hello and pings. Has one
+ * connection at a time, and runs on its event loop. Subclasses define the traffic.
  */
 abstract class DialedLink {
   final EventLoop loop;
@@ -35,22 +34,22 @@ abstract class DialedLink {
   private final TransportStats stats;
   private final int maxFrameBytes;
 
-  /** From when it is opened until it has ended. */
+  /** The current connection, including during its handshake. */
   @Nullable Connection connection;
 
-  /** Whether the other side has welcomed this one on the connection. Read by senders. */
+  /** Whether the handshake is complete. Read by sending threads. */
   volatile boolean ready;
 
-  /** Where the last attempt led, null if that is being looked up. */
+  /** The address of the latest attempt, or null while it is being resolved. */
   @Nullable InetSocketAddress target;
 
-  /** Whether a connection is being looked up or opened. */
+  /** Whether name resolution or a connection attempt is in progress. */
   boolean dialing;
 
   /** Counts attempts, for {@link PeerAddressResolver#next}. */
   int attempt;
 
-  /** Which look-up counts; the others came too late. */
+  /** Identifies the current lookup, so that stale results are ignored. */
   private int lookup;
 
   /**
@@ -76,27 +75,26 @@ abstract class DialedLink {
     this.maxFrameBytes = maxFrameBytes;
   }
 
-  /** Whether no connection is wanted any more. */
+  /** Whether the link is closed and must not reconnect. */
   abstract boolean isOver();
 
   /** A connection is about to be opened. */
   void opening(Connection opened, PeerAddressResolver.Goal goal) {}
 
-  /** Whether to look for the node where only others have it. */
+  /** Whether to also try addresses reported by other nodes. */
   boolean asksOthers() {
     return false;
   }
 
   /**
-   * An attempt has failed before there was a connection.
+   * Called when an attempt fails before a connection is established.
    *
-   * @param refused whether the machine has answered that nobody listens there
+   * @param refused whether the host refused the connection
    */
   abstract void unreachable(String why, boolean refused);
 
   /**
-   * Refuses the certificate of the other side by throwing; not called without TLS. Nothing was said
-   * to it yet.
+   * Throws to reject the remote certificate. Called before any frame is sent, and only with TLS.
    */
   abstract void checkCertificate(CertificateIdentity identity) throws ProtocolException;
 
@@ -105,26 +103,26 @@ abstract class DialedLink {
   /** Refuses the other side by throwing. */
   abstract void checkWelcome(Welcome welcome) throws ProtocolException;
 
-  /** The handshake is done; write away. */
+  /** Called when the handshake is complete and writing can start. */
   abstract void welcomed(Welcome welcome);
 
-  /** A frame that is none of the transport's own. */
+  /** Handles a frame other than the transport's control frames. */
   abstract void frame(FrameType type, ByteBuf body) throws ProtocolException;
 
   /** The other side has answered a ping. */
   void pong(Pong pong) {}
 
-  /** There is room for writing again. */
+  /** Called when the channel becomes writable again. */
   abstract void writable();
 
   /**
-   * The connection has ended; told once, also if it never became ready.
+   * Called once when a connection closes, even during the handshake.
    *
-   * @param wasReady whether it did
+   * @param wasReady whether the handshake had completed
    */
   abstract void closed(Connection.End end, boolean wasReady);
 
-  /** Connects, unless that is done or under way. */
+  /** Connects, unless already connected or connecting. */
   final void dial() {
     if (isOver() || dialing || connection != null) {
       return;

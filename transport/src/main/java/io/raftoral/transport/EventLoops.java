@@ -7,7 +7,7 @@ import io.netty.util.concurrent.DefaultThreadFactory;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Event loops of one thread each, made and ended alike everywhere. */
+/** Creates and shuts down single-threaded event loops. */
 final class EventLoops {
   private static final int SHUTDOWN_MS = 5_000;
 
@@ -20,7 +20,7 @@ final class EventLoops {
     return new MultiThreadIoEventLoopGroup(1, new DefaultThreadFactory(name, true), NioIoHandler.newFactory()).next();
   }
 
-  /** The one loop that all channels of clients in this process share; lives while it is in use. */
+  /** Acquires the reference-counted loop shared by all client channels in this process. */
   static synchronized EventLoop acquireShared() {
     if (shared == null) {
       shared = create("raftoral-client-io");
@@ -44,7 +44,7 @@ final class EventLoops {
     }
   }
 
-  /** Ends the thread and waits until it has ended, unless this is it. */
+  /** Shuts down the loop and waits for it, unless called on that loop. */
   static void shutdown(EventLoop loop) {
     var ended = loop.shutdownGracefully(0, SHUTDOWN_MS, TimeUnit.MILLISECONDS);
     if (!loop.inEventLoop()) {

@@ -20,18 +20,18 @@ import java.nio.charset.StandardCharsets;
 import java.util.zip.CRC32C;
 
 /**
- * Makes frames, which a {@link Connection} finds again, and reads what is in them; {@code
- * transport.proto} gives their layout. Requests and answers are written by hand, so that a body is
- * copied once each way.
+ * Encodes frames and parses their bodies. {@link Connection} splits the input into frames, and
+ * {@code transport.proto} defines the layout. Requests and responses bypass the generated classes,
+ * so that a body is copied once in each direction.
  */
 final class Frames {
-  /** Length and check sum. */
+  /** Length and checksum. */
   static final int PREFIX_BYTES = 8;
 
   /** Prefix and type. */
   static final int HEADER_BYTES = PREFIX_BYTES + 1;
 
-  /** A frame of the handshake is never larger; nor is any frame that carries no payload. */
+  /** The size limit for handshake frames and other frames without a payload. */
   static final int MAX_CONTROL_BYTES = 64 * 1024;
 
   /** The longest text in a Close; longer reasons are cut. */
@@ -39,7 +39,7 @@ final class Frames {
 
   private static final byte[] MAGIC = "RAFTORAL".getBytes(StandardCharsets.US_ASCII);
 
-  /** Bodies up to this size are parsed in place in one array a thread. */
+  /** Bodies up to this size are parsed in a reusable thread-local array. */
   private static final int SCRATCH_BYTES = 128 * 1024;
 
   private static final FastThreadLocal<byte[]> SCRATCH =
@@ -55,9 +55,9 @@ final class Frames {
   private Frames() {}
 
   /**
-   * Parses a body by its generated class.
+   * Parses a body with a generated parser.
    *
-   * @param what it should be, with its article, for the refusal
+   * @param what the expected message, as in "a Hello", for the error text
    */
   static <T> T parse(Parser<T> parser, String what, ByteBuf body) throws ProtocolException {
     try {
@@ -68,9 +68,9 @@ final class Frames {
   }
 
   /**
-   * A parser of a received body, valid until the next call on this thread. Protobuf parses arrays
-   * alone; given a direct buffer it would make an array of its own each time, as garbage, so one
-   * array is used again and again. What is read from it is copied out and does not share it.
+   * Returns a stream over a received body, valid until the next call on this thread. Protobuf would
+   * allocate a temporary array for each direct buffer, so this reuses a thread-local one. Parsed
+   * values are copies and do not alias it.
    */
   static CodedInputStream input(ByteBuf body) {
     int length = body.readableBytes();
@@ -95,7 +95,7 @@ final class Frames {
     return MAGIC[at];
   }
 
-  /** Writes a body into a stream that is exactly as large as was said. */
+  /** Writes a body of exactly the declared size. */
   interface Body {
     void write(CodedOutputStream out) throws IOException;
   }
@@ -104,7 +104,7 @@ final class Frames {
     return of(alloc, type, body.getSerializedSize(), body::writeTo);
   }
 
-  /** A whole frame in one pooled buffer; the body is written into it without a detour. */
+  /** Encodes a frame directly into one pooled buffer. */
   static ByteBuf of(ByteBufAllocator alloc, FrameType type, int bodyBytes, Body body) {
     ByteBuf frame = alloc.buffer(HEADER_BYTES + bodyBytes, HEADER_BYTES + bodyBytes);
     try {
@@ -131,10 +131,10 @@ final class Frames {
   }
 
   /**
-   * The first part of a frame whose body ends with {@code payload}, which the caller writes after
-   * it, uncopied.
+   * Encodes a frame up to its trailing {@code payload}, which the caller then writes without
+   * copying.
    *
-   * @param head everything of the body before the payload's bytes
+   * @param head the part of the body that precedes the payload
    */
   static ByteBuf head(
       ByteBufAllocator alloc, FrameType type, int headBytes, Body head, ByteBuf payload) {
@@ -172,10 +172,10 @@ final class Frames {
     }
   }
 
-  /** A request as it arrives. */
+  /** A decoded request. */
   record Request(long id, long timeoutMs, byte[] body) {}
 
-  /** An answer as it arrives. */
+  /** A decoded response. */
   record Reply(long id, byte[] body) {}
 
   static ByteBuf request(ByteBufAllocator alloc, long id, long timeoutMs, byte[] body) {

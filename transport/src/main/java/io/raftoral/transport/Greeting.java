@@ -10,8 +10,8 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 
 /**
- * What the connecting side sends first. For tools that stand between nodes without TLS and have to know who calls; not for
- * applications.
+ * The first bytes that a dialing side sends. Lets plaintext proxies between nodes identify the
+ * caller. Not for applications.
  */
 public final class Greeting {
   private final byte[] bytes;

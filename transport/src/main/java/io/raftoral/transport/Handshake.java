@@ -15,8 +15,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who may talk to whom: pure checks of what the two sides say about themselves. A check that fails
- * throws, and the reason of the exception is what both sides log.
+ * Builds and validates handshake messages, without I/O. A failed check throws an exception, whose
+ * reason both sides log.
  */
 public final class Handshake {
   /** The protocol versions that this code speaks. */
@@ -24,7 +24,7 @@ public final class Handshake {
 
   static final int MAX_VERSION = 1;
 
-  /** More members than this in one Hello are not believed. */
+  /** A Hello that lists more members is rejected. */
   private static final int MAX_MEMBERS = 1_024;
 
   private static final int MAX_NAME_CHARS = 256;
@@ -140,7 +140,7 @@ public final class Handshake {
         hello.getNodeName(), hello.getOrigin(), members, List.copyOf(addresses), hello.getHasLog());
   }
 
-  /** Checks the Hello of the connecting side: the acceptor's side. */
+  /** Validates a Hello on the accepting side. */
   static void checkHello(Hello hello, TransportConfig self, SortedMap<Long, PeerAddress> peers)
       throws ProtocolException {
     if (hello.getMinVersion() > MAX_VERSION || hello.getMaxVersion() < MIN_VERSION) {
@@ -225,7 +225,7 @@ public final class Handshake {
     }
   }
 
-  /** A name that both sides know has the same id for both, and an id the same name. */
+  /** Checks that both sides agree on the name and ID of a member that both know. */
   private static void checkMember(
       long id, String name, TransportConfig self, SortedMap<Long, PeerAddress> peers)
       throws ProtocolException {
@@ -285,7 +285,7 @@ public final class Handshake {
     }
   }
 
-  /** Checks that the connecting side says of itself what its certificate says. */
+  /** Checks that the identity claimed in the Hello matches the certificate. */
   static void checkHelloCertificate(CertificateIdentity identity, Hello hello, TransportConfig self)
       throws ProtocolException {
     boolean peer = hello.getRole() == Role.ROLE_PEER;
@@ -307,7 +307,7 @@ public final class Handshake {
     }
   }
 
-  /** Checks that a node says of itself what its certificate says. */
+  /** Checks that the identity claimed in the Welcome matches the certificate. */
   static void checkWelcomeCertificate(CertificateIdentity identity, Welcome welcome)
       throws ProtocolException {
     if (!identity.equals(knownAs(welcome))) {
@@ -332,7 +332,7 @@ public final class Handshake {
     }
   }
 
-  /** Checks who answered: the connecting side, when it wants a certain peer. */
+  /** Checks that the Welcome comes from the peer that was dialed. */
   static void checkPeerWelcome(
       Welcome welcome, TransportConfig self, long target, String targetName)
       throws ProtocolException {
@@ -354,7 +354,7 @@ public final class Handshake {
     checkOrigin(welcome.getNodeName(), welcome.getOrigin(), self);
   }
 
-  /** Checks who answered a client. */
+  /** Checks the version and cluster of a Welcome that a client received. */
   static void checkClientWelcome(Welcome welcome, String cluster) throws ProtocolException {
     checkVersion(welcome);
     if (!cluster.isEmpty()) {
@@ -379,8 +379,8 @@ public final class Handshake {
   }
 
   /**
-   * Nodes with different pasts must not meet: one that was forgotten when the others were restored,
-   * or that comes back after it, holds a log that contradicts theirs.
+   * Rejects a node with a different backup origin. A node that was left out of a restore has a log
+   * that conflicts with those of the restored nodes.
    */
   private static void checkOrigin(String node, String theirs, TransportConfig self)
       throws ProtocolException {

@@ -17,8 +17,8 @@ import java.net.InetSocketAddress;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The accepting side of a connection: waits for a Hello, judges it, and from then on hands over the
- * messages of a peer, or has the requests of a client served.
+ * The accepting side of a connection. Validates the Hello, then delivers a peer's Raft messages or
+ * dispatches a client's requests.
  */
 final class InboundConnection extends Connection {
   private final NodeContext node;
@@ -28,10 +28,10 @@ final class InboundConnection extends Connection {
   /** The peer at the other end, once it was admitted; 0 if there is none. */
   private long peer;
 
-  /** Which run of the peer it is. */
+  /** The peer's process generation. */
   private long incarnation;
 
-  /** Where the peer is, with the port where it listens. */
+  /** The peer's source address with its listening port. */
   private String origin = "";
 
   private @Nullable MessageFrames messages;
@@ -51,7 +51,7 @@ final class InboundConnection extends Connection {
     return incarnation;
   }
 
-  /** Whose certificate the other side has shown; null without TLS. */
+  /** The identity in the remote certificate; null without TLS. */
   @Nullable CertificateIdentity identity() {
     return identity;
   }
@@ -169,7 +169,7 @@ final class InboundConnection extends Connection {
     }
   }
 
-  /** Plaintext came where TLS is spoken. */
+  /** Rejects a plaintext connection to a TLS port. */
   void speaksNoTls() {
     channel.pipeline().remove(SslHandler.class);
     endWithoutTls(
@@ -186,12 +186,12 @@ final class InboundConnection extends Connection {
   @Override
   public void channelWritabilityChanged(ChannelHandlerContext ctx) {
     if (client != null) {
-      // A client that does not read is not read from.
+      // Backpressure: stop reading requests while the client is not reading responses.
       channel.config().setAutoRead(channel.isWritable());
     }
   }
 
-  /** One line in the log, with the reason that the other side is told, or has told. */
+  /** Logs the close reason that was sent or received. */
   @Override
   void ended(End how) {
     CloseCode code = how.code();

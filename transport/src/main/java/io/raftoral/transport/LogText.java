@@ -16,20 +16,20 @@ import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Words for logs and exceptions: failures by what an operator can act upon, instead of what a
- * library calls them, and what others have said.
+ * Formats text for logs and exceptions. Turns library errors into actionable messages, and
+ * sanitizes remote input.
  */
 final class LogText {
   private static final int MAX_CHARS = 500;
 
-  /** How deep causes are looked into. */
+  /** The maximum depth to which cause chains are searched. */
   private static final int MAX_DEPTH = 16;
 
   private static final String ALERT = "received fatal alert: ";
 
   private LogText() {}
 
-  /** What another process said, fit for one line of a log: no control characters, not too long. */
+  /** Sanitizes remote text for a log line by truncating it and replacing control characters. */
   static String printable(String text) {
     String cut = text.length() > MAX_CHARS ? text.substring(0, MAX_CHARS) + "…" : text;
     return cut.codePoints()
@@ -75,7 +75,7 @@ final class LogText {
     return false;
   }
 
-  /** Without the decoder's wrapping. */
+  /** Unwraps Netty's decoder exception. */
   private static Throwable inner(Throwable failure) {
     Throwable cause = failure.getCause();
     return failure instanceof DecoderException && cause != null ? cause : failure;
@@ -119,8 +119,8 @@ final class LogText {
   }
 
   /**
-   * What is known by its text only: alerts of the other side (RFC 8446, 6.2), and what has no
-   * exception of its own.
+   * Recognizes failures that have no exception type of their own, such as remote TLS alerts (RFC
+   * 8446, 6.2).
    */
   private static @Nullable String byMessage(String message) {
     int alertAt = message.indexOf(ALERT);

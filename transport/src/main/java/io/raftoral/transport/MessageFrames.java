@@ -19,14 +19,13 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How the core's messages travel: many of them, of any groups, in one {@code MessageBatch}, and one
- * that is too large for a frame in several, as a {@code Fragment} each. Written by hand like the
- * messages themselves, so that a payload goes from the entry into the frame, and from the frame
- * into the entry, in one copy.
+ * Encodes Raft messages as frames. One {@code MessageBatch} carries many messages of any groups,
+ * and a message too large for a frame is split into {@code Fragment}s. Like the message codec, this
+ * bypasses the generated classes to copy a payload only once between entry and frame.
  *
- * <p>An instance reads what one peer sends. It puts at most one message a lane together, in a
- * buffer that grows with what has arrived, not with what was announced: a liar has to send every
- * byte that it wants us to hold.
+ * <p>An instance decodes one peer's frames, and reassembles at most one message per lane. The
+ * buffer grows with the bytes received, not the declared size, so a false size cannot force a large
+ * allocation.
  */
 final class MessageFrames {
   private static final int ENVELOPES = 1;
@@ -52,7 +51,7 @@ final class MessageFrames {
     this.consumer = consumer;
   }
 
-  // ------------------------------------------------------------------------------------------------ batches
+  
 
   static int envelopeBytes(SendQueues.Queued queued) {
     int content = contentBytes(queued);
@@ -88,7 +87,7 @@ final class MessageFrames {
     }
   }
 
-  /** Hands over the messages of a frame, or keeps a piece of one. */
+  /** Delivers a frame's messages, or buffers a fragment. */
   void read(FrameType type, ByteBuf body) throws ProtocolException {
     switch (type) {
       case FRAME_TYPE_MESSAGES -> readBatch(body);
@@ -146,10 +145,9 @@ final class MessageFrames {
     }
   }
 
-  // ----------------------------------------------------------------------------------------------
-  // fragments
+  
 
-  /** A message too large for one frame, on its way out. */
+  /** An outgoing message that is sent in fragments. */
   static final class Large {
     final SendQueues.Queued queued;
     private final SendQueues.Lane lane;

@@ -32,25 +32,23 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A {@link RequestChannel} over TCP: one connection to one node, made when it is needed, and the
- * requests on their way. Replies may come in any order; many threads may ask at once. Futures
- * complete on an I/O thread: what depends on them must not block there.
+ * A {@link RequestChannel} over one TCP connection, opened on demand. Thread-safe; responses may
+ * arrive in any order. Futures complete on an I/O thread, so their callbacks must not block.
  *
- * <p>A request counts as sent from the moment it was handed to an established connection: whatever
- * fails after that may have been executed, and {@link RequestFailedException#maybeExecuted()} says
- * so.
+ * <p>A request counts as sent once it is written to an established connection. If it fails after
+ * that, it may have been executed, which {@link RequestFailedException#maybeExecuted()} reports.
  */
 public final class NettyRequestChannel extends DialedLink implements RequestChannel {
-  /** How exactly timeouts are kept. */
+  /** The resolution of request timeouts. */
   private static final int SWEEP_MS = 20;
 
   /**
-   * How long closing waits for the connection to end, which is cut before that if nothing else
-   * helps.
+   * How long close() waits. A connection that does not close gracefully is forced closed before
+   * then.
    */
   private static final int CLOSE_MS = 2_000;
 
-  /** Nobody asks for the counts of clients. */
+  /** A sink for client-side statistics, which are never read. */
   private static final TransportStats UNREAD = new TransportStats(() -> 0);
 
   private final Hello hello;
@@ -62,10 +60,10 @@ public final class NettyRequestChannel extends DialedLink implements RequestChan
   private final CoalescingTask drainTask = new CoalescingTask(loop, this::drain);
   private final AtomicBoolean closed = new AtomicBoolean();
 
-  /** After {@link #close()}: there is no connection any more. */
+  /** Completes after {@link #close()}, once the connection has closed. */
   private final Promise<@Nullable Void> gone = ImmediateEventExecutor.INSTANCE.newPromise();
 
-  // What follows is touched on the event loop alone.
+  // Confined to the event loop.
   private final ArrayDeque<Pending> waiting = new ArrayDeque<>();
   private final Map<Long, Pending> sent = new LinkedHashMap<>();
   private boolean sweeping;
@@ -73,17 +71,17 @@ public final class NettyRequestChannel extends DialedLink implements RequestChan
   private long incarnation;
   private int maxBodyBytes = Integer.MAX_VALUE;
 
-  /** A request that waits for its answer. */
+  /** A request awaiting its response. */
   private record Pending(
       byte[] body, long deadlineNs, Duration timeout, CompletableFuture<byte[]> answer) {}
 
   /**
-   * Prepares a channel that lives on an event loop of others.
+   * Creates a channel on an event loop that it does not own.
    *
-   * @param channels where connections are registered as long as they are open
-   * @param releaseLoop run when the channel has no more use for the loop
-   * @param cluster the one that must answer; empty for any
-   * @param name of the client, for the node's log
+   * @param channels the group in which open connections are registered
+   * @param releaseLoop run when the channel no longer needs the loop
+   * @param cluster the expected cluster; empty for any
+   * @param name the client's name, for the node's log
    */
   NettyRequestChannel(
       EventLoop loop,
@@ -104,7 +102,7 @@ public final class NettyRequestChannel extends DialedLink implements RequestChan
         limits);
   }
 
-  /** The same for a channel that introduces itself with {@code hello}. */
+  /** Creates a channel that sends the given {@code hello}. */
   NettyRequestChannel(
       EventLoop loop,
       ChannelGroup channels,
@@ -127,11 +125,12 @@ public final class NettyRequestChannel extends DialedLink implements RequestChan
   }
 
   /**
-   * A channel to one node. Connects when first used, and again when it is used after a failure. All
-   * channels made by this method share one I/O thread.
+   * Creates a channel to one node. It connects on first use, and reconnects on use after a failure.
+   * All channels created by this method share one I/O thread.
    *
-   * @param cluster the one that must answer; empty for any
-   * @throws TransportException if the port is none, or plaintext would leave the machine unasked
+   * @param cluster the expected cluster; empty for any
+   * @throws TransportException if the port is invalid, or plaintext to a non-loopback host was not
+   *     explicitly allowed
    */
   public static NettyRequestChannel connect(
       String host, int port, String cluster, Security security) {
@@ -248,8 +247,7 @@ public final class NettyRequestChannel extends DialedLink implements RequestChan
     }
   }
 
-  // ---------------------------------------------------------------------------------------------
-  // connecting
+  
 
   @Override
   boolean isOver() {
@@ -292,8 +290,7 @@ public final class NettyRequestChannel extends DialedLink implements RequestChan
   }
 
   /**
-   * If it was an earlier run of the server that answered so far, that one is gone. On the event
-   * loop.
+   * Resets the connection if it leads to an earlier process of the server. Runs on the event loop.
    */
   void serverStarted(long newIncarnation) {
     if (ready && connection != null && newIncarnation > incarnation) {
@@ -307,7 +304,7 @@ public final class NettyRequestChannel extends DialedLink implements RequestChan
       case FRAME_TYPE_REPLY -> {
         Frames.Reply reply = Frames.parseReply(body);
         Pending pending = sent.remove(reply.id());
-        // An answer to a request that timed out meanwhile is dropped.
+        // A response to a request that has timed out is dropped.
         if (pending != null) {
           outstanding.decrementAndGet();
           pending.answer().complete(reply.body());
@@ -355,8 +352,7 @@ public final class NettyRequestChannel extends DialedLink implements RequestChan
             reason, (reason == Reason.REFUSED ? "refused by " : "no connection to ") + why, false));
   }
 
-  // -----------------------------------------------------------------------------------------------
-  // failures
+  
 
   private void sweepLater() {
     if (!sweeping && !(waiting.isEmpty() && sent.isEmpty())) {
@@ -383,10 +379,7 @@ public final class NettyRequestChannel extends DialedLink implements RequestChan
     }
   }
 
-  /**
-   * What depends on the answer runs at once. It can submit requests, which wait for the next drain,
-   * but change nothing else.
-   */
+  /** Fails a request. Its callbacks run inline, but can only submit requests for the next drain. */
   private void fail(Pending pending, RequestFailedException failure) {
     outstanding.decrementAndGet();
     pending.answer().completeExceptionally(failure);
@@ -433,7 +426,7 @@ public final class NettyRequestChannel extends DialedLink implements RequestChan
         Reason.TOO_LARGE, "a request of " + bytes + " bytes; the limit is " + limit, false);
   }
 
-  // ------------------------------------------------------------------------------------------------ closing
+  
 
   /**
    * Returns when the connection is closed, and with it the sockets and threads that are not shared.
@@ -448,12 +441,12 @@ public final class NettyRequestChannel extends DialedLink implements RequestChan
     }
   }
 
-  /** Sends nothing more, not even a good-bye; the owner of the channels resets them. */
+  /** Stops sending, without a Close frame. The owner of the channel group resets the sockets. */
   void kill() {
     var ignored = end(false);
   }
 
-  /** False if it was ended before. */
+  /** Starts closing. Returns false if the channel was already closed. */
   private boolean end(boolean saysGoodBye) {
     if (!closed.compareAndSet(false, true)) {
       return false;
@@ -466,8 +459,7 @@ public final class NettyRequestChannel extends DialedLink implements RequestChan
             if (last != null && saysGoodBye) {
               last.end(CloseCode.CLOSE_CODE_SHUTTING_DOWN, "the client is closing");
             }
-            // Not left to the end of the connection: that may take a while, and the loop may be
-            // gone by then.
+            // Fail requests now: the loop may have shut down by the time the connection closes.
             failEverything();
             if (last == null) {
               gone.setSuccess(null);

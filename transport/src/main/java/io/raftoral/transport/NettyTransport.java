@@ -30,9 +30,9 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * The {@link Transport} of production: TCP by Netty. One connection a direction and peer carries
- * all groups; clients use the same port. All methods may be called on any thread; none blocks but
- * {@link #start}, {@link #close} and {@link #kill}.
+ * The production {@link Transport}, using TCP and Netty. One connection per peer and direction
+ * carries all groups, and clients use the same port. Thread-safe. Only {@link #start}, {@link
+ * #close} and {@link #kill} block.
  *
  * <p>{@code docs/transport.md} describes the protocol.
  */
@@ -42,13 +42,13 @@ public final class NettyTransport implements Transport, AutoCloseable {
   /** Connections that the kernel has accepted and this process has not taken yet. */
   private static final int BACKLOG = 1_024;
 
-  /** How often the files of the certificates are looked at. */
+  /** The polling interval for certificate files. */
   private static final int CERTIFICATE_CHECK_MS = 1_000;
 
-  /** How long {@link #close} waits for good-byes, and {@link #kill} for the resets. */
+  /** How long {@link #close} waits for graceful closes, and {@link #kill} for resets. */
   private static final int CLOSE_MS = 1_000;
 
-  /** In place of how far a clock is ahead. */
+  /** The value reported for an unknown clock offset. */
   public static final long UNKNOWN_CLOCK = Long.MIN_VALUE;
 
   private final TransportConfig config;
@@ -56,7 +56,7 @@ public final class NettyTransport implements Transport, AutoCloseable {
   private volatile LongSupplier wallClock = System::currentTimeMillis;
   private volatile HandshakeObserver observer = HandshakeObserver.NONE;
 
-  /** What there is between start and close, and what is left of it then. */
+  /** The runtime state. Set on start, and retained after close. */
   private volatile @Nullable NodeContext running;
 
   private volatile @Nullable InetSocketAddress localAddress;
@@ -68,12 +68,12 @@ public final class NettyTransport implements Transport, AutoCloseable {
   }
 
   /**
-   * Listens, and begins to connect to the peers.
+   * Starts listening and connecting to the peers.
    *
-   * @param receiver told what arrives, on I/O threads
-   * @param requests serves the requests of clients and of other nodes, on I/O threads
-   * @throws TransportException if the address is in use or cannot be bound, or plaintext would
-   *     leave the machine unasked
+   * @param receiver receives Raft messages, on I/O threads
+   * @param requests serves the requests of clients and other nodes, on I/O threads
+   * @throws TransportException if the address is in use or cannot be bound, or non-loopback
+   *     plaintext was not explicitly allowed
    */
   public synchronized void start(Receiver receiver, RequestHandler requests) {
     if (running != null || ended) {
@@ -218,7 +218,7 @@ public final class NettyTransport implements Transport, AutoCloseable {
     return new TransportException(TransportException.Kind.CLOSED, "the transport is not running");
   }
 
-  /** Where this node listens: the port is the real one, also if port 0 was asked for. */
+  /** Returns the bound address, with the actual port if port 0 was configured. */
   public InetSocketAddress localAddress() {
     InetSocketAddress address = localAddress;
     if (address == null) {
@@ -250,10 +250,10 @@ public final class NettyTransport implements Transport, AutoCloseable {
   }
 
   /**
-   * The channel by which this node asks another one; shared by all callers and closed with this
+   * Returns the channel for requests to a member. It is shared by all callers and closed with this
    * transport.
    *
-   * @throws TransportException if {@code id} is no member's
+   * @throws TransportException if {@code id} is not a member
    */
   public RequestChannel requestChannel(long id) {
     return channel(new NodeContext.Lane(id, false));
@@ -297,9 +297,8 @@ public final class NettyTransport implements Transport, AutoCloseable {
   }
 
   /**
-   * From now on the {@linkplain #requestChannel channel} to a member is connected as soon as that
-   * is reached, and not when it is first used: whoever has to ask a new leader does not wait for a
-   * handshake.
+   * Connects each member's {@linkplain #requestChannel channel} as soon as the member is reachable,
+   * so that the first request to a new leader does not wait for a handshake.
    */
   public void connectAhead() {
     NodeContext node = running();
@@ -343,7 +342,7 @@ public final class NettyTransport implements Transport, AutoCloseable {
         });
   }
 
-  /** From now on the others are told this about this node. */
+  /** Sets the condition that this node reports to its peers. */
   public void tell(NodeCondition condition) {
     running().condition = condition;
   }
@@ -354,43 +353,34 @@ public final class NettyTransport implements Transport, AutoCloseable {
   }
 
   /**
-   * What another node last said about itself; {@link NodeCondition#SILENT} if it is not connected
-   * or says nothing.
+   * Returns a peer's last reported condition, or {@link NodeCondition#SILENT} if it is disconnected
+   * or reports none.
    */
   public NodeCondition condition(long id) {
     PeerLink link = link(id);
     return link == null ? NodeCondition.SILENT : link.condition();
   }
 
-  /**
-   * Where another node answers, if that is not where this one's configuration has it; null if the
-   * configuration is right, or nothing else is known.
-   */
+  /** Returns a peer's actual address if its configured address is known to be wrong, or null. */
   public @Nullable String foundElsewhere(long id) {
     PeerLink link = link(id);
     return link == null ? null : link.resolver.correction();
   }
 
-  /**
-   * Processes that claimed lately to be a member that runs elsewhere, each with what to do about
-   * it.
-   */
+  /** Describes the processes that recently claimed a running member's identity, with remedies. */
   public List<String> impostors() {
     NodeContext node = running;
     return node == null ? List.of() : node.impostors();
   }
 
-  /**
-   * This node's wall clock, which the others compare with theirs. Called before the transport is
-   * started.
-   */
+  /** Sets the wall clock that is reported to peers for comparison. Call before starting. */
   public void wallClock(LongSupplier clock) {
     wallClock = clock;
   }
 
   /**
-   * How far the wall clock of another node is ahead of this node's, in milliseconds; {@link
-   * #UNKNOWN_CLOCK} if it is not connected, or does not say: nodes of release 0.1.0 do not.
+   * Returns how far a peer's wall clock is ahead of this node's. Returns {@link #UNKNOWN_CLOCK} if
+   * the peer is disconnected or, like release 0.1.0, does not report its clock.
    */
   public long clockAheadMs(long id) {
     PeerLink link = link(id);
@@ -435,8 +425,8 @@ public final class NettyTransport implements Transport, AutoCloseable {
   }
 
   /**
-   * Says good-bye to the peers, sends what is encoded already, and closes everything. Idempotent.
-   * Not to be called on an I/O thread, for which it waits.
+   * Closes all connections gracefully, sending already encoded frames and a Close. Idempotent. Must
+   * not be called on an I/O thread, because it waits for that thread.
    */
   @Override
   public void close() {
@@ -455,10 +445,7 @@ public final class NettyTransport implements Transport, AutoCloseable {
     LOG.info("{}: transport closed", config.node());
   }
 
-  /**
-   * As if the process had died: connections are reset and nothing more is sent from now on.
-   * Idempotent.
-   */
+  /** Simulates a process kill: resets all connections and sends nothing more. Idempotent. */
   public void kill() {
     NodeContext node = end();
     if (node == null) {

@@ -3,17 +3,17 @@ package io.raftoral.transport;
 import io.raftoral.proto.v1.Condition;
 
 /**
- * What a node tells the others about itself, with every answer to a ping. For decisions that may be wrong for a moment: it
- * is a second old, and nodes of release 0.1.0 say nothing.
+ * The status that a node reports in each ping response. It is advisory: it can be a second old, and
+ * release 0.1.0 does not send it.
  *
- * @param freeDiskBytes room on the disk of its data; {@link #UNKNOWN} if it does not know
- * @param diskLow whether that is too little to lead
+ * @param freeDiskBytes free space on the data disk, or {@link #UNKNOWN}
+ * @param diskLow whether the node has too little free space to be leader
  */
 public record NodeCondition(long freeDiskBytes, boolean diskLow) {
-  /** In place of a number. */
+  /** The value for unknown free space. */
   public static final long UNKNOWN = -1;
 
-  /** Of a node that says nothing. */
+  /** The condition of a node that has reported none. */
   public static final NodeCondition SILENT = new NodeCondition(UNKNOWN, false);
 
   Condition encode() {

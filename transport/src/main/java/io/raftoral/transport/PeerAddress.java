@@ -1,11 +1,11 @@
 package io.raftoral.transport;
 
 /**
- * Where a member of the cluster listens.
+ * The address on which a cluster member listens.
  *
  * @param name the member's name, such as "n1"; never empty
- * @param host a host name or an IP literal; asked for at every attempt to connect, though the JVM
- *     may remember an old answer
+ * @param host a host name or IP literal; resolved for each connection attempt, subject to the JVM's
+ *     DNS cache
  * @param port 1 to 65535
  */
 public record PeerAddress(String name, String host, int port) {

@@ -11,52 +11,54 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where a node is: where the configuration has it, or where it came from when it last connected, or where others have it.
+ * Chooses the address at which to dial a node: the configured address, the source of its last
+ * inbound connection, or an address reported by other nodes.
  *
- * <p>The JVM remembers look-ups, for half a minute by default, so the name of a node that was started again at another
- * address leads to the old one for so long. But such a node connects to the others at once, and can be called back. Its
- * name still comes first, because it may lead over a better network; it just gets little time. The node that answers has to
- * prove its identity, whatever its address.
+ * <p>The JVM caches DNS results, by default for 30 seconds, so the name of a node that restarts
+ * elsewhere keeps resolving to its old address. That node dials its peers immediately, however, so
+ * they can dial back. The name is still tried first, with a short timeout, because it may use a
+ * better network. The node must prove its identity at any address.
  *
- * <p>A configuration may also be wrong. Then a leader's death would be the first to show it: two followers of which one cannot
- * reach the other elect nobody. So where the configured address has never answered, those that others have told are tried too. If
- * one answers, the node runs, and the configured address is tried once more before it counts as wrong.
+ * <p>A wrong configured address could go unnoticed until the leader fails, and the two followers
+ * cannot elect a new one. If the configured address has never responded, reported addresses are
+ * therefore tried too. If one responds, the node is known to be up, and the configured address is
+ * retried once before it is considered wrong.
  */
 final class PeerAddressResolver {
-  /** Addresses by others that are remembered. */
+  /** The maximum number of reported addresses to keep. */
   private static final int MAX_TOLD = 4;
 
-  /** By then the JVM has forgotten what it knew of a name. */
+  /** Long enough for the JVM's DNS cache to expire. */
   private static final long LOOK_AGAIN_MS = 35_000;
 
   private final String host;
   private final int port;
 
-  /** Where the node last came from, with the port where it says that it listens. */
+  /** The source address of the node's last connection, with its advertised port. */
   private volatile @Nullable InetSocketAddress seen;
 
-  /** Where the node is according to others, none resolved, the newest last. */
+  /** Unresolved addresses reported by other nodes, newest last. */
   private volatile List<InetSocketAddress> told = List.of();
 
-  /** Where its name led when it was last looked up. */
+  /** The result of the last lookup of the configured name. */
   private volatile List<InetAddress> named = List.of();
 
-  /** Whether the configured port has answered: then it is right, and others are of no interest. */
+  /** Whether the configured port has ever responded. If so, other ports are not tried. */
   private volatile boolean answered;
 
-  /** Whether the node has answered elsewhere, and not where it is configured since. */
+  /** Whether the node last responded at an address other than the configured one. */
   private volatile boolean misplaced;
 
-  /** Where it answered, if that is not where the configuration has it. */
+  /** The node's actual address, if the configured one is wrong. */
   private volatile @Nullable String correction;
 
-  /** Where it is connected. */
+  /** The currently connected address. */
   private volatile @Nullable InetSocketAddress reached;
 
   /**
-   * Where to connect to.
+   * An address to dial.
    *
-   * @param isDoubtful the node was last seen elsewhere: do not wait for long
+   * @param isDoubtful whether to use a short timeout, because the node was last seen elsewhere
    */
   record Goal(InetSocketAddress address, boolean isDoubtful) {}
 
@@ -66,15 +68,15 @@ final class PeerAddressResolver {
   }
 
   /**
-   * The node has connected from there, and has proved who it is.
+   * Records the source address of a connection whose identity was verified.
    *
-   * @param listenPort where it listens, 0 if it does not say
+   * @param listenPort the node's advertised port, or 0 if unknown
    */
   void cameFrom(InetAddress from, int listenPort) {
     seen = new InetSocketAddress(from, listenPort == 0 ? port : listenPort);
   }
 
-  /** Another node has it there, or the node itself. */
+  /** Records an address reported by another node or by the node itself. */
   synchronized void toldAt(String otherHost, int otherPort) {
     InetSocketAddress place = InetSocketAddress.createUnresolved(otherHost, otherPort);
     if (!told.contains(place) && !(otherHost.equals(host) && otherPort == port)) {
@@ -89,13 +91,16 @@ final class PeerAddressResolver {
     return correction;
   }
 
-  /** Whether the node was seen elsewhere than at {@code address}, or it is not known yet where its name leads. */
+  /**
+   * Whether the node last connected from a host other than {@code address}, which is null while
+   * unresolved.
+   */
   boolean isElsewhere(@Nullable InetSocketAddress address) {
     InetSocketAddress last = seen;
     return last != null && (address == null || !last.getAddress().equals(address.getAddress()));
   }
 
-  /** The node answers at {@code address}. */
+  /** Records a successful connection to {@code address}. */
   void reachedAt(@Nullable InetSocketAddress address) {
     reached = address;
     if (address == null) {
@@ -105,21 +110,23 @@ final class PeerAddressResolver {
     misplaced = !mayBeConfigured(address);
     correction = misplaced ? LogText.address(address) : null;
     if (!misplaced && !named.contains(address.getAddress())) {
-      // Its name leads elsewhere, or nowhere: for a while that is in order.
+      // The name resolves elsewhere or not at all, which is expected until the DNS cache expires.
       CompletableFuture.delayedExecutor(LOOK_AGAIN_MS, TimeUnit.MILLISECONDS, Thread::startVirtualThread)
           .execute(() -> compareName(address));
     }
   }
 
-  /** Whether the configuration may mean this address: a name leads now here, now there. */
+  /**
+   * Whether {@code address} could be the configured one. A host name may resolve to any IP address.
+   */
   private boolean mayBeConfigured(InetSocketAddress address) {
     InetAddress literal = NetUtil.createInetAddressFromIpAddressString(host);
     return address.getPort() == port && (literal == null || literal.equals(address.getAddress()));
   }
 
   /**
-   * The node answers at {@code address}. Returns false if its configured address is to be tried once more: it may have been down when
-   * that was tried last.
+   * Returns whether to keep a new connection to {@code address}. If not, the configured address is
+   * retried once, because the node may have been down during the last attempt.
    */
   boolean staysAt(@Nullable InetSocketAddress address) {
     boolean stays = misplaced || address == null || mayBeConfigured(address);
@@ -127,7 +134,10 @@ final class PeerAddressResolver {
     return stays;
   }
 
-  /** The node was found at {@code address}: does its name lead there now? May block. */
+  /**
+   * Records a correction if the name still does not resolve to the connected {@code address}. May
+   * block.
+   */
   void compareName(InetSocketAddress address) {
     boolean right;
     try {
@@ -140,12 +150,12 @@ final class PeerAddressResolver {
     }
   }
 
-  /** Whether it is at {@code address} that the node answered last, and was to be left there. */
+  /** Whether {@code address} is that of the last connection that was kept. */
   boolean isAt(@Nullable InetSocketAddress address) {
     return address != null && address.equals(reached);
   }
 
-  /** The node does not answer at {@code address}; if that is where it was seen, that counts no more. */
+  /** Records a failed attempt, and forgets the last seen address if it is the one that failed. */
   void notAt(@Nullable InetSocketAddress address) {
     reached = null;
     InetSocketAddress last = seen;
@@ -154,17 +164,17 @@ final class PeerAddressResolver {
     }
   }
 
-  /** The connection to the node broke: it may be anywhere. */
+  /** Forgets the connected address after a disconnect, because the node may have moved. */
   void lost() {
     reached = null;
   }
 
   /**
-   * Where to try next.
+   * Returns the next address to dial.
    *
-   * @param attempt counts attempts, from 0 on: they go round the addresses of the name, and between them to where the node was
-   *     seen
-   * @param all whether to try where others have it too
+   * @param attempt the zero-based attempt number; attempts rotate through the name's addresses,
+   *     interleaved with the last seen address
+   * @param all whether to include addresses reported by other nodes
    */
   CompletableFuture<Goal> next(int attempt, boolean all) {
     InetSocketAddress sure = reached;
@@ -189,12 +199,12 @@ final class PeerAddressResolver {
         .thenApply(address -> new Goal(address, false));
   }
 
-  /** Where to look if the node does not answer where the configuration has it. */
+  /** Returns the fallbacks for the configured address. */
   private List<InetSocketAddress> others(boolean all) {
     InetSocketAddress last = seen;
     List<InetSocketAddress> others = new ArrayList<>();
     if (last != null) {
-      // A router may lead the configured port to the one where the node listens.
+      // A router may forward the configured port to the node's listening port.
       others.add(new InetSocketAddress(last.getAddress(), port));
       if (all && last.getPort() != port) {
         others.add(last);
@@ -207,9 +217,9 @@ final class PeerAddressResolver {
   }
 
   /**
-   * Looks up the name, never on an event loop, which a slow name server would stop.
+   * Resolves a name off the event loop, which a slow DNS server would block.
    *
-   * @param turn which of several addresses to take: the attempts go round
+   * @param turn selects among several addresses, round-robin
    */
   private static CompletableFuture<InetSocketAddress> resolve(String host, int port, int turn) {
     InetAddress literal = NetUtil.createInetAddressFromIpAddressString(host);
@@ -231,7 +241,7 @@ final class PeerAddressResolver {
     return result;
   }
 
-  /** Whether packets to this host stay on this machine, as far as its name tells. */
+  /** Whether the host is a loopback name or address, without resolving it. */
   static boolean isLoopback(String host) {
     InetAddress literal = NetUtil.createInetAddressFromIpAddressString(host);
     return literal == null ? host.equals("localhost") || host.endsWith(".localhost") : literal.isLoopbackAddress();

@@ -16,35 +16,33 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The way to one peer: its queues, and the connection over which they leave, made anew for ever
- * until the link is closed. Messages for a peer that is not connected are dropped at once: Raft
- * sends again what still matters then.
+ * The outbound link to one peer: its send queues and a connection that is re-established until the
+ * link is closed. Messages to a disconnected peer are dropped, because Raft retransmits as needed.
  *
- * <p>{@link #send} may be called on any thread; all else happens on the link's event loop.
+ * <p>{@link #send} is thread-safe; everything else runs on the link's event loop.
  */
 final class PeerLink extends DialedLink {
-  /**
-   * For an attempt to reach a peer where it probably is no more: little beside an election
-   * time-out.
-   */
+  /** The timeout for dialing a probably stale address. Short compared with an election timeout. */
   private static final int DOUBTFUL_MS = 300;
 
-  /** For how long after a connection has ended its peer is asked whether it lives. */
+  /**
+   * How long after a disconnect the peer's port is probed to see whether its process has exited.
+   */
   private static final int INQUEST_MS = 300;
 
   /**
-   * Between two such questions: a process that ends closes its connections and its port one after
-   * the other.
+   * The interval between probes. An exiting process does not close its connections and port
+   * atomically.
    */
   private static final int INQUEST_PAUSE_MS = 5;
 
-  /** The longest pause while the other node refuses this one as no member. */
+  /** The maximum backoff while the peer rejects this node as a non-member. */
   private static final long STRANGER_PAUSE_MS = 60_000;
 
-  /** An answer that took longer says too little about the other's clock. */
+  /** Pings with a longer round trip are too imprecise for estimating the peer's clock. */
   private static final long MAX_CLOCK_TRIP_MS = 1_000;
 
-  /** Peers take at least such frames, whatever they say. */
+  /** A lower bound on the frame size limit that a peer advertises. */
   private static final int MIN_FRAME_BYTES = 1_024;
 
   /** Refusals that stay until the configuration is changed. */
@@ -60,7 +58,7 @@ final class PeerLink extends DialedLink {
           CloseCode.CLOSE_CODE_FORGED,
           CloseCode.CLOSE_CODE_CERTIFICATE);
 
-  /** What the peer's wall clock showed at a moment of this node's monotonic one. */
+  /** The peer's wall-clock time at a given local monotonic time. */
   private record Clock(long shownMs, long atNanos) {}
 
   private final NodeContext node;
@@ -84,17 +82,15 @@ final class PeerLink extends DialedLink {
   /** Whether the peer was reported gone, and has not been seen since. */
   private volatile boolean gone;
 
-  /** The largest frame that the peer takes. */
+  /** The largest frame that the peer accepts. */
   private int maxFrameBytes;
 
   private long lastAttemptNs;
 
-  /**
-   * When the connection ended, as long as it is asked whether the peer has died with it; else null.
-   */
+  /** The time of the disconnect while the peer is being probed; otherwise null. */
   private @Nullable Long inquestNs;
 
-  /** Which run of the peer is connected, or was last. */
+  /** The process generation of the current or last connected peer. */
   private long incarnation;
 
   private boolean closed;
@@ -125,8 +121,8 @@ final class PeerLink extends DialedLink {
   }
 
   /**
-   * How far the peer's wall clock is ahead of this node's: this one may have been set since the
-   * other last said.
+   * Returns how far the peer's wall clock is ahead. Recomputed on each call, because the local
+   * clock may have been set.
    */
   long clockAheadMs() {
     Clock known = clock;
@@ -145,7 +141,7 @@ final class PeerLink extends DialedLink {
     return queues.queuedBytes();
   }
 
-  // ------------------------------------------------------------------------------------------------ sending
+  
 
   /** Queues a message. Nothing leaves before {@link #flush}. */
   void send(long group, Message message) {
@@ -172,7 +168,7 @@ final class PeerLink extends DialedLink {
     }
   }
 
-  /** Has the event loop send what is queued; once for many calls. */
+  /** Schedules the queued messages to be sent on the event loop. Calls are coalesced. */
   void flush() {
     if (dirty) {
       writable();
@@ -181,7 +177,7 @@ final class PeerLink extends DialedLink {
 
   @Override
   void writable() {
-    // Not at once: this is also called from within a flush.
+    // Deferred, because this is also called from within a flush.
     drainTask.schedule();
   }
 
@@ -196,18 +192,17 @@ final class PeerLink extends DialedLink {
     }
   }
 
-  // ---------------------------------------------------------------------------------------------
-  // connecting
+  
 
   void start() {
     loop.execute(this::dial);
   }
 
   /**
-   * The peer has connected, so it is alive: no need to wait for the end of a pause, or for a
-   * connection that leads to where it was before.
+   * Called when the peer connects to this node, which proves that it is up. Skips the backoff, and
+   * abandons any connection to its old address or process.
    *
-   * @param newIncarnation which run of the peer it is
+   * @param newIncarnation the peer's process generation
    */
   void arrived(long newIncarnation) {
     gone = false;
@@ -243,7 +238,7 @@ final class PeerLink extends DialedLink {
     }
   }
 
-  /** The peer was seen elsewhere, and has not answered so far where this attempt leads. */
+  /** Abandons a doubtful attempt that has not completed its handshake in time. */
   private void giveUp(Connection opened) {
     if (!ready) {
       abandon(opened, "no answer");
@@ -277,9 +272,7 @@ final class PeerLink extends DialedLink {
     }
   }
 
-  /**
-   * While the peer may have died, tries the same address again and again; false if that is over.
-   */
+  /** Schedules another probe of the same address. Returns false if the probing period is over. */
   private boolean asksAgain() {
     Long endedNs = inquestNs;
     if (endedNs != null
@@ -297,7 +290,7 @@ final class PeerLink extends DialedLink {
     }
   }
 
-  /** One line when the reason changes, not one an attempt. */
+  /** Logs a failure only when its reason changes. */
   private void complain(String text) {
     if (!text.equals(lastComplaint)) {
       lastComplaint = text;
@@ -381,9 +374,7 @@ final class PeerLink extends DialedLink {
     condition = NodeCondition.decode(pong.getCondition());
     long roundTripMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - pong.getNonce());
     if (pong.hasClockMs() && roundTripMs >= 0 && roundTripMs <= MAX_CLOCK_TRIP_MS) {
-      // It is not known when on the way the other node has looked at its clock: half of the way is
-      // wrong by half of it at
-      // most.
+      // Assume that the peer read its clock midway. The error is at most half the round trip.
       clock = new Clock(pong.getClockMs() + roundTripMs / 2, System.nanoTime());
     }
   }
@@ -396,7 +387,8 @@ final class PeerLink extends DialedLink {
       node.stats.outboundLinks.decrementAndGet();
     }
     if (!isOver()) {
-      // First of all: a way that is free because it is gone must not be given what has gathered.
+      // Report this first. Clearing the queues ends the congestion, and the core must not then send
+      // its backlog to a dead connection.
       node.receiver.unreachable(id);
     }
     for (long group : queues.clear()) {
@@ -413,8 +405,8 @@ final class PeerLink extends DialedLink {
       var ignored = node.stats.refused(code, end.tls());
     }
     if (code == CloseCode.CLOSE_CODE_UNKNOWN_NODE && end.byOther()) {
-      // Removed, or not known there yet: then the other side connects as soon as it knows, which
-      // ends the pause.
+      // This node was removed, or the peer does not know it yet. In the latter case the peer dials
+      // once it does, which ends the backoff.
       backoff.beyond(STRANGER_PAUSE_MS);
       node.observer.refusedAsUnknown(address);
     } else if (code != null && LASTING.contains(code) && !resolver.isElsewhere(target)) {
@@ -426,7 +418,7 @@ final class PeerLink extends DialedLink {
       complain((end.byOther() ? "refused by " : "cannot use ") + address + ": " + end.reason());
     }
     if (code != null && code != CloseCode.CLOSE_CODE_SHUTTING_DOWN) {
-      inquestNs = null; // It lives, and has said something else.
+      inquestNs = null; // A live peer or another cause: no need to probe.
     } else if (wasReady && resolver.isAt(target)) {
       inquestNs = System.nanoTime();
     }
@@ -440,7 +432,7 @@ final class PeerLink extends DialedLink {
     }
   }
 
-  /** Ends the link for good, with a good-bye. */
+  /** Closes the link permanently, sending a Close frame. */
   void close() {
     loop.execute(
         () -> {
@@ -452,8 +444,8 @@ final class PeerLink extends DialedLink {
   }
 
   /**
-   * Pauses between attempts to connect: doubled each time up to a bound, and shortened at random by
-   * up to a half, so that nodes which lost each other at the same moment do not come back in step.
+   * Capped exponential backoff for reconnects. Jitter shortens each delay by up to half, so that
+   * nodes that disconnected together do not retry in lockstep.
    */
   static final class Backoff {
     private final long minMs;
@@ -474,14 +466,13 @@ final class PeerLink extends DialedLink {
       lastMs = 0;
     }
 
-    /** After a refusal that will not go away by itself: the next pause is the longest. */
+    /** Uses the maximum delay next, after a persistent rejection. */
     void toLongest() {
       nextMs = maxMs;
     }
 
     /**
-     * After a refusal that trying again does not mend: pauses grow beyond the usual, up to {@code
-     * boundMs}.
+     * Lets the delay grow past the usual maximum, up to {@code boundMs}, when retrying cannot help.
      */
     void beyond(long boundMs) {
       nextMs = Math.min(boundMs, Math.max(maxMs, lastMs * 2));

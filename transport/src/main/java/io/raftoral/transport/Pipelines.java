@@ -16,20 +16,23 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLEngine;
 
-/** What stands between a socket and its connection: a close that lets the other side read why, and TLS if it is wanted. */
+/** Builds the Netty pipeline in front of a connection: lingering close and optional TLS. */
 final class Pipelines {
-  /** The content type of a record of the handshake (RFC 8446, 5.1), with which every connection with TLS begins. */
+  /** The handshake record type, which is the first byte of every TLS connection (RFC 8446, 5.1). */
   static final byte TLS_HANDSHAKE = 0x16;
 
-  /** Handshakes whose arithmetic waits; one more fails. Far more than {@code maxPendingHandshakes} lets in. */
+  /**
+   * The queue limit for TLS handshake tasks; further handshakes fail. Admission is limited
+   * separately by {@code maxPendingHandshakes}.
+   */
   private static final int MAX_WAITING_TASKS = 4_096;
 
   private static final int IDLE_SECONDS = 5;
 
   /**
-   * Does the arithmetic of handshakes, a millisecond or so each, for all nodes of this process. On one thread of its own: a
-   * flood of handshakes delays other handshakes, and no connection that stands. The newest first: when all clients come at
-   * once, some get through to the end in time, in place of all half-way.
+   * Runs the handshake cryptography (about 1 ms each) for all nodes in this process. A dedicated
+   * thread keeps a handshake flood from delaying established connections. The queue is LIFO, so
+   * that under overload some handshakes finish in time instead of all timing out.
    */
   private static final ThreadPoolExecutor TLS_TASKS = tlsTasks();
 
@@ -80,8 +83,8 @@ final class Pipelines {
   }
 
   /**
-   * Resets the connection: what was not sent yet never is, and the other side sees a broken connection at once. Not
-   * through the pipeline, where TLS would say good-bye.
+   * Resets the connection, discarding unsent data; the other side sees the failure immediately.
+   * Bypasses the pipeline, where TLS would send close_notify.
    */
   static void reset(Channel channel) {
     try {
@@ -93,16 +96,17 @@ final class Pipelines {
   }
 
   /**
-   * Closes a connection so that the other side gets to read why. Closing a socket on which bytes lie unread resets it, and a
-   * reset throws away what the other side has not read yet, such as a Close or an alert of TLS. So what still comes is thrown
-   * away, a half frame that came before included, and the socket is closed when the other side has closed it, when that has taken
-   * too long, or when it is closed once more.
+   * A lingering close, which lets the other side read the reason. Closing a socket with unread
+   * input sends a reset, which discards data that the other side has not read, such as a Close
+   * frame or TLS alert. This handler instead discards input, including any partial frame, until the
+   * other side closes, a timeout expires, or close is called again.
    *
-   * <p>The accepting side closes its sending direction at once, so that a peer that does not know a Close sees an end too.
-   * The connecting side does not: its Close may arrive together with the last of its handshake of TLS, while the other side
-   * is still checking that, and an end of the stream would end the checking.
+   * <p>The accepting side shuts down its output immediately, so that a peer that does not
+   * understand Close still sees the end of the stream. The dialing side does not: its Close may
+   * arrive with the end of its TLS handshake, and end-of-stream would abort the other side's
+   * verification.
    *
-   * <p>First in the pipeline, so that it hears of every close, also of those that TLS asks for.
+   * <p>It is first in the pipeline, so that it also intercepts closes initiated by TLS.
    */
   private static final class Closing extends ChannelOutboundHandlerAdapter {
     /** How long the other side may take to close. */
@@ -148,8 +152,8 @@ final class Pipelines {
   }
 
   /**
-   * Looks at the first byte of a connection to a node that speaks TLS. A client that does not is told so in plaintext, which
-   * it understands, instead of with an alert, which it does not.
+   * Inspects the first byte on a TLS port. A plaintext client gets a plaintext error, instead of a
+   * TLS alert that it could not parse.
    */
   private static final class TlsGuard extends ChannelInboundHandlerAdapter {
     private final InboundConnection connection;

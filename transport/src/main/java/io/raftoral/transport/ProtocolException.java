@@ -2,10 +2,7 @@ package io.raftoral.transport;
 
 import io.raftoral.proto.v1.CloseCode;
 
-/**
- * What came on a connection breaks the protocol: the connection ends, with a code and a reason for
- * both sides.
- */
+/** A protocol violation. The connection closes, and both sides learn the code and the reason. */
 public final class ProtocolException extends Exception {
   private static final long serialVersionUID = 1L;
 

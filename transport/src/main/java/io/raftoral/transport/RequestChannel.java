@@ -4,15 +4,15 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The asking side: sends requests to one node and matches answers to them. Connects when first used and again after a
- * failure. Safe for use by several threads.
+ * Sends requests to one node and matches their responses. Connects on first use and reconnects
+ * after a failure. Thread-safe.
  */
 public interface RequestChannel extends AutoCloseable {
 
   /**
    * Sends a request.
    *
-   * @return completes with the answer, or exceptionally with {@link RequestFailedException}
+   * @return a future that completes with the response, or fails with {@link RequestFailedException}
    */
   CompletableFuture<byte[]> request(byte[] body, Duration timeout);
 

@@ -1,22 +1,25 @@
 package io.raftoral.transport;
 
-/** A request got no answer. */
+/** A request failed without a response. */
 public final class RequestFailedException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
-  /** Why there is no answer. */
+  /** Why the request failed. */
   public enum Reason {
     /** No connection could be made: the connection is refused, the name does not resolve, the handshake timed out. */
     UNREACHABLE,
-    /** The node refused the connection: another cluster, another protocol version, bad certificate, no room. */
+    /**
+     * The node rejected the connection: wrong cluster or protocol version, bad certificate, or no
+     * capacity.
+     */
     REFUSED,
     /** The node, or this channel, has too many requests outstanding. Try again later or elsewhere. */
     OVERLOADED,
-    /** The request is larger than the node takes. Trying again cannot help. */
+    /** The request exceeds the node's size limit. Retrying cannot help. */
     TOO_LARGE,
-    /** The node took the request and could not answer it. */
+    /** The node accepted the request but failed to produce a response. */
     FAILED,
-    /** The time given has passed. */
+    /** The request's timeout expired. */
     TIMED_OUT,
     /** The connection broke after the request had left. */
     CONNECTION_LOST,
@@ -29,14 +32,14 @@ public final class RequestFailedException extends RuntimeException {
   /** Whether the request can have reached the node. */
   private final boolean maybeExecuted;
 
-  /** A request that got no answer for this reason, and may have been executed all the same. */
+  /** Creates an exception that records whether the request may have been executed. */
   public RequestFailedException(Reason reason, String message, boolean maybeExecuted) {
     super(message);
     this.reason = reason;
     this.maybeExecuted = maybeExecuted;
   }
 
-  /** Why there is no answer. */
+  /** Returns why the request failed. */
   public Reason reason() {
     return reason;
   }

@@ -4,9 +4,9 @@ import io.raftoral.transport.tls.CertificateIdentity;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves client requests that arrive on a node's port. What the bytes mean is the business of the layer above.
+ * Serves client requests that arrive on a node's port. Their bodies are opaque to the transport.
  *
- * <p>Called on an I/O thread: must not block.
+ * <p>Called on an I/O thread; must not block.
  */
 public interface RequestHandler {
 
@@ -19,12 +19,12 @@ public interface RequestHandler {
    */
   void handle(byte[] body, long timeoutMs, Reply reply);
 
-  /** Where the answer to one request goes. */
+  /** The callback for one request's response. */
   interface Reply {
-    /** Sends the answer; dropped if the connection is gone. */
+    /** Sends the response, or drops it if the connection has closed. */
     void send(byte[] body);
 
-    /** Whose certificate the one who asks has shown; null without TLS. */
+    /** Returns the identity in the caller's certificate, or null without TLS. */
     default @Nullable CertificateIdentity asker() {
       return null;
     }

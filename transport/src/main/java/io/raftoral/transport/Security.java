@@ -2,7 +2,7 @@ package io.raftoral.transport;
 
 import io.raftoral.transport.tls.TlsContext;
 
-/** How connections are protected. There is no third way: a node speaks either TLS on all its connections or none. */
+/** How connections are protected. A node uses TLS on either all of its connections or none. */
 public sealed interface Security {
 
   /**

@@ -13,25 +13,32 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What waits for one peer: three queues, each bounded in bytes, so that a heartbeat or a vote never stands behind bulk
- * appends, and appends never behind a snapshot. Within a lane the order is kept; between lanes Raft needs none.
+ * The outgoing messages for one peer, in three byte-limited lanes. Heartbeats and votes never queue
+ * behind appends, nor appends behind a snapshot. Each lane is FIFO; Raft needs no ordering between
+ * lanes.
  *
- * <p>The driver offers; the peer's event loop writes to the connection as long as that takes more, and flushes once. Each
- * round writes what is urgent, then one frame of appends, then one of a snapshot. So an urgent message waits behind two frames
- * at most (and what the kernel has), and no lane can starve another.
+ * <p>The driver enqueues. The event loop writes while the channel is writable, then flushes once.
+ * Each round writes one frame each of urgent messages, appends and snapshot data. An urgent message
+ * therefore waits behind at most two frames from other lanes (plus the socket buffer), and no lane
+ * starves.
  */
 final class SendQueues {
 
-  /** A way to the peer. */
+  /** A traffic class with its own queue. */
   enum Lane {
-    /** Heartbeats, votes, and every answer: small, and late ones cost elections. */
+    /**
+     * Heartbeats, votes and all responses. They are small, and delaying them triggers elections.
+     */
     URGENT(0),
-    /** Appends and proposals. Appends that are empty too: one that overtakes others would be refused. */
+    /**
+     * Appends and proposals. Includes empty appends, which would be rejected if they overtook
+     * others.
+     */
     BULK(1),
     /** Parts of snapshots. */
     SNAPSHOT(2);
 
-    /** Its number in {@code Fragment}, and its place among the lanes. */
+    /** The lane's number in {@code Fragment}, and its list index. */
     final int number;
 
     Lane(int number) {
@@ -70,7 +77,7 @@ final class SendQueues {
     final long limitBytes;
     long bytes;
 
-    /** What has left in part; the event loop's own. */
+    /** A partly sent message. Confined to the event loop. */
     MessageFrames.@Nullable Large large;
 
     Waiting(Lane lane, long limitBytes) {
@@ -93,14 +100,14 @@ final class SendQueues {
   private final Consumer<Boolean> congestion;
   private boolean congested;
 
-  /** What the event loop has taken to write it. */
+  /** The messages that the event loop has dequeued for the next frame. */
   private final List<Queued> batch = new ArrayList<>();
 
   /**
-   * Empty lanes.
+   * Creates empty lanes.
    *
-   * @param congestion told when appends are to be held back, and when they may go on: with the lanes locked, so that changes
-   *     are told in order. Must not block or call back
+   * @param congestion notified when appends must pause and when they may resume. Called under the
+   *     lock to keep notifications ordered, so it must not block or call back
    */
   SendQueues(TransportLimits.Link limits, TransportStats stats, Consumer<Boolean> congestion) {
     this.congestion = congestion;
@@ -115,9 +122,9 @@ final class SendQueues {
   }
 
   /**
-   * Takes what there is room for.
+   * Enqueues a message if it fits.
    *
-   * @return false if something was dropped
+   * @return false if the message was dropped
    */
   boolean offer(long group, Message message) {
     MessageKind kind = MessageKind.of(message);
@@ -129,7 +136,8 @@ final class SendQueues {
     Waiting waiting = lanes.get(Lane.of(kind).number);
     lock.lock();
     try {
-      // A message that is larger than the whole queue must get through all the same, alone.
+      // An empty queue accepts even a message that exceeds its limit, which could otherwise never
+      // be sent.
       if (waiting.bytes > 0 && waiting.bytes + size > waiting.limitBytes) {
         stats.messagesDropped.add(TransportStats.Drop.QUEUE_FULL, 1);
         return false;
@@ -143,7 +151,7 @@ final class SendQueues {
     }
   }
 
-  /** Writes while there is something to write and the connection has room for it. */
+  /** Writes until the queues are empty or the channel is no longer writable. */
   void writeTo(Channel channel, int maxFrameBytes) {
     boolean wrote = false;
     boolean more = true;
@@ -212,9 +220,9 @@ final class SendQueues {
   }
 
   /**
-   * The connection is gone. Forgets everything, what was half written too, as Raft will send again what still matters.
+   * Discards all queued and partly sent messages after a disconnect. Raft retransmits as needed.
    *
-   * @return the groups whose snapshots were among it
+   * @return the groups whose snapshot messages were discarded
    */
   List<Long> clear() {
     List<Long> snapshotGroups = new ArrayList<>();
@@ -241,8 +249,9 @@ final class SendQueues {
   }
 
   /**
-   * Appends wait because the connection is above its own high-water mark. At a quarter of what may wait the core has to
-   * stop, which leaves room for what it hands out before it hears of it; at an eighth it goes on, before the lane is empty.
+   * Updates the congestion state. Appends queue up while the connection is above its high-water
+   * mark. The core pauses at a quarter of the lane's limit, leaving capacity for what it sends
+   * before it is notified. It resumes at an eighth, before the lane runs empty.
    */
   private void noteCongestion() {
     boolean now = bulk.bytes > bulk.limitBytes / (congested ? 8 : 4);

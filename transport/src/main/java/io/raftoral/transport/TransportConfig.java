@@ -5,18 +5,20 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Who a node is, where it listens, and which peers it talks to.
+ * A node's identity, listening address and peers.
  *
- * @param cluster the cluster's name; connections of other clusters are refused
+ * @param cluster the cluster's name; connections from other clusters are rejected
  * @param node this node's name
- * @param nodeId this node's id, positive
- * @param incarnation tells two runs of the same node apart; larger in the later run (the start time by default)
+ * @param nodeId this node's ID; positive
+ * @param incarnation the process generation, which increases with each restart (the start time by
+ *     default)
  * @param listenHost the address to listen on
- * @param listenPort the port, 0 for any free one
- * @param peers the members by id, with or without this node; nodes that are not among them are refused
+ * @param listenPort the port, or 0 for any free one
+ * @param peers the members by ID, with or without this node; other nodes are rejected
  * @param security how connections are protected
- * @param limits every bound
- * @param origin the backup that the cluster was restored from, empty if none; nodes of another past are refused
+ * @param limits the resource limits and timeouts
+ * @param origin the backup that the cluster was restored from, or empty; nodes with another origin
+ *     are rejected
  */
 public record TransportConfig(
     String cluster,
@@ -81,7 +83,7 @@ public record TransportConfig(
         cluster, node, nodeId, incarnation, listenHost, listenPort, peers, security, limits, newOrigin);
   }
 
-  /** Replaces what tells this start of the node from others, {@code incarnation}. */
+  /** Returns a copy with the given process generation. */
   public TransportConfig withIncarnation(long newIncarnation) {
     return new TransportConfig(
         cluster, node, nodeId, newIncarnation, listenHost, listenPort, peers, security, limits, origin);

@@ -4,13 +4,13 @@ package io.raftoral.transport;
 public final class TransportException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
-  /** Kinds of failures, for programs. */
+  /** Machine-readable failure categories. */
   public enum Kind {
     /** Another process listens on the address. */
     ADDRESS_IN_USE,
     /** The address cannot be parsed or resolved, or is not one of this machine. */
     BAD_ADDRESS,
-    /** Plaintext beyond loopback was not asked for by name. */
+    /** Plaintext beyond loopback was not explicitly allowed. */
     INSECURE,
     /** A setting contradicts another one or is out of its range. */
     BAD_CONFIG,
@@ -24,7 +24,7 @@ public final class TransportException extends RuntimeException {
 
   private final Kind kind;
 
-  /** A failure without a cause that would tell more. */
+  /** Creates an exception without a cause. */
   public TransportException(Kind kind, String message) {
     super(message);
     this.kind = kind;

@@ -11,17 +11,17 @@ package io.raftoral.transport;
 public record TransportLimits(Link link, Admission admission, Requests requests) {
 
   /**
-   * Bounds of peer traffic.
+   * Limits on peer traffic.
    *
-   * @param maxFrameBytes the largest frame; larger messages travel in fragments
-   * @param maxMessageBytes the largest message, put together from fragments; larger ones are dropped and counted
-   * @param urgentQueueBytes heartbeats, votes and answers that wait for one peer
-   * @param bulkQueueBytes appends and forwarded proposals that wait for one peer
-   * @param snapshotQueueBytes parts of snapshots that wait for one peer
-   * @param writeLowWaterBytes encoded bytes at which a connection takes more after it was full
-   * @param writeHighWaterBytes encoded bytes at which a connection is full
-   * @param socketBufferBytes the kernel's send buffer; an urgent message waits behind at most this and the high water
-   *     mark
+   * @param maxFrameBytes the largest frame; larger messages are fragmented
+   * @param maxMessageBytes the largest reassembled message; larger ones are dropped and counted
+   * @param urgentQueueBytes the per-peer queue limit for heartbeats, votes and responses
+   * @param bulkQueueBytes the per-peer queue limit for appends and forwarded proposals
+   * @param snapshotQueueBytes the per-peer queue limit for snapshot chunks
+   * @param writeLowWaterBytes the buffered bytes at which a connection becomes writable again
+   * @param writeHighWaterBytes the buffered bytes at which a connection becomes unwritable
+   * @param socketBufferBytes the kernel's send buffer; an urgent message waits behind at most this
+   *     plus the high-water mark
    */
   public record Link(
       int maxFrameBytes,
@@ -34,16 +34,16 @@ public record TransportLimits(Link link, Admission admission, Requests requests)
       int socketBufferBytes) {}
 
   /**
-   * Bounds on connections.
+   * Limits on connections.
    *
-   * @param handshakeTimeoutMs a connection that has not introduced itself by then is closed
-   * @param maxPendingHandshakes connections without a handshake; one more closes the oldest of them
-   * @param maxClients client connections; one more is refused
-   * @param connectTimeoutMs how long an attempt to connect may take
-   * @param reconnectMinMs the pause after the first failed attempt; doubled each time, with jitter
-   * @param reconnectMaxMs the longest pause
-   * @param pingIntervalMs how often a connection is probed
-   * @param idleTimeoutMs a connection on which nothing arrives for so long is taken for dead
+   * @param handshakeTimeoutMs the time allowed for a handshake before the connection is closed
+   * @param maxPendingHandshakes the limit on incomplete handshakes; exceeding it closes the oldest
+   * @param maxClients the limit on client connections; further ones are rejected
+   * @param connectTimeoutMs the timeout of a connection attempt
+   * @param reconnectMinMs the initial backoff; doubled after each failure, with jitter
+   * @param reconnectMaxMs the maximum backoff
+   * @param pingIntervalMs the interval between pings
+   * @param idleTimeoutMs the time without input after which a connection is considered dead
    */
   public record Admission(
       int handshakeTimeoutMs,
@@ -56,20 +56,20 @@ public record TransportLimits(Link link, Admission admission, Requests requests)
       int idleTimeoutMs) {}
 
   /**
-   * Bounds on requests.
+   * Limits on requests. A request beyond the count or memory limits is rejected as overload.
    *
-   * @param maxBodyBytes the largest body of a request or an answer
-   * @param maxPerConnection requests of one connection that wait for an answer; one more is refused as overload
-   * @param maxTotal requests of all connections that wait for an answer; one more is refused as overload
-   * @param memoryBytes bodies being received or served, of all connections together; more is refused as overload
-   * @param replyQueueBytes answers that one client has not read yet; a client that reads so slowly is cut off
+   * @param maxBodyBytes the largest request or response body
+   * @param maxPerConnection the limit on in-flight requests per connection
+   * @param maxTotal the limit on in-flight requests across all connections
+   * @param memoryBytes the total size of bodies being received or served
+   * @param replyQueueBytes the size of unread responses at which a slow client is disconnected
    */
   public record Requests(int maxBodyBytes, int maxPerConnection, int maxTotal, int memoryBytes, int replyQueueBytes) {}
 
-  /** How many clients a node takes unless it is told otherwise: more than there are instances of a service. */
+  /** The default client limit, chosen to exceed the instance count of a typical service. */
   public static final int MAX_CLIENTS = 5_000;
 
-  /** Of nodes that take hardly any clients. */
+  /** The minimum limit on pending handshakes, for nodes with a very low client limit. */
   private static final int MIN_PENDING_HANDSHAKES = 64;
 
   private static final int KIB = 1024;
@@ -85,8 +85,8 @@ public record TransportLimits(Link link, Admission admission, Requests requests)
   }
 
   /**
-   * Replaces how many clients may be connected, and with it how many connections may be in their handshake: after a leader
-   * has changed, all clients connect at once, and those that are cut off come back.
+   * Sets the client limit, and the limit on pending handshakes to match. After a leader change all
+   * clients connect at once, and evicted ones would only retry.
    */
   public TransportLimits withMaxClients(int clients) {
     return withAdmission(

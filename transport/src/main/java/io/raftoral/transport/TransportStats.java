@@ -17,10 +17,10 @@ import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Counts since the transport was started, and what is open now. Counted and read on any thread. */
+/** The transport's cumulative counters and current gauges. Thread-safe. */
 public final class TransportStats {
 
-  /** Why a message of the core did not leave. */
+  /** Why an outgoing Raft message was dropped. */
   enum Drop {
     /** There is no connection to the peer at present. */
     NOT_CONNECTED,
@@ -28,7 +28,7 @@ public final class TransportStats {
     QUEUE_FULL,
     /** Larger than a message may be. */
     TOO_LARGE,
-    /** The receiver is no member. */
+    /** The recipient is not a member. */
     UNKNOWN_NODE,
     /** The sender is another node, whose request the core relays to a newer leader. */
     RELAYED,
@@ -38,13 +38,11 @@ public final class TransportStats {
     CLOSED
   }
 
-  /**
-   * Why TLS did not come about though no certificate is to blame, so that new ones would not help.
-   */
+  /** TLS failures that are not caused by a certificate, so renewing certificates would not help. */
   enum TlsFailure {
     /** One side speaks TLS, and the other does not. */
     PLAINTEXT,
-    /** The other side speaks another version of TLS, or makes no sense. */
+    /** The other side uses another TLS version, or sent a malformed handshake. */
     TLS_HANDSHAKE
   }
 
@@ -64,7 +62,7 @@ public final class TransportStats {
       Objects.requireNonNull(counts.get(value)).add(count);
     }
 
-    /** What was counted at least once, by a name such as "heartbeat" or "queue_full". */
+    /** Returns the nonzero counts, keyed by names such as "heartbeat" or "queue_full". */
     private SortedMap<String, Long> named() {
       SortedMap<String, Long> named = new TreeMap<>();
       counts.forEach(
@@ -97,7 +95,9 @@ public final class TransportStats {
   final AtomicInteger clients = new AtomicInteger();
 
   /**
-   * @param queuedBytes how much waits to be sent now
+   * Creates zeroed statistics.
+   *
+   * @param queuedBytes supplies the current size of the send queues
    */
   TransportStats(LongSupplier queuedBytes) {
     this.queuedBytes = queuedBytes;
@@ -113,7 +113,7 @@ public final class TransportStats {
     bytesReceived.add(bytes);
   }
 
-  /** Counts a connection that was refused or cut; returns the cause under which it was. */
+  /** Counts a rejected or terminated connection, and returns the name of its cause. */
   String refused(CloseCode code, @Nullable TlsFailure tls) {
     if (tls == null) {
       connectionsRefused.add(code, 1);
@@ -155,7 +155,7 @@ public final class TransportStats {
     return requestsServed.sum();
   }
 
-  /** Requests that wait for their answer now. */
+  /** The number of requests currently in flight. */
   public long requestsOutstanding() {
     return requestsOutstanding.get();
   }
@@ -180,12 +180,12 @@ public final class TransportStats {
     return framesReceived.sum();
   }
 
-  /** Peers to which a connection stands now. */
+  /** The number of established outbound peer connections. */
   public int outboundLinks() {
     return outboundLinks.get();
   }
 
-  /** Peers from which a connection stands now. */
+  /** The number of established inbound peer connections. */
   public int inboundPeers() {
     return inboundPeers.get();
   }
@@ -200,7 +200,7 @@ public final class TransportStats {
     return queuedBytes.getAsLong();
   }
 
-  /** Peers that take less than they are given, so that appends to them are held back now. */
+  /** The number of peers whose appends are currently paused by backpressure. */
   public int congestedPeers() {
     return congestedPeers.get();
   }

@@ -1,15 +1,14 @@
 /**
- * The network of a node: Raft messages between peers and requests of clients, on one TCP port
- * (Netty, NIO).
+ * A node's networking: Raft messages and client requests on one TCP port (Netty, NIO).
  *
- * <p>{@link NettyTransport} gives a message to the {@code PeerLink} of its receiver, whose {@code
- * SendQueues} write it to the connection. At the other end a {@code Connection} finds the frames,
- * and an {@code InboundConnection} hands over what is in them: messages to the driver, requests to
- * a {@code ClientSession}. {@link NettyRequestChannel} is the side that asks.
+ * <p>{@link NettyTransport} passes each message to its recipient's {@code PeerLink}, whose {@code
+ * SendQueues} write it to the connection. On the receiving side, {@code Connection} decodes frames,
+ * and {@code InboundConnection} dispatches messages to the driver and requests to a {@code
+ * ClientSession}. {@link NettyRequestChannel} is the client side.
  *
- * <p>What bytes a request holds is the business of the layer above; this package knows the records
- * of the Raft core, their codec in {@code io.raftoral.proto}, and nothing of workflows. {@code
- * docs/transport.md} describes frames, handshake, limits and refusals.
+ * <p>Request bodies are opaque. This package depends on the Raft core's records and their codec in
+ * {@code io.raftoral.proto}, but not on workflows. {@code docs/transport.md} describes frames, the
+ * handshake, limits and rejections.
  */
 @ApiStatus.Internal
 @NullMarked

@@ -7,7 +7,7 @@ import net.jqwik.api.Arbitraries;
 import net.jqwik.api.Arbitrary;
 import net.jqwik.api.Combinators;
 
-/** Something that happens to bytes on their way, at a place that is given as a share of their length. */
+/** A corruption of bytes in transit. Its position is a fraction of their length. */
 sealed interface Damage {
   double place();
 
@@ -19,7 +19,7 @@ sealed interface Damage {
 
   record CutOff(double place) implements Damage {}
 
-  /** The bytes after it; there must be some, and there is at least one left. */
+  /** Returns a corrupted copy. Both the input and the result have at least one byte. */
   default byte[] to(byte[] bytes) {
     int at = (int) (place() * bytes.length);
     return switch (this) {

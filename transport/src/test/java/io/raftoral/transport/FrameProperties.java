@@ -24,11 +24,11 @@ import net.jqwik.api.Provide;
 import net.jqwik.api.Tuple;
 import net.jqwik.api.lifecycle.AfterContainer;
 
-/** What holds for every stream of frames, wherever the network cuts it and whatever happens to its bytes. */
+/** Properties of frame decoding under arbitrary stream splits and corruption. */
 class FrameProperties {
   private static final int MAX_FRAME_BYTES = 256 * 1024;
 
-  /** All but the one after which there is no other. */
+  /** All frame types except Close, which ends the stream. */
   private static final List<FrameType> TYPES =
       Arrays.stream(FrameType.values())
           .filter(
@@ -52,13 +52,13 @@ class FrameProperties {
           Frames.of(UnpooledByteBufAllocator.DEFAULT, type, body.length, out -> out.writeRawBytes(body)));
     }
 
-    /** What is set aside while this frame is not complete. */
+    /** The memory reserved while this frame is incomplete. */
     int reservedBytes() {
       return 1 + bodyBytes > Frames.MAX_CONTROL_BYTES ? 1 + bodyBytes : 0;
     }
   }
 
-  /** Buffers that a property has lost show when they are collected. */
+  /** Leaked buffers are detected when they are garbage-collected. */
   @AfterContainer
   static void allBuffersWereGivenBack() {
     LeakWatch.lookForLeaks();

@@ -12,7 +12,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** What makes a node believe that a peer's process has ended: nobody else reports that. */
+/**
+ * Tests when the transport, the only source of this signal, reports that a peer's process has
+ * exited.
+ */
 @ExtendWith(LeakWatch.class)
 class GonePeerTest {
   private final List<TestNode> nodes = TestNode.cluster(2, UnaryOperator.identity());

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** Who is let in, who is not, and what the refused are told. */
+/** Tests which handshakes are accepted, and the reasons given for rejections. */
 @ExtendWith(LeakWatch.class)
 class HandshakeTest {
   private TestNode node = new TestNode(TestNode.config(1));

@@ -224,7 +224,7 @@ class HostileBytesTest {
           connection.send(damaged(corpus.get(random.nextInt(corpus.size())), random));
         }
       } catch (IOException e) {
-        // The node closed while this was still sending: what it should do.
+        // Expected: the node closed the connection while the test was still sending.
       }
     }
     await().until(() -> nodes.get(0).transport.stats().clients() == 0);

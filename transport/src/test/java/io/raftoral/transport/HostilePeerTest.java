@@ -30,9 +30,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * Peers that are let in and then send nonsense: frames with right lengths and checksums, so that
- * what is in them is looked at. And peers that are not let in, in great numbers. {@code
- * -Draftoral.fuzz.rounds=N} makes it longer.
+ * Admitted peers that send malformed bodies in frames with valid lengths and checksums, and floods
+ * of connections without a handshake. {@code -Draftoral.fuzz.rounds=N} lengthens the test.
  */
 @ExtendWith(LeakWatch.class)
 class HostilePeerTest {
@@ -46,7 +45,7 @@ class HostilePeerTest {
   void start() {
     node = TestNode.start(1, UnaryOperator.identity());
     friend = TestNode.start(2, UnaryOperator.identity());
-    // Nobody runs as n3, so this test may.
+    // No node runs as n3, so the test can use that identity.
     TreeMap<Long, PeerAddress> peers = new TreeMap<>(TestNode.peers(List.of(node, friend)));
     peers.put(3L, new PeerAddress("n3", "127.0.0.1", 1));
     node.transport.updatePeers(peers);
@@ -161,7 +160,7 @@ class HostilePeerTest {
           connection.send(frame(one.getKey(), mutated(one.getValue(), random)));
         }
       } catch (IOException e) {
-        // The node closed while this was still sending: what it should do.
+        // Expected: the node closed the connection while the test was still sending.
       }
     }
     await()
@@ -192,14 +191,14 @@ class HostilePeerTest {
           one.send(
               RawConnection.magic(), ByteBuffer.allocate(8).putInt(60_000).putInt(0).array(), half);
         } catch (IOException e) {
-          // Closed already, in favour of those who came later.
+          // Already evicted by later connections.
         }
         worst = Math.max(worst, usedBytes() - before);
       }
       // Of 60 MB that were sent at most half a MB may be held; but the allocator takes and keeps
       // pieces of a MB or so.
       assertThat(worst).as("bytes held for %d strangers", most).isLessThan(8 << 20);
-      // The last of them wait in the kernel for a node that is slow.
+      // On a slow node, the last connections may still be in the accept backlog.
       await()
           .until(
               () -> node.transport.stats().connectionsRefused().getOrDefault("too_many", 0L) > 600);

@@ -16,8 +16,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * What connected clients that ask for nothing cost a node, and how long it takes to let all of them in at once. Not a test: run
- * {@code main} with the number of clients. They are in a process of their own.
+ * Measures a node's memory per idle client, and the time to admit all clients at once. Not a test:
+ * run {@code main} with the number of clients, which run in a separate process.
  */
 public final class IdleClientsMeasurement {
   private static final Duration DAY = Duration.ofDays(1);

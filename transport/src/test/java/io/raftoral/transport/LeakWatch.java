@@ -13,7 +13,7 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 public final class LeakWatch implements AfterAllCallback {
   private static final Queue<String> LEAKS = new ConcurrentLinkedQueue<>();
 
-  /** Netty makes its detectors by this class; the build says so in a system property. */
+  /** The leak detector that the build selects through Netty's system property. */
   public static final class Detector<T> extends ResourceLeakDetector<T> {
 
     /** The constructor that Netty calls. */

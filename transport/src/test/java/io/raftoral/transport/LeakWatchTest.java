@@ -6,7 +6,7 @@ import io.netty.buffer.ByteBufAllocator;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/** The watch itself: a watch that finds nothing proves something only if it can find. */
+/** Checks that the leak detector can actually detect a leak. */
 @Isolated("loses a buffer for a moment")
 class LeakWatchTest {
 

@@ -29,7 +29,7 @@ import net.jqwik.api.Provide;
 import net.jqwik.api.constraints.IntRange;
 import net.jqwik.api.lifecycle.AfterContainer;
 
-/** What holds for every message between two nodes, from the lane it waits in to the receiver. */
+/** Properties of message delivery, from the send queue to the receiver. */
 class MessageProperties {
   /** Smaller than many of the messages, which then travel in fragments; larger than any urgent one. */
   private static final int MIN_FRAME_BYTES = 512;
@@ -43,7 +43,7 @@ class MessageProperties {
     }
   }
 
-  /** What arrives, by the lane it was sent on; messages as bytes, for records that hold arrays differ when they are equal. */
+  /** Messages by lane. They are stored encoded, because records compare arrays by identity. */
   private static final class Mail {
     private final Map<SendQueues.Lane, List<String>> lanes = new EnumMap<>(SendQueues.Lane.class);
 
@@ -53,7 +53,7 @@ class MessageProperties {
     }
   }
 
-  /** Buffers that a property has lost show when they are collected. */
+  /** Leaked buffers are detected when they are garbage-collected. */
   @AfterContainer
   static void allBuffersWereGivenBack() {
     LeakWatch.lookForLeaks();
@@ -77,7 +77,7 @@ class MessageProperties {
     assertThat(received.lanes).isEqualTo(sent.lanes);
   }
 
-  /** The check sums are right here, so that the damage comes as far as the parsers. */
+  /** The checksums are valid, so that the corruption reaches the parsers. */
   @Property(tries = 500, edgeCases = EdgeCasesMode.NONE)
   void aBodyThatMakesNoSenseIsRefusedAndDoesNothingElse(
       @ForAll("letters") List<Letter> letters, @ForAll("damages") List<Damage> damages) {
@@ -97,7 +97,7 @@ class MessageProperties {
             default -> throw new AssertionError("a frame " + type);
           }
         })) {
-      // Whatever a parser throws but a ProtocolException ends this test.
+      // Any exception other than ProtocolException fails the test.
       wire.arrive(Wire.bytes(stream), List.of());
     }
   }
@@ -105,7 +105,7 @@ class MessageProperties {
   /** A frame and its body as bytes. */
   private record Frame(FrameType type, byte[] body) {}
 
-  /** What these messages travel in, and a request and its answer. */
+  /** Returns the frames for these messages, plus a request and a response. */
   private static List<Frame> frames(List<Letter> letters) {
     List<Frame> frames = new ArrayList<>();
     try (Wire wire =

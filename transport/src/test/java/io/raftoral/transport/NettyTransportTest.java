@@ -18,7 +18,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** What nodes do for each other, over real sockets. */
+/** Tests node-to-node messaging over real sockets. */
 @ExtendWith(LeakWatch.class)
 class NettyTransportTest {
   private final List<TestNode> nodes = new ArrayList<>();
@@ -213,7 +213,7 @@ class NettyTransportTest {
         new TransportLimits.Link(8_192, 1 << 20, 2_000, 64_000, 64_000, 4_096, 8_192, 16_384);
     nodes.addAll(TestNode.cluster(2, c -> c.withLimits(c.limits().withLink(small))));
     TestNode one = nodes.get(0);
-    // It may have called before the other one knew it.
+    // Node 1 may have dialed before node 2 knew it as a member.
     one.unreachable.clear();
     List<Message> flood = new ArrayList<>();
     for (int i = 0; i < 1_000; i++) {

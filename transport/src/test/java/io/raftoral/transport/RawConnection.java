@@ -12,7 +12,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
 
-/** A socket in the hands of a test: sends any bytes at all, and reads frames. */
+/** A test socket that sends arbitrary bytes and reads frames. */
 final class RawConnection implements AutoCloseable {
   private static final int TIMEOUT_MS = 60_000;
 
@@ -23,7 +23,7 @@ final class RawConnection implements AutoCloseable {
     this(new Socket(InetAddress.getLoopbackAddress(), port));
   }
 
-  /** Over a socket that stands already, such as one with TLS. */
+  /** Wraps a connected socket, such as a TLS socket. */
   RawConnection(Socket connected) throws IOException {
     socket = connected;
     socket.setSoTimeout(TIMEOUT_MS);

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * Requests of clients: answered, refused, or failed with a word on whether they may have been
+ * Tests client requests: responses, rejections, and whether a failed request may have been
  * executed.
  */
 @ExtendWith(LeakWatch.class)

@@ -10,7 +10,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.UnaryOperator;
 import org.awaitility.Awaitility;
 
-/** A transport on loopback that remembers what it was told. */
+/** A loopback transport that records its receiver callbacks. */
 final class TestNode implements Transport.Receiver, AutoCloseable {
   static final String CLUSTER = "test";
   static final int NEVER_MS = 3_600_000;

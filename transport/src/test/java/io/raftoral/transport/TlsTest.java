@@ -37,7 +37,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/** Who gets in with which certificate, and what both sides say of those who do not. */
+/** Tests which certificates are accepted, and how both sides report rejections. */
 @ExtendWith(LeakWatch.class)
 @Isolated("reads what this process logs")
 class TlsTest {
@@ -106,8 +106,10 @@ class TlsTest {
   }
 
   /**
-   * @param cause under which it is counted: an operator is to make new certificates only where that
-   *     helps
+   * Asserts that a client is rejected.
+   *
+   * @param cause the expected metric label, which tells operators whether new certificates would
+   *     help
    */
   private void assertRefused(
       TestNode node, Security security, String toldClient, String logged, String cause) {
@@ -149,7 +151,7 @@ class TlsTest {
         "not signed by a trusted certificate authority",
         "the other side does not accept our certificate");
 
-    // One that trusts everybody learns that it is not trusted itself.
+    // A client that trusts both CAs learns that its own certificate is not trusted.
     TlsFiles gullible =
         new TlsFiles(directory.resolve("both.pem"), files.certificate(), files.key());
     concatenate(gullible.authority(), directory.resolve("ca.pem"), elsewhere.resolve("ca.pem"));

@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 
-/** The receiving end of a connection without a socket: bytes go in as a test cuts them, and frames come out. */
+/** A receiving connection without a socket. Decodes frames from the chunks that a test supplies. */
 final class Wire extends Connection implements AutoCloseable {
 
   /** Takes the body of a frame, as a connection does. */
@@ -23,7 +23,7 @@ final class Wire extends Connection implements AutoCloseable {
     void read(FrameType type, ByteBuf body) throws ProtocolException;
   }
 
-  /** Ends only with the test, as a connection lingers that has said why it closes. */
+  /** Ignores closes until the test ends, like a lingering close. */
   private static final class Lingering extends ChannelOutboundHandlerAdapter {
     private boolean over;
 
@@ -76,12 +76,12 @@ final class Wire extends Connection implements AutoCloseable {
 
   /** Some bytes arrive together; what the decoder throws is thrown here. */
   void arrive(byte[] bytes, int from, int to) {
-    // A buffer of Netty's own, as from a socket: neither on the heap nor as long as what it holds.
+    // Use a direct buffer with spare capacity, as a socket read would.
     ByteBuf part = wire.alloc().directBuffer(to - from + 16).writeBytes(bytes, from, to - from);
     wire.writeInbound(part);
   }
 
-  /** All of it arrives, cut at the places that are given as shares of its length. */
+  /** Delivers all bytes, split at the given fractions of their length. */
   void arrive(byte[] bytes, List<Double> cuts) {
     int from = 0;
     for (int to : places(bytes.length, cuts)) {
@@ -90,7 +90,7 @@ final class Wire extends Connection implements AutoCloseable {
     }
   }
 
-  /** The ends of the pieces, in order; the last is the end of all. */
+  /** Returns each chunk's end offset, in order. The last is {@code length}. */
   static List<Integer> places(int length, List<Double> cuts) {
     List<Integer> places = new ArrayList<>();
     cuts.stream().sorted().forEach(cut -> places.add((int) (cut * length)));
@@ -114,7 +114,7 @@ final class Wire extends Connection implements AutoCloseable {
     wire.finishAndReleaseAll();
   }
 
-  /** One after the other; each is given back. */
+  /** Concatenates and releases the buffers. */
   static byte[] bytes(List<ByteBuf> parts) {
     ByteBuf all = Unpooled.wrappedBuffer(parts.toArray(ByteBuf[]::new));
     try {

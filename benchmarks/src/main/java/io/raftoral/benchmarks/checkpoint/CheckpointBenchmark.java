@@ -42,13 +42,13 @@ import org.openjdk.jmh.infra.ThreadParams;
       "-Dslf4j.internal.verbosity=ERROR",
     })
 public class CheckpointBenchmark {
-  /** Assignments that a workflow has under way before it waits for their commit. */
+  /** Assignments that a workflow has in flight before it waits for their commit. */
   private static final int BATCH = 100;
 
   /** A cluster with open workflows. */
   @State(Scope.Benchmark)
   public abstract static class Cluster {
-    /** Workflows that assign at the same time. */
+    /** The number of concurrent workflows. */
     @Param("256")
     public int concurrency;
 
@@ -74,7 +74,7 @@ public class CheckpointBenchmark {
       try {
         workflows = AssigningWorkflows.start(created, log, concurrency, callers, valueBytes, batch);
       } finally {
-        // JMH does not tear down what could not be set up.
+        // JMH skips the teardown if the setup fails.
         if (workflows == null) {
           ScratchDirectories.delete(created);
         }
@@ -96,14 +96,14 @@ public class CheckpointBenchmark {
     }
   }
 
-  /** Workflows that wait after each hundredth assignment only. */
+  /** Workflows that wait for the commit only after every 100th assignment. */
   public static class Streaming extends Cluster {
     @Setup
     public void start() throws IOException, InterruptedException {
       start(0, BATCH);
     }
 
-    /** What is committed between two iterations belongs to neither. */
+    /** Discards the commits made between iterations. */
     @Setup(Level.Iteration)
     public void begin() {
       workflows().forget();
@@ -118,7 +118,9 @@ public class CheckpointBenchmark {
     }
   }
 
-  /** Log entries a second: assignments share them, and the more they do, the less each of them costs. */
+  /**
+   * Log entries per second. Assignments are batched into entries; larger batches make each cheaper.
+   */
   @State(Scope.Thread)
   @AuxCounters
   public static class Log {
@@ -131,14 +133,14 @@ public class CheckpointBenchmark {
       before = cluster.workflows().logEntries();
     }
 
-    /** JMH adds up what its threads report, so one of them does. */
+    /** JMH sums the counters of all threads, so only the first thread reports. */
     @TearDown(Level.Iteration)
     public void end(Streaming cluster, ThreadParams thread) {
       entries = thread.getThreadIndex() == 0 ? cluster.workflows().logEntries() - before : 0;
     }
   }
 
-  /** Committed assignments a second, over all workflows. */
+  /** Committed assignments per second, across all workflows. */
   @Benchmark
   @BenchmarkMode(Mode.Throughput)
   @OutputTimeUnit(TimeUnit.SECONDS)

@@ -28,9 +28,10 @@ import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * Encodes and decodes an append of 64 entries of 256 bytes, by {@link RaftCodec} and by the classes that protoc generates
- * from the same schema; the figures are per entry. Both begin and end with the records of the Raft core, and the generated
- * classes are used as sparingly as they allow: they refer to a payload instead of copying it.
+ * Compares {@link RaftCodec} with the classes that protoc generates from the same schema. Each
+ * encodes and decodes an append of 64 entries of 256 bytes; scores are per entry. Both convert from
+ * and to the Raft core's records. For a fair comparison, the generated classes alias payloads
+ * instead of copying them.
  */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
@@ -58,14 +59,14 @@ public class CodecBenchmark {
     return new Message.AppendRequest(1, 2, 7, 1_000_000, 7, 999_000, entries);
   }
 
-  /** Into a fresh array. */
+  /** Encodes into a new array. */
   @Benchmark
   @OperationsPerInvocation(ENTRIES)
   public byte[] encodeToArray() {
     return RaftCodec.encode(append);
   }
 
-  /** Into a direct buffer, as the transport does it. */
+  /** Encodes into a direct buffer, as the transport does. */
   @Benchmark
   @OperationsPerInvocation(ENTRIES)
   public ByteBuffer encodeToDirectBuffer() throws IOException {
@@ -76,21 +77,21 @@ public class CodecBenchmark {
     return target;
   }
 
-  /** From an array. */
+  /** Decodes from an array. */
   @Benchmark
   @OperationsPerInvocation(ENTRIES)
   public Message decodeFromArray() throws DecodeException {
     return RaftCodec.decodeMessage(encoded);
   }
 
-  /** From a direct buffer, as the transport does it. */
+  /** Decodes from a direct buffer, as the transport does. */
   @Benchmark
   @OperationsPerInvocation(ENTRIES)
   public Message decodeFromDirectBuffer() throws DecodeException {
     return RaftCodec.decodeMessage(encodedDirect.duplicate());
   }
 
-  /** What {@link #encodeToDirectBuffer} does, by generated classes. */
+  /** Like {@link #encodeToDirectBuffer}, using the generated classes. */
   @Benchmark
   @OperationsPerInvocation(ENTRIES)
   public ByteBuffer encodeToDirectBufferGenerated() throws IOException {
@@ -101,7 +102,7 @@ public class CodecBenchmark {
     return target;
   }
 
-  /** What {@link #decodeFromDirectBuffer} does, by generated classes, and without its checks. */
+  /** Like {@link #decodeFromDirectBuffer}, using the generated classes and without validation. */
   @Benchmark
   @OperationsPerInvocation(ENTRIES)
   public Message decodeFromDirectBufferGenerated() throws IOException {

@@ -21,8 +21,8 @@ import picocli.CommandLine.Spec;
 import picocli.CommandLine.Unmatched;
 
 /**
- * JMH: checkpoints, and the parts by themselves. What it is given goes to JMH as it is, unless
- * steps are to be counted instead.
+ * Runs the JMH benchmarks of checkpoints and individual components, passing its arguments to JMH.
+ * With {@code --check}, counts the costs per step instead.
  */
 @Command(
     name = "parts",
@@ -67,7 +67,7 @@ final class PartsCommand implements Callable<Integer> {
     }
     List<String> options = new ArrayList<>(arguments);
     if (!options.contains("-foe")) {
-      // JMH would go on after a benchmark that failed, and end as if all was well.
+      // By default, JMH continues after a failed benchmark and exits successfully.
       options.addAll(List.of("-foe", "true"));
     }
     org.openjdk.jmh.Main.main(options.toArray(new String[0]));
@@ -79,7 +79,7 @@ final class PartsCommand implements Callable<Integer> {
     Counts counts = CountingProcess.count();
     Counts committed = CommittedCounts.read();
     if (!accept && !counts.grownSince(committed).isEmpty()) {
-      // What only the machine's other work has caused is gone the second time.
+      // Measure again to filter out noise from other load on the machine.
       counts = counts.least(CountingProcess.count());
     }
     print(counts, out);

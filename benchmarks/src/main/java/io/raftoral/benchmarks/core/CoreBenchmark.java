@@ -16,8 +16,9 @@ import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * Entries of 256 bytes from {@code propose} until all three cores have applied them. The score is entries a second; with
- * {@code -prof gc}, {@code gc.alloc.rate.norm} is bytes an entry, over all three nodes.
+ * Measures 256-byte entries from {@code propose} until all three Raft cores have applied them. The
+ * score is entries per second. With {@code -prof gc}, {@code gc.alloc.rate.norm} is bytes per
+ * entry, summed over the three nodes.
  */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.Throughput)
@@ -32,7 +33,7 @@ public class CoreBenchmark {
   private final byte[] payload = new byte[PAYLOAD_BYTES];
   private final List<byte[]> batchOf64 = new ArrayList<>();
 
-  /** A fresh group. */
+  /** Creates a new Raft group. */
   @Setup
   public void setUp() {
     cores = new ThreeCores();

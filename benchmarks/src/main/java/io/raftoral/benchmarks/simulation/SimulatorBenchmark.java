@@ -15,7 +15,10 @@ import org.openjdk.jmh.annotations.Scope;
 import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.Warmup;
 
-/** Runs of ten simulated seconds with three nodes, without faults. {@code events} is events a second, checks included. */
+/**
+ * Simulates three nodes for ten seconds without faults. {@code events} is events per second,
+ * including invariant checks.
+ */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.Throughput)
 @OutputTimeUnit(TimeUnit.SECONDS)
@@ -28,15 +31,15 @@ public class SimulatorBenchmark {
 
   private long seed;
 
-  /** What the runs came to. */
+  /** Counters that JMH reports with the score. */
   @State(Scope.Thread)
   @AuxCounters(AuxCounters.Type.OPERATIONS)
   public static class Counted {
-    /** Events of the simulated world. */
+    /** The number of simulated events. */
     public long events;
   }
 
-  /** One run; every one has another seed. */
+  /** Runs one simulation with a new seed. */
   @Benchmark
   public RunResult run(Counted counted) {
     RunResult result = Simulation.run(SimPlan.calm(++seed, NODES, SIMULATED_MS));

@@ -31,8 +31,8 @@ import org.openjdk.jmh.annotations.Threads;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * Appends 256-byte entries, synced, and waits for them: a follower's disk, or a leader's, without anything around it. The
- * log is compacted as a running node does it. The time is that of one call; a call has {@code batch} entries.
+ * Measures the log store in isolation: appends 256-byte entries and waits for the sync. The log is
+ * compacted as on a running node. The score is the time per call of {@code batch} entries.
  */
 @State(Scope.Benchmark)
 @BenchmarkMode(Mode.AverageTime)
@@ -72,7 +72,7 @@ public class LogAppendBenchmark {
     }
   }
 
-  /** An empty log. */
+  /** Opens an empty log. */
   @Setup(Level.Trial)
   public void open() throws IOException {
     directory = ScratchDirectories.create();
@@ -82,7 +82,7 @@ public class LogAppendBenchmark {
     compacted = 0;
   }
 
-  /** Nothing is left behind. */
+  /** Closes the store and deletes its directory. */
   @TearDown(Level.Trial)
   public void close() throws IOException {
     Open parts = parts();
@@ -91,7 +91,7 @@ public class LogAppendBenchmark {
     ScratchDirectories.delete(directory);
   }
 
-  /** One call, from handing it over to its answer. */
+  /** Submits one write and waits for its completion. */
   @Benchmark
   public long append() throws InterruptedException {
     Open parts = parts();

@@ -24,8 +24,9 @@ import org.openjdk.jmh.annotations.Threads;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * Writes batches of journal-like records with the applied index, as the applier does: not synced. The time is that of one
- * batch. Keys are spread over workflows, and old ones are deleted, so that the store stays at a size.
+ * Writes unsynced batches of journal-like records with the applied index, as the applier does. The
+ * score is the time per batch. Keys are spread across workflows, and old ones are deleted to keep
+ * the store's size constant.
  */
 @State(Scope.Benchmark)
 @BenchmarkMode(Mode.AverageTime)
@@ -48,7 +49,7 @@ public class StateApplyBenchmark {
   private @Nullable RocksStateStore store;
   private long record;
 
-  /** An empty store. */
+  /** Opens an empty store. */
   @Setup(Level.Trial)
   public void open() throws IOException {
     directory = ScratchDirectories.create();
@@ -56,7 +57,7 @@ public class StateApplyBenchmark {
     record = 0;
   }
 
-  /** Nothing is left behind. */
+  /** Closes the store and deletes its directory. */
   @TearDown(Level.Trial)
   public void close() throws IOException {
     store().close();

@@ -29,8 +29,9 @@ import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * Two transports in one process: one sends appends of 256-byte entries, the other answers each, at most 64 are on their
- * way. The figures are messages a second; times {@code entries} they are entries a second.
+ * Measures two transports in one process. One sends appends of 256-byte entries, with at most 64 in
+ * flight, and the other acknowledges each. The score is messages per second; multiply by {@code
+ * entries} for entries per second.
  */
 @State(Scope.Benchmark)
 @BenchmarkMode(Mode.Throughput)
@@ -72,7 +73,7 @@ public class LoopbackBenchmark {
     public void snapshotLost(long group, long node) {}
   }
 
-  /** Connects the two. */
+  /** Connects the two transports. */
   @Setup(Level.Trial)
   public void connect() {
     leader = new NettyTransport(config(1));
@@ -95,7 +96,7 @@ public class LoopbackBenchmark {
     append = List.of(new Message.AppendRequest(1, 2, 7, 1_000_000, 7, 999_000, content));
   }
 
-  /** Sends, and waits for the last answer. */
+  /** Sends pipelined appends and waits for the last response. */
   @Benchmark
   @OperationsPerInvocation(MESSAGES)
   public int replicate() throws InterruptedException {
@@ -108,7 +109,7 @@ public class LoopbackBenchmark {
     return MESSAGES;
   }
 
-  /** One at a time: a round trip. */
+  /** Sends one append and waits for its response. */
   @Benchmark
   public int roundTrip() throws InterruptedException {
     window.acquire(WINDOW);
@@ -119,7 +120,7 @@ public class LoopbackBenchmark {
     return 1;
   }
 
-  /** Closes both. */
+  /** Closes both transports. */
   @TearDown(Level.Trial)
   public void close() {
     leader.close();

@@ -20,7 +20,10 @@ import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.Warmup;
 
-/** What it costs each node to compare the arguments of a side effect, beside writing them as JSON once. */
+/**
+ * The per-node cost of fingerprinting a side effect's arguments, compared with serializing them to
+ * JSON once.
+ */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
 @OutputTimeUnit(TimeUnit.NANOSECONDS)
@@ -36,10 +39,10 @@ public class ArgumentsBenchmark {
 
   private Order order = order(0);
 
-  /** An argument as services have them. */
+  /** A typical service argument. */
   public record Order(String id, String customer, Instant placed, List<Line> lines) {}
 
-  /** A part of it. */
+  /** An order line. */
   public record Line(String article, int count, BigDecimal price) {}
 
   private static Method charge() {
@@ -68,13 +71,13 @@ public class ArgumentsBenchmark {
     order = order(lines);
   }
 
-  /** As each node does it for each side effect. */
+  /** Fingerprints the arguments, as every node does for each side effect. */
   @Benchmark
   public ArgumentPrints compared() {
     return CHARGE.of(1, new Object[] {order});
   }
 
-  /** For the ratio. */
+  /** The baseline: serializes the argument to JSON. */
   @Benchmark
   public byte[] json() {
     return Payloads.of(3).encode("order", Order.class, order);

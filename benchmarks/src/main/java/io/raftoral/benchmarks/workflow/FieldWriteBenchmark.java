@@ -28,10 +28,10 @@ public class FieldWriteBenchmark implements Journaled {
   private final IntSupplier plain = new CountingWorkflow();
   private final IntSupplier wovenOutsideRun = woven();
   private final IntSupplier wovenInRun = woven();
-  /** Keeps the compiler from leaving the assignment out. */
+  /** Prevents the JIT compiler from eliminating the assignment. */
   public @Nullable Object last;
 
-  /** One is part of a run whose journal takes everything at once. */
+  /** Attaches one instance to a run whose journal accepts every assignment immediately. */
   @Setup
   public void join() {
     ((Woven) wovenInRun).raftoral$run(this);
@@ -50,7 +50,7 @@ public class FieldWriteBenchmark implements Journaled {
     last = assigned;
   }
 
-  /** As javac compiled it. */
+  /** The baseline: the class without weaving. */
   @Benchmark
   public int plain() {
     return plain.getAsInt();
@@ -62,7 +62,7 @@ public class FieldWriteBenchmark implements Journaled {
     return wovenOutsideRun.getAsInt();
   }
 
-  /** Woven, as in a workflow, up to where the engine makes a checkpoint of it. */
+  /** Woven and attached to a run, up to the point where the engine would create the checkpoint. */
   @Benchmark
   public int wovenInRun() {
     return wovenInRun.getAsInt();

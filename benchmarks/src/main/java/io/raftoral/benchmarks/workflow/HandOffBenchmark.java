@@ -18,8 +18,9 @@ import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * The hand-off at a checkpoint that a workflow waits for: the thread that applies wakes the workflow's virtual thread, which
- * goes on, asks for the next one and parks again. The time is that of one such round.
+ * Measures the thread handoff when a workflow waits for a checkpoint. The apply thread wakes the
+ * workflow's virtual thread, which resumes, requests the next checkpoint and parks again. The score
+ * is the time per round trip.
  */
 @State(Scope.Benchmark)
 @BenchmarkMode(Mode.AverageTime)
@@ -34,7 +35,7 @@ public class HandOffBenchmark {
   private volatile boolean stopped;
   private EngineRuntime.@Nullable EngineThread workflow;
 
-  /** A workflow that waits. */
+  /** Starts a workflow thread that waits for checkpoints. */
   @Setup(Level.Trial)
   public void start() {
     workflow =
@@ -50,7 +51,7 @@ public class HandOffBenchmark {
             });
   }
 
-  /** Lets the workflow end, and with it its thread. */
+  /** Stops the workflow thread. */
   @TearDown(Level.Trial)
   public void stop() {
     stopped = true;
@@ -64,7 +65,7 @@ public class HandOffBenchmark {
     }
   }
 
-  /** One checkpoint is applied, and the workflow has gone on. */
+  /** Marks one checkpoint as applied and waits until the workflow has resumed. */
   @Benchmark
   @SuppressWarnings("NonAtomicVolatileUpdate") // One thread writes.
   public long round() {

@@ -40,9 +40,9 @@ import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * Applies committed checkpoints of 256-byte assignments to the journals of 64 runs, as one node
- * does it: decoding, the rules of the protocol, and one batch of the state store for every entry.
- * The time is that of one checkpoint.
+ * Applies committed checkpoints of 256-byte assignments to the journals of 64 runs, as a node does.
+ * Includes decoding, protocol validation and one state store batch per entry. The score is the time
+ * per checkpoint.
  */
 @State(Scope.Benchmark)
 @BenchmarkMode(Mode.AverageTime)
@@ -56,7 +56,7 @@ public class JournalApplyBenchmark {
   private static final long TERM = 1;
   private static final Author BY = new Author(Epoch.ofTerm(TERM), 1);
 
-  /** Outcomes in a command: a run that goes ahead sends several at once. */
+  /** Outcomes per command. A run that executes ahead of its commits sends several at once. */
   @Param({"1", "16"})
   public int outcomes;
 
@@ -68,7 +68,7 @@ public class JournalApplyBenchmark {
   private long position;
   private long index;
 
-  /** An empty state with fresh runs. */
+  /** Opens an empty store and starts the runs. */
   @Setup(Level.Trial)
   public void open() throws IOException {
     directory = ScratchDirectories.create();
@@ -85,7 +85,7 @@ public class JournalApplyBenchmark {
     }
   }
 
-  /** Nothing is left behind. */
+  /** Closes the store and deletes its directory. */
   @TearDown(Level.Trial)
   public void close() throws IOException {
     if (store != null) {

@@ -52,9 +52,9 @@ import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * The first page of a list, a hundred runs, among very many: the time from the question to the
- * answer on one node. One run in ten thousand has failed, one in a hundred is open. The index is
- * built before; the log says how long that took.
+ * Measures how long one node takes to return the first page (100 runs) of a search in a large
+ * store. One run in 10,000 has failed, and one in 100 is open. The index is built during setup, and
+ * the build time is logged.
  */
 @State(Scope.Benchmark)
 @BenchmarkMode(Mode.AverageTime)
@@ -67,22 +67,22 @@ public class RunSearchBenchmark {
   private static final int BATCH = 1_000;
   private static final int TYPES = 10;
 
-  /** What is looked for. */
+  /** The searches to measure. */
   public enum Question {
     /** The newest runs. */
     ALL,
-    /** Runs that have failed, of one type: ten of them. */
+    /** Failed runs of one type: ten matches. */
     FAILED,
-    /** Runs whose id begins so: a hundred of them. */
+    /** Runs with a given ID prefix: 100 matches. */
     PREFIX,
-    /** Runs that were started in one tenth of the time. */
+    /** Runs started within one tenth of the time range. */
     TIME,
     /** The runs that ended last. */
     BY_END,
-    /** The first runs by their ids. */
+    /** The first runs in ID order. */
     BY_ID,
     /**
-     * Runs whose variable has a value that one in ten thousand has: looked at one by one, for a
+     * Runs with a variable value that one in 10,000 has. Scans runs individually for up to a
      * second.
      */
     VARIABLE
@@ -92,7 +92,7 @@ public class RunSearchBenchmark {
   @Param("1000000")
   public int runs;
 
-  /** What is looked for. */
+  /** The search to run. */
   @Param public Question question = Question.ALL;
 
   private Path directory = Path.of("");
@@ -100,7 +100,7 @@ public class RunSearchBenchmark {
   private @Nullable VirtualThreadRuntime runtime;
   private @Nullable WorkflowEngine engine;
 
-  /** Fills a state, and has its index built. */
+  /** Fills the store and waits for the index to be built. */
   @Setup(Level.Trial)
   public void open() throws IOException {
     directory = ScratchDirectories.create();
@@ -111,7 +111,7 @@ public class RunSearchBenchmark {
         new WorkflowEngine(
             EngineConfig.of("bench", "n1", 1), List.of(), store, runtime, NodeListener.NONE);
     while (!search().index().complete()) {
-      // The first one begins to build it, and each waits a little.
+      // The first search starts the index build, and each search waits briefly for it.
     }
   }
 
@@ -161,7 +161,7 @@ public class RunSearchBenchmark {
     return new Result.Value(json.getBytes(StandardCharsets.UTF_8));
   }
 
-  /** Nothing is left behind. */
+  /** Closes the engine and the store, and deletes the directory. */
   @TearDown(Level.Trial)
   public void close() throws IOException {
     if (engine != null) {
@@ -176,7 +176,7 @@ public class RunSearchBenchmark {
     ScratchDirectories.delete(directory);
   }
 
-  /** One page. */
+  /** Fetches one page. */
   @Benchmark
   public RunMatches search() {
     if (engine == null) {

@@ -14,7 +14,9 @@ import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 import net.jqwik.api.lifecycle.AddLifecycleHook;
 
-/** Leaders that die, stand still, are cut off or hand over: who comes after them, and when. */
+/**
+ * Election safety and liveness when leaders crash, pause, are partitioned or transfer leadership.
+ */
 @AddLifecycleHook(Tries.class)
 class ElectionProperties {
   @Property(edgeCases = EdgeCasesMode.NONE)
@@ -27,7 +29,10 @@ class ElectionProperties {
     assertThat(run.missingInLeaders()).as("committed entries that a leader lacked").isZero();
   }
 
-  /** Followers wait by rank, and not for a random time up to twice as long. */
+  /**
+   * Followers stagger their timeouts by rank, instead of waiting a random time of up to two
+   * timeouts.
+   */
   @Property(edgeCases = EdgeCasesMode.NONE)
   void aLeaderThatDiesIsReplacedAfterLittleMoreThanAnElectionTimeout(@ForAll("deadLeaders") SimPlan plan) {
     Onlooker run = Onlooker.of(plan);
@@ -36,7 +41,9 @@ class ElectionProperties {
     assertThat(run.longestSuccession()).as("election time-outs without a leader").isLessThan(1.6);
   }
 
-  /** One leader dies for good, in a cluster whose nodes have followed it for a while. */
+  /**
+   * Plans in which an established leader crashes and stays down for the rest of the fault phase.
+   */
   @Provide
   Arbitrary<SimPlan> deadLeaders() {
     Arbitrary<Long> time = Plans.time().filter(ms -> ms > 1_000);

@@ -15,10 +15,7 @@ import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 import net.jqwik.api.lifecycle.AddLifecycleHook;
 
-/**
- * Machines that die in the middle of their work: nothing that was acknowledged is lost, and the
- * work goes on.
- */
+/** Crashes under load: no acknowledged write is lost, and the cluster keeps making progress. */
 @AddLifecycleHook(Tries.class)
 class FailoverProperties {
   @Property(edgeCases = EdgeCasesMode.NONE)

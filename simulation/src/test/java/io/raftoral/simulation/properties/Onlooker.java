@@ -16,13 +16,15 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 
 /**
- * Watches a run from outside, beside the simulator's own invariants, and keeps what the properties speak of: who led, how
- * long a majority was without a leader or stood still, and what minorities were asked for and got done.
+ * Observes a simulation, in addition to the simulator's own invariants, and records what the
+ * properties assert on: the leaders of each term, how long a majority had no leader or made no
+ * progress, and what minorities appended and committed.
  *
- * <p>A majority here is a quorum of nodes that are awake, hear each other, and are heard by no other node. Whenever that
- * changes (a node dies or comes back, a link is cut or mended) the clock starts anew: it measures how long a cluster takes
- * that is let alone. A minority is a node to which no quorum can get through, not even by way of others. Watching ends when
- * the healed cluster agrees: then clients are told to stop.
+ * <p>A <em>majority</em> is a quorum of running nodes that are connected to each other and to no
+ * other node. The timers restart whenever connectivity changes (a node crashes or restarts, a link
+ * is cut or healed), so they measure the recovery of an undisturbed cluster. A node is in a
+ * <em>minority</em> if no quorum can reach it, even indirectly. Observation ends when the healed
+ * cluster has converged, because the clients are then stopped.
  */
 final class Onlooker implements Consumer<ClusterControl> {
   private final SimPlan plan;
@@ -52,7 +54,7 @@ final class Onlooker implements Consumer<ClusterControl> {
     this.result = Simulation.run(plan, this);
   }
 
-  /** Runs a plan, in which something has to go wrong and all of the simulator's invariants have to hold. */
+  /** Runs a plan, and asserts that at least one fault occurred and no invariant was violated. */
   static Onlooker of(SimPlan plan) {
     Onlooker onlooker = new Onlooker(plan);
     assertThat(onlooker.result.counts().faults()).as("faults that happened").isPositive();
@@ -60,21 +62,21 @@ final class Onlooker implements Consumer<ClusterControl> {
     return onlooker;
   }
 
-  /** Leaves the plan behind as a file. The plans that jqwik tries while it shrinks one overwrite each other. */
+  /** Saves the plan and returns the replay command. Each shrinking attempt overwrites the file. */
   private String howToReplay() {
     Path file = Path.of("target", "simulation-failures", "property-" + plan.seed() + ".json");
     PlanJson.write(file, plan);
     return "replay: ./raftoral simulate --plan simulation/" + file;
   }
 
-  // ------------------------------------------------------------------------------------------- what was seen
+  
 
-  /** What the simulator says of the run. */
+  /** The simulator's result. */
   RunResult result() {
     return result;
   }
 
-  /** Which nodes took themselves for the leader of each term. */
+  /** The nodes that considered themselves leader, by term. */
   SortedMap<Long, SortedSet<Integer>> leaders() {
     return Collections.unmodifiableSortedMap(leaders);
   }
@@ -84,27 +86,32 @@ final class Onlooker implements Consumer<ClusterControl> {
     return leadersLost;
   }
 
-  /** The longest time for which a majority had no leader, in election time-outs. */
+  /** The longest time for which a majority had no leader, in election timeouts. */
   double longestSearch() {
     return timeouts(longestSearch);
   }
 
-  /** The same between the first leader and the end of the faults. */
+  /** Like {@link #longestSearch}, but only between the first election and the end of the faults. */
   double longestSuccession() {
     return timeouts(longestSuccession);
   }
 
-  /** The longest time in which a majority got nothing committed, in election time-outs. Clients always want something. */
+  /**
+   * The longest time in which a majority committed nothing, in election timeouts. Clients generate
+   * load throughout.
+   */
   double longestStandstill() {
     return timeouts(longestStandstill);
   }
 
-  /** The most entries of a minority that no node had when it was cut off. */
+  /**
+   * The most entries that a minority appended beyond the longest log at the time of its isolation.
+   */
   long askedOfMinorities() {
     return askedOfMinorities;
   }
 
-  /** How many of them it has committed. */
+  /** How many of the {@link #askedOfMinorities} entries a minority committed. */
   long doneByMinorities() {
     return doneByMinorities;
   }
@@ -114,7 +121,10 @@ final class Onlooker implements Consumer<ClusterControl> {
     return missingInLeaders;
   }
 
-  /** Whether after the faults, and after something more was committed, all nodes that are left had applied the same log. */
+  /**
+   * Whether the cluster committed a new entry after the faults, and all remaining nodes applied the
+   * same log.
+   */
   boolean agreed() {
     return agreed;
   }
@@ -123,7 +133,7 @@ final class Onlooker implements Consumer<ClusterControl> {
     return nanos / 1e6 / plan.knobs().electionTimeoutMs();
   }
 
-  // ------------------------------------------------------------------------------------------------ watching
+  
 
   @Override
   public void accept(ClusterControl cluster) {
@@ -207,9 +217,9 @@ final class Onlooker implements Consumer<ClusterControl> {
     progress = applied(cluster, majority);
   }
 
-  // ---------------------------------------------------------------------------------------- sets of nodes, as bits
+  // The methods below represent sets of nodes as bit masks.
 
-  /** Which nodes are awake and which ones each of them hears. */
+  /** Encodes which nodes are running, and which nodes each can receive from. */
   private static long picture(ClusterControl cluster) {
     long bits = 1;
     for (int to = 1; to <= cluster.nodes(); to++) {
@@ -238,7 +248,9 @@ final class Onlooker implements Consumer<ClusterControl> {
     return heard;
   }
 
-  /** Whether each of them hears all of them and no others, and is heard by no others. */
+  /**
+   * Whether the nodes in {@code set} are fully connected to each other and isolated from the rest.
+   */
   private static boolean areAmongThemselves(ClusterControl cluster, int set) {
     for (int node = 1; node <= cluster.nodes(); node++) {
       int heard = heardBy(cluster, node) & ~(1 << node);

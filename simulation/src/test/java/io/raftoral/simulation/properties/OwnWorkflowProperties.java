@@ -15,7 +15,7 @@ import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 import net.jqwik.api.lifecycle.AddLifecycleHook;
 
-/** Properties of somebody's own workflow class, as the manual shows them. */
+/** The manual's example of a property test for an application's workflow class. */
 @AddLifecycleHook(Tries.class)
 class OwnWorkflowProperties {
   /** Remembers charges by their key, as banks do. */

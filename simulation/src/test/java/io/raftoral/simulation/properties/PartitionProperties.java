@@ -16,7 +16,7 @@ import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 import net.jqwik.api.lifecycle.AddLifecycleHook;
 
-/** Networks that fall apart: what either side does, and what is left when they meet again. */
+/** Network partitions: how each side behaves, and whether the logs converge after healing. */
 @AddLifecycleHook(Tries.class)
 class PartitionProperties {
   @Property(edgeCases = EdgeCasesMode.NONE)
@@ -42,8 +42,8 @@ class PartitionProperties {
   }
 
   /**
-   * Cuts of every shape, also in one direction and coming and going, and links that lose, repeat
-   * and mix up messages.
+   * Partitions of every shape, including one-way and flapping ones, and links that drop, duplicate
+   * and reorder messages.
    */
   @Provide
   Arbitrary<SimPlan> badLinks() {

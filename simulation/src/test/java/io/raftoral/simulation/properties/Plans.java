@@ -11,18 +11,15 @@ import net.jqwik.api.Arbitrary;
 import net.jqwik.api.Combinators;
 
 /**
- * Fault plans as jqwik draws them. A plan is a cluster, a seed, and one to eight episodes: faults
- * that belong together. jqwik shrinks a plan that fails by taking episodes out and by making
- * numbers smaller.
+ * Generators of fault plans. A plan has a cluster configuration, a seed, and one to eight episodes
+ * (groups of related faults). jqwik shrinks a failing plan by removing episodes and reducing
+ * numbers.
  */
 final class Plans {
-  /** Of followers. So short that a run of three seconds has room for many elections. */
+  /** The followers' timeout. Short enough for many elections in a three-second run. */
   static final long ELECTION_TIMEOUT_MS = 100;
 
-  /**
-   * How long faults go on. Then everything is healed, and the simulator has the cluster show what
-   * it can do.
-   */
+  /** Length of the fault phase. Afterwards the simulator heals all faults and checks recovery. */
   private static final long FAULT_MS = 3_000;
 
   /** By then there is a leader, and the first writes are in the log. */
@@ -33,7 +30,7 @@ final class Plans {
 
   private Plans() {}
 
-  /** Clusters of three or five nodes with busy clients, and with one of these episodes at least. */
+  /** Plans for three or five nodes under client load, with at least one of the given episodes. */
   static Arbitrary<SimPlan> of(Arbitrary<List<Fault>> episode) {
     return Combinators.combine(
             Arbitraries.longs().dontShrink(),
@@ -49,7 +46,8 @@ final class Plans {
   }
 
   /**
-   * The same clusters with random workflows in place of clients. Effects run under a lease alone.
+   * Replaces the clients with random workflows. Keeps only plans with leases, which side effects
+   * require.
    */
   static Arbitrary<SimPlan> withWorkflows(Arbitrary<SimPlan> plans) {
     return plans
@@ -58,8 +56,8 @@ final class Plans {
   }
 
   /**
-   * With and without pre-votes, quorum checks and leases; connections that keep an order or not;
-   * logs so short that snapshots are needed, and appends so small that a log takes many to mend.
+   * Varies pre-vote, check-quorum, leases and ordered delivery. Includes logs short enough to
+   * require snapshots, and appends small enough that repairing a log takes many.
    */
   private static Arbitrary<Knobs> knobs() {
     Arbitrary<Boolean> either = Arbitraries.of(true, false);
@@ -94,28 +92,27 @@ final class Plans {
   }
 
   /**
-   * Election time-outs within which a majority that is let alone has a leader and gets on. With
-   * pre-votes two or three are enough. Without them, a candidate that lacks entries makes all
-   * others wait anew, and that can happen many times in a row before one of those stands that can
-   * win.
+   * The number of election timeouts within which an undisturbed majority must elect a leader and
+   * make progress. With pre-vote, two or three suffice. Without it, a candidate with a stale log
+   * resets the other nodes' timers, possibly many times before an electable node campaigns.
    */
   static double patience(SimPlan plan) {
     return plan.knobs().preVote() ? 10 : 40;
   }
 
-  // -------------------------------------------------------------------------------------------------- episodes
+  
 
   /** When an episode begins. */
   static Arbitrary<Long> time() {
     return Arbitraries.longs().between(FIRST_FAULT_MS, FAULT_MS - 1);
   }
 
-  /** How long something lasts: up to ten election time-outs. */
+  /** The duration of a fault: up to ten election timeouts. */
   static Arbitrary<Long> duration() {
     return Arbitraries.longs().between(1, 10 * ELECTION_TIMEOUT_MS);
   }
 
-  /** Which node it hits: the leader as often as all others together. */
+  /** The node that a fault affects: the leader in half of the cases. */
   static Arbitrary<Target> target() {
     return Arbitraries.of(
         Target.LEADER,
@@ -126,25 +123,25 @@ final class Plans {
         Target.node(1));
   }
 
-  /** A process dies, or its machine with what was not synced. */
+  /** A process crash, or a power loss that also discards unsynced writes. */
   static Arbitrary<List<Fault>> crash() {
     return Combinators.combine(time(), target(), duration(), Arbitraries.of(true, false))
         .as((at, who, ms, power) -> List.of(new Fault.Crash(at, who, ms, power)));
   }
 
-  /** A process stands still, and goes on as if nothing had been. */
+  /** A process pauses, then resumes unaware of the pause. */
   static Arbitrary<List<Fault>> pause() {
     return Combinators.combine(time(), target(), duration())
         .as((at, who, ms) -> List.of(new Fault.Pause(at, who, ms)));
   }
 
-  /** A node is asked to take over. */
+  /** A leadership transfer. */
   static Arbitrary<List<Fault>> transfer() {
     return Combinators.combine(time(), target())
         .as((at, who) -> List.of(new Fault.Transfer(at, who)));
   }
 
-  /** A leader is cut off, alone or with a minority, and clients go on writing to it. */
+  /** The leader is partitioned, alone or with a minority, while clients keep writing to it. */
   static Arbitrary<List<Fault>> overthrow() {
     return Combinators.combine(
             time(), duration(), Arbitraries.of(Fault.Cut.ISOLATE, Fault.Cut.HALVES), writes())
@@ -155,7 +152,7 @@ final class Plans {
                     new Fault.Rush(at + 1, Target.LEADER, writes)));
   }
 
-  /** The leader dies in the middle of many writes, as a process or with its machine. */
+  /** The leader crashes or loses power during a burst of writes. */
   static Arbitrary<List<Fault>> deathOfAWriter() {
     return Combinators.combine(
             time(),

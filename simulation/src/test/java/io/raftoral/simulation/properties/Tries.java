@@ -7,9 +7,9 @@ import net.jqwik.api.lifecycle.PropertyExecutor;
 import net.jqwik.api.lifecycle.PropertyLifecycleContext;
 
 /**
- * How often properties are tried: {@code -Draftoral.tries=N} times instead of 100. A property that names another number in
- * its annotation, because it costs more, is tried more or less often by the same factor. With a number of tries, they are
- * other clusters each time; the build tries the same ones.
+ * Sets the number of tries from {@code -Draftoral.tries=N} (default 100). An expensive property
+ * that declares its own number is scaled by the same factor. With the system property, each run
+ * uses a random seed; without it, as in the build, the seed is fixed.
  */
 final class Tries implements AroundPropertyHook {
   private static final String TRIES = "raftoral.tries";
@@ -26,7 +26,7 @@ final class Tries implements AroundPropertyHook {
     return execution.execute();
   }
 
-  /** To the properties of the class that names this hook. */
+  /** Applies the hook to every property of the annotated class. */
   @Override
   public PropagationMode propagateTo() {
     return PropagationMode.DIRECT_DESCENDANTS;

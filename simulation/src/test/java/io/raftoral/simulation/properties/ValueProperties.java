@@ -38,7 +38,7 @@ import net.jqwik.api.Provide;
 import net.jqwik.api.lifecycle.AddLifecycleHook;
 import org.jspecify.annotations.Nullable;
 
-/** Whatever goes into a run comes back equal, by every way in, through and out. */
+/** Values survive a round trip through every input, recorded outcome and output of a workflow. */
 @AddLifecycleHook(Tries.class)
 class ValueProperties {
   private static final int DEPTH = 2;
@@ -88,10 +88,10 @@ class ValueProperties {
 
   record Box<T extends @Nullable Object>(T content, List<T> more) {}
 
-  /** A type, and its values. */
+  /** A type and a generator of its values. */
   record Kind(Type type, Arbitrary<Object> values) {}
 
-  /** A value, and as what it is declared. */
+  /** A value and its declared type. */
   record Sample(Type type, Object value) {}
 
   @Property(tries = 60, edgeCases = EdgeCasesMode.NONE)
@@ -109,7 +109,7 @@ class ValueProperties {
       assertThat(run.query("seen", type, null)).as("a variable").isEqualTo(sent);
       assertThat(run.query("echo", type, sent)).as("the argument of a query").isEqualTo(sent);
       assertThat(run.update("echo", type, sent)).as("the argument of an update").isEqualTo(sent);
-      // Everything that was recorded is read again.
+      // Restart all nodes to replay everything that was recorded.
       cluster.nodes().forEach(cluster::kill);
       cluster.restartAll();
       run.signal("last", sent);
@@ -175,13 +175,13 @@ class ValueProperties {
             });
   }
 
-  /** All of Unicode, and what is none: halves of characters. */
+  /** Arbitrary Unicode strings, and malformed ones with unpaired surrogates. */
   private static final Arbitrary<String> TEXTS =
       Arbitraries.oneOf(
           Arbitraries.strings().ofMaxLength(8),
           Arbitraries.of("", "\"quoted\"", "\ud83d\ude00", "half \ud83d", "\u0000\u2028", "null", "1999", "{}"));
 
-  /** With half of a character in it a key is refused, which names it. */
+  /** Excludes unpaired surrogates: such a map key is rejected with an error that names it. */
   private static final Arbitrary<String> KEYS = TEXTS.filter(text -> UTF_8.newEncoder().canEncode(text));
 
   private static final Arbitrary<BigDecimal> DECIMALS =
@@ -245,7 +245,7 @@ class ValueProperties {
     return kind(new Generic(raw, List.of(arguments)), values);
   }
 
-  /** A class with arguments. */
+  /** A class with type arguments. */
   private record Generic(Class<?> getRawType, List<Type> arguments) implements ParameterizedType {
     @Override
     public Type[] getActualTypeArguments() {

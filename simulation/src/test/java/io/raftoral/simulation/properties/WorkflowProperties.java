@@ -24,12 +24,12 @@ import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 import net.jqwik.api.lifecycle.AddLifecycleHook;
 
-/** Workflows whose leader is lost in the middle of their work, again and again. */
+/** Workflow guarantees under repeated leader failures. */
 @AddLifecycleHook(Tries.class)
 class WorkflowProperties {
   private static final int STEPS = 40;
 
-  /** What happens to a leader that has led for some milliseconds. */
+  /** A fault that is injected {@code afterMs} after the cluster has a leader. */
   record NodeFault(int afterMs, Kind kind, int lastsMs) {
     enum Kind {
       DIES,
@@ -49,8 +49,8 @@ class WorkflowProperties {
   }
 
   /**
-   * Does one effect after the other; the odd ones at most once. Returns which of them it does not
-   * know the end of.
+   * A workflow that runs side effects in sequence, the odd-numbered ones at most once. It returns
+   * the steps whose outcome is unknown.
    */
   private static WorkflowType<Integer, int[]> steps(List<Integer> world) {
     return WorkflowType.of(

@@ -21,20 +21,20 @@ import java.util.function.LongConsumer;
 import java.util.function.UnaryOperator;
 
 /**
- * The logs of all groups of a node, in segments or in a RocksDB alone.
+ * The on-disk logs of all of a node's groups, in either layout.
  *
- * <p>One platform thread, named {@code raftoral-log}, writes and syncs; calls into RocksDB would
- * hold the carrier of a virtual one. A lone small write may be done by the thread that brings it,
- * if that can wait ({@link LentThread#takes}). {@link #open(long)}, {@link #write} and {@link
- * #compact} and the logs themselves belong to the loop's thread; the rest may be called from any.
+ * <p>One platform thread, {@code raftoral-log}, writes and syncs; RocksDB calls would pin a virtual
+ * thread's carrier. A single small write may run inline on the submitting thread, if that thread
+ * can block ({@link LentThread#takes}). {@link #open(long)}, {@link #write}, {@link #compact} and
+ * the logs themselves are confined to the Raft loop's thread. The other methods are thread-safe.
  */
 public final class DiskLogStore implements LogStore, AutoCloseable {
-  /** Larger writes are the worker's: whoever brings them has more to do meanwhile. */
+  /**
+   * Larger writes go to the worker, because the submitting thread has other work to do meanwhile.
+   */
   private static final int MAX_LONE_BYTES = 16 << 10;
 
-  /**
-   * After a write that took longer than this, the worker alone writes, for so many times as long.
-   */
+  /** A slower inline write disables inline writes for {@link #WARY_TIMES} times its duration. */
   private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   private static final int WARY_TIMES = 20;
@@ -48,7 +48,7 @@ public final class DiskLogStore implements LogStore, AutoCloseable {
   /** Held by the thread that writes. */
   private final ReentrantLock writing = new ReentrantLock();
 
-  /** Until when the worker alone writes. */
+  /** Inline writes are disabled until this time. */
   private volatile long waryUntilNanos = System.nanoTime();
 
   private volatile boolean stopping;
@@ -73,8 +73,8 @@ public final class DiskLogStore implements LogStore, AutoCloseable {
   }
 
   /**
-   * Opens the store in {@code directory}, created if it was never there. What a store of the other
-   * type left there is taken over first, which may take seconds if the log is long.
+   * Opens or creates the store in {@code directory}. A log in the other layout is migrated first,
+   * which may take seconds if it is long.
    *
    * @throws io.raftoral.storage.StorageException if it is in use, damaged, of a newer format, or
    *     the disk fails
@@ -84,23 +84,22 @@ public final class DiskLogStore implements LogStore, AutoCloseable {
   }
 
   /**
-   * Like {@link #open(Path, LogLayout)}, but never waits for the disk. <b>For measuring what syncs
-   * cost, and for nothing else</b>: what this store acknowledges is gone after a power cut, votes
-   * included.
+   * Like {@link #open(Path, LogLayout)}, but never syncs. <b>Only for measuring the cost of
+   * syncs</b>: a power loss discards acknowledged writes, including votes.
    */
   public static DiskLogStore openWithoutSync(Path directory, LogLayout type) {
     return open(directory, type, LogStoreOptions.DEFAULTS, UnaryOperator.identity(), false);
   }
 
-  /** For tests, with bounds so small, perhaps, that they matter. */
+  /** Opens the store with custom limits, so that tests can reach them. */
   public static DiskLogStore open(Path directory, LogLayout type, LogStoreOptions options) {
     return open(directory, type, options, UnaryOperator.identity(), true);
   }
 
   /**
-   * For tests.
+   * Opens the store for tests.
    *
-   * @param disk may put something that fails between the store and its files
+   * @param disk wraps the backend to inject faults
    */
   public static DiskLogStore open(
       Path directory, LogLayout type, LogStoreOptions options, UnaryOperator<LogBackend> disk) {
@@ -156,17 +155,17 @@ public final class DiskLogStore implements LogStore, AutoCloseable {
     log.onSync(told);
   }
 
-  /** What was counted since the store was opened. */
+  /** Returns the statistics since the store was opened. */
   public LogStats stats() {
     return log.stats();
   }
 
-  /** What the log takes on disk, about, in bytes. */
+  /** Returns the log's approximate size on disk. */
   public long sizeBytes() {
     return backend.sizeBytes();
   }
 
-  /** Refuses new writes, completes those that wait, then closes. */
+  /** Rejects new writes, completes the queued ones, then closes. */
   @Override
   public void close() {
     log.refuse();
@@ -174,9 +173,9 @@ public final class DiskLogStore implements LogStore, AutoCloseable {
   }
 
   /**
-   * As if the process had been killed: what waits is forgotten, and once this returns nothing more
-   * is acknowledged. Logs that are still read throw {@code StorageException.Kind.CLOSED}. The
-   * directory may be opened again at once.
+   * Simulates a process kill: discards queued writes, and acknowledges nothing after returning.
+   * Later reads throw {@code StorageException.Kind.CLOSED}. The directory can be reopened
+   * immediately.
    */
   public void abandon() {
     log.silence();
@@ -186,14 +185,14 @@ public final class DiskLogStore implements LogStore, AutoCloseable {
   private void stop() {
     stopping = true;
     LockSupport.unpark(worker);
-    // Called from an answer, this would wait for itself; the worker closes the database when it is
-    // done.
+    // Joining from a completion callback would deadlock. The worker closes the database when it
+    // exits.
     if (Thread.currentThread() != worker && !writing.isHeldByCurrentThread()) {
       joinUninterruptibly(worker);
     }
   }
 
-  /** There is work, and there was none before. */
+  /** Called when the queue becomes non-empty. */
   private void wake() {
     if (System.nanoTime() - waryUntilNanos < 0 || !LentThread.takes(writeHere)) {
       LockSupport.unpark(worker);
@@ -203,7 +202,7 @@ public final class DiskLogStore implements LogStore, AutoCloseable {
   private void work() {
     try {
       while (true) {
-        // Read before looking for work: what was queued before stopping is then seen.
+        // Read the flag before polling, so that work queued before the stop is not missed.
         boolean last = stopping;
         writing.lock();
         if (!writeAndUnlock()) {
@@ -211,9 +210,8 @@ public final class DiskLogStore implements LogStore, AutoCloseable {
             return;
           }
           if (!stopping) {
-            // Looked at again, right before: the permit of the unpark that follows stopping may
-            // have been used up in
-            // between, by waiting for a lock.
+            // The flag is rechecked just before parking, because waiting for a lock may have
+            // consumed the unpark permit from stop().
             LockSupport.park(this);
           }
         }
@@ -229,14 +227,13 @@ public final class DiskLogStore implements LogStore, AutoCloseable {
   }
 
   /**
-   * Writes what waits, on a thread that is not the worker's, if it is quickly done; else wakes the
-   * worker.
+   * Writes the queued work on the calling thread if that will be fast; otherwise wakes the worker.
    */
   private void writeHere() {
-    // A file is closed if the thread that writes it is interrupted.
+    // Clear the interrupt flag: I/O on an interrupted thread closes the file channel.
     Thread.interrupted();
     long begin = System.nanoTime();
-    // Where the worker is at it, it looks again when it is woken.
+    // If the worker holds the lock, the unpark below makes it poll again.
     boolean written = writing.tryLock() && writeLone();
     if (!written || log.hasWaiting() || stopping) {
       LockSupport.unpark(worker);
@@ -247,7 +244,7 @@ public final class DiskLogStore implements LogStore, AutoCloseable {
     }
   }
 
-  /** With the lock, which is given back. */
+  /** Writes the queued work if it is small. Requires the lock, and releases it. */
   private boolean writeLone() {
     if (log.waitingBytes() <= MAX_LONE_BYTES && backend.isReadyFor(MAX_LONE_BYTES)) {
       return writeAndUnlock();
@@ -257,8 +254,9 @@ public final class DiskLogStore implements LogStore, AutoCloseable {
   }
 
   /**
-   * Writes what waits, syncs and answers; false if there is nothing. Where nothing more waits, this
-   * thread also does what follows from the answers. With the lock, which is given back before that.
+   * Writes, syncs and completes the queued calls; returns false if there were none. Requires the
+   * lock, and releases it. If the queue is then empty, this thread also runs the work that the
+   * completions triggered, after unlocking.
    */
   private boolean writeAndUnlock() {
     LentThread lent = LentThread.current();
@@ -279,7 +277,9 @@ public final class DiskLogStore implements LogStore, AutoCloseable {
     return true;
   }
 
-  /** The next write has to fail if this does: nothing waits for this work itself. */
+  /**
+   * Runs the backend's idle work. No caller waits for it, so a failure must fail the next write.
+   */
   private void rest() {
     try {
       backend.rest();

@@ -1,7 +1,6 @@
 /**
- * The log store that a node opens, whichever layout its log has: the thread that writes and syncs.
- * Puts {@code .log} on the files that {@code .rocksdb} opens; nothing else in the module depends on
- * it.
+ * The log store that a node opens for either layout, and its writer thread. Connects {@code .log}
+ * to the files that {@code .rocksdb} opens. No other package in the module depends on this one.
  */
 @ApiStatus.Internal
 @NullMarked

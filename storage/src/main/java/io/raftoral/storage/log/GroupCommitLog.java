@@ -20,26 +20,23 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * The log store proper, without a thread: calls are queued, and the writer (in production the
- * thread of {@code DiskLogStore}, whatever the log is kept in; an event in the simulation) takes
- * everything that waits, appends it as one batch, syncs once and answers in order. So one sync
- * serves all groups and all calls that came while the one before was under way; the busier the
- * node, the fewer syncs a write costs.
+ * A log store with group commit and no thread of its own. Calls are queued. The worker (the thread
+ * of {@code DiskLogStore} in production, an event in the simulator) appends all queued calls as one
+ * batch, syncs once and completes them in order. One sync thus covers all groups and all calls that
+ * arrived during the previous sync, so syncs per write fall as load rises.
  *
- * <p>The worker alternates {@link #appendWaiting()}, {@link #sync()} and {@link #answer()}, from
- * one thread at a time.
+ * <p>The worker calls {@link #appendWaiting()}, {@link #sync()} and {@link #answer()} in a cycle,
+ * from one thread at a time.
  *
- * <p><strong>After a failure nothing is ever acknowledged.</strong> A failed sync may have dropped
- * the very pages it was to write, and a second one that succeeds says nothing about them (the
- * "fsyncgate" of PostgreSQL, 2018). So the first failure is final, for what was in the batch and
- * for all that comes after.
+ * <p><strong>Nothing is acknowledged after a failure.</strong> A failed sync may have dropped the
+ * dirty pages, so a successful retry proves nothing about them (PostgreSQL's "fsyncgate", 2018).
+ * The first failure therefore fails the current batch and all later writes.
  */
 public final class GroupCommitLog implements LogStore {
   private static final Logger LOGGER = QueuedLog.of(GroupCommitLog.class);
 
   /**
-   * Calls that may wait. The driver has far fewer writes outstanding; more than this is a bug in
-   * it.
+   * The queue limit. The driver keeps far fewer writes in flight, so exceeding it is a driver bug.
    */
   public static final int MAX_WAITING_CALLS = 1 << 16;
 
@@ -55,23 +52,23 @@ public final class GroupCommitLog implements LogStore {
   // Guarded by this.
   private final Deque<Work> waiting = new ArrayDeque<>();
 
-  /** Why nothing can be relied upon any more. */
+  /** The first failure, after which the store is unusable. */
   private @Nullable Throwable failure;
 
-  /** Why new calls are turned away. Set together with a failure, or alone while closing. */
+  /** Why new calls are rejected. Set on failure and on close. */
   private @Nullable Throwable refusal;
 
   private boolean silenced;
 
-  // The worker's own.
+  // Confined to the worker.
   private final RawBatch batch = new RawBatch();
   private final List<Call> appended = new ArrayList<>();
   private int entriesInBatch;
   private boolean syncDue;
 
-  /** What waits for the worker. */
+  /** An item in the worker's queue. */
   sealed interface Work permits Call, QueuedCompaction {
-    /** What it adds to a batch, about. */
+    /** The approximate number of bytes that this item adds to a batch. */
     default long sizeBytes() {
       return 0;
     }
@@ -91,14 +88,13 @@ public final class GroupCommitLog implements LogStore {
   }
 
   /**
-   * Over an open backend. Checks its format version.
+   * Wraps an open backend and checks its format version.
    *
-   * @param where names the store in messages
-   * @param fresh whether the store may be one that was never used; it is then stamped with the
-   *     format version
-   * @param maxBatchBytes bound of a batch; a single call's writes are never split
-   * @param tailCacheBytes entries kept in memory for each group
-   * @param wake told when there is work and there was none before; called with no lock held
+   * @param where the store's name in messages
+   * @param fresh whether the store may be new, in which case its format version is written
+   * @param maxBatchBytes the batch size limit; a single call's writes are never split
+   * @param tailCacheBytes the size of each group's entry cache
+   * @param wake called, with no lock held, when the queue becomes non-empty
    */
   public GroupCommitLog(
       LogBackend backend,
@@ -152,15 +148,15 @@ public final class GroupCommitLog implements LogStore {
   public void compact(long group, long index) {
     QueuedCompaction compaction = group(group).queueCompaction(index);
     if (compaction != null) {
-      // A failure is not lost here: it was or will be told to every write, and the node stops.
+      // The result can be ignored: every write reports the failure too, which stops the node.
       enqueue(compaction);
     }
   }
 
   /**
-   * Appends everything that waits, up to the bound of a batch.
+   * Appends the queued work, up to the batch size limit.
    *
-   * @return whether there was anything; if so, {@link #syncAndAnswer()} comes next
+   * @return whether there was any; if so, call {@link #syncAndAnswer()} next
    */
   public boolean appendWaiting() {
     List<Work> taken = take(maxBatchBytes);
@@ -189,7 +185,7 @@ public final class GroupCommitLog implements LogStore {
     return true;
   }
 
-  /** Whether the batch appended last has to be synced before it is answered. */
+  /** Whether the last batch must be synced before its calls complete. */
   public boolean syncIsDue() {
     return syncDue;
   }
@@ -216,7 +212,7 @@ public final class GroupCommitLog implements LogStore {
     syncDue = false;
   }
 
-  /** Answers the calls of the batch that was synced last. */
+  /** Completes the calls of the last synced batch. */
   public void answer() {
     for (Call call : appended) {
       answer(call);
@@ -254,16 +250,13 @@ public final class GroupCommitLog implements LogStore {
     }
   }
 
-  /**
-   * From now on nothing is taken from the queue and nothing is answered; one answer may be under
-   * way.
-   */
+  /** Discards the queue and suppresses further completions. One callback may still be running. */
   public synchronized void silence() {
     silenced = true;
     waiting.clear();
   }
 
-  /** From now on calls are turned away; what waits is still done. */
+  /** Rejects new calls. Queued calls are still processed. */
   public synchronized void refuse() {
     if (refusal == null) {
       refusal =
@@ -280,14 +273,14 @@ public final class GroupCommitLog implements LogStore {
   }
 
   /**
-   * From now on {@code told} is told how many nanoseconds each sync has taken. On the worker's
-   * thread: it is quick and throws nothing.
+   * Sets a listener for each sync's duration in nanoseconds. It runs on the worker's thread, so it
+   * must be fast and must not throw.
    */
   public void onSync(LongConsumer told) {
     onSync = told;
   }
 
-  /** What was counted so far. Any thread. */
+  /** Returns the current statistics. Thread-safe. */
   public synchronized LogStats stats() {
     return counters.read(waiting.size());
   }
@@ -297,10 +290,7 @@ public final class GroupCommitLog implements LogStore {
     return !waiting.isEmpty();
   }
 
-  /**
-   * What the batch adds that {@link #appendWaiting()} would write, about, in bytes; 0 if nothing
-   * waits.
-   */
+  /** Returns the approximate size of the work queued for {@link #appendWaiting()}, or 0 if none. */
   public synchronized long waitingBytes() {
     long bytes = 0;
     for (Work work : waiting) {
@@ -317,7 +307,7 @@ public final class GroupCommitLog implements LogStore {
     return log;
   }
 
-  /** Returns why the work was turned away, or null. */
+  /** Returns why the work was rejected, or null. */
   private @Nullable Throwable enqueue(Work work) {
     boolean wasEmpty;
     synchronized (this) {
@@ -344,7 +334,7 @@ public final class GroupCommitLog implements LogStore {
     return null;
   }
 
-  /** Takes as much as fits into so many bytes, and the first in any case. */
+  /** Dequeues up to {@code maxBytes} of work. The first item is taken regardless of its size. */
   private synchronized List<Work> take(long maxBytes) {
     List<Work> taken = new ArrayList<>();
     long bytes = 0;

@@ -3,21 +3,25 @@ package io.raftoral.storage.log;
 import io.raftoral.storage.table.RawBatch;
 
 /**
- * Where the logs of a node's groups are kept: the seam between {@link GroupCommitLog} and the files. Batches are atomic. A
- * crash leaves a prefix of those appended that contains all from before the last {@link #sync()}.
+ * Stores the logs of a node's groups: the seam between {@link GroupCommitLog} and the files.
+ * Batches are atomic. A crash preserves a prefix of the batches, including all appended before the
+ * last {@link #sync()}.
  *
- * <p>One thread writes, any reads. All methods throw {@link io.raftoral.storage.StorageException}.
+ * <p>One thread writes; any thread may read. All methods throw {@link
+ * io.raftoral.storage.StorageException}.
  */
 public interface LogBackend extends AutoCloseable {
-  /** What was written. What is not durable yet may be missing. */
+  /** Returns read access to the records. Writes that are not yet durable may be invisible. */
   StoredLogs stored();
 
-  /** Writes a batch of {@link LogRecords}, which is left as it is. It is not durable before {@link #sync()}. */
+  /**
+   * Writes a batch of {@link LogRecords} without modifying it. Not durable until {@link #sync()}.
+   */
   void append(RawBatch batch);
 
   /**
-   * Whether a batch of so many bytes can be appended and synced with nothing else to be done first, such as beginning a file. Called
-   * by the thread that writes.
+   * Whether a batch of this size can be appended and synced without preparation, such as starting a
+   * new file. Called by the writer thread.
    */
   default boolean isReadyFor(long bytes) {
     return false;
@@ -26,13 +30,13 @@ public interface LogBackend extends AutoCloseable {
   /** Makes durable what was appended. Blocks. */
   void sync();
 
-  /** Nothing follows for a while. Called by the thread that writes. */
+  /** Called by the writer thread when it becomes idle. */
   default void rest() {}
 
-  /** What it takes on the disk, about, in bytes. */
+  /** Returns the approximate size on disk. */
   long sizeBytes();
 
-  /** Waits for those who are inside, then closes. Nothing is synced. May be called twice. */
+  /** Waits for calls in progress, then closes without syncing. Idempotent. */
   @Override
   void close();
 }

@@ -7,15 +7,18 @@ public final class LogFormat {
   /** The newest records are in the write-ahead log beside the database. */
   public static final byte SEGMENTS = 1;
 
-  /** All records are in the database. Release 0.1.0 would not read its write-ahead log as it must be, and refuses this. */
+  /**
+   * All records are in the database. Release 0.1.0 would not recover its write-ahead log correctly,
+   * and rejects this version.
+   */
   public static final byte PLAIN = 2;
 
   private LogFormat() {}
 
   /**
-   * Refuses a store of a newer version, or one that has lost its stamp.
+   * Rejects a store whose format version is newer or missing.
    *
-   * @param fresh whether it may be one that was never used, without a stamp and empty
+   * @param fresh whether to accept a new, empty store without a version
    */
   public static void check(StoredLogs stored, String where, boolean fresh) {
     if (version(stored, where) == 0 && !(fresh && stored.groups().isEmpty())) {
@@ -24,16 +27,16 @@ public final class LogFormat {
   }
 
   /**
-   * What the stamp says.
+   * Reads the format version.
    *
    * @return 0 if there is none
-   * @throws io.raftoral.storage.StorageException if it is of a newer version, or damaged
+   * @throws io.raftoral.storage.StorageException if the version is newer or corrupt
    */
   public static byte version(StoredLogs stored, String where) {
     return LogRecords.format(stored, where, PLAIN);
   }
 
-  /** Gives the store another stamp, durably. */
+  /** Durably sets the format version. */
   public static void stamp(LogBackend log, byte version) {
     RawBatch batch = new RawBatch();
     LogRecords.putFormat(batch, version);

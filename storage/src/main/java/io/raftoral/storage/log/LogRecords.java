@@ -16,18 +16,17 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * The records of the log: written into batches, found in batches that are read back, and checked.
- * Each has a version, and ends with a CRC32C that covers its key too: a record that turns up in
- * another place is as wrong as one whose bits have changed. RocksDB has checksums of its own, a
- * block at a time; these also cover the way through this program's memory and RocksDB's. The layout
- * is in {@code docs/storage.md}.
+ * Encodes, decodes and verifies log records. Each record has a version and ends with a CRC32C that
+ * also covers its key, so a misplaced record is detected like a corrupt one. Unlike RocksDB's block
+ * checksums, these also detect corruption in JVM or RocksDB memory. See {@code docs/storage.md} for
+ * the layout.
  */
 public final class LogRecords {
   private static final byte VERSION = 1;
 
   /**
-   * Version of a hard state with amnesia: software that knows nothing of that must not vote from
-   * it.
+   * Version of a hard state that is flagged as having lost data. Releases unaware of the flag must
+   * not vote from it.
    */
   private static final byte AMNESIC_VERSION = 2;
 
@@ -37,27 +36,27 @@ public final class LogRecords {
   /** Version, kind, term. */
   private static final int ENTRY_HEADER_BYTES = 2 + Long.BYTES;
 
-  /** The group under which the store keeps what belongs to no group. Real groups are positive. */
+  /** The pseudo-group for store-wide records. Real group IDs are positive. */
   static final long STORE = 0;
 
-  /** Of the store: its format version. */
+  /** Store-wide record: the format version. */
   private static final byte FORMAT = 0;
 
-  /** Of the store: the newest record of the write-ahead log that the tables need no more. */
+  /** Store-wide record: the newest write-ahead log record that recovery no longer needs. */
   private static final byte NEWEST_RECORD = 1;
 
-  /** Of a group: term, vote and commit index. */
+  /** Per-group record: term, vote and commit index. */
   private static final byte HARD_STATE = 1;
 
-  /** Of a group: the entry before the first. */
+  /** Per-group record: index and term of the entry that precedes the log. */
   private static final byte START = 2;
 
-  /** Of a group: the snapshot that replaced its log last. */
+  /** Per-group record: the last snapshot that replaced the log. */
   private static final byte SNAPSHOT = 3;
 
   /**
-   * Of a group: which founding its log goes back to. Apart from the hard state, whose form older
-   * software knows.
+   * Per-group record: the bootstrap that the log originates from. Separate from the hard state, so
+   * that older releases can still read that.
    */
   private static final byte FOUNDING = 4;
 
@@ -67,7 +66,7 @@ public final class LogRecords {
    */
   private static final long MAX_SINGLE_DELETES = 256;
 
-  /** As they are numbered, from 1. */
+  /** In the order of their stored codes, which start at 1. */
   private static final List<ConfChange.Transition> TRANSITIONS =
       List.of(
           ConfChange.Transition.AUTO,
@@ -81,21 +80,21 @@ public final class LogRecords {
 
   /** What a batch changes in the log of a group. */
   public sealed interface Change {
-    /** An entry was written: key, length of the value and value lie at {@code place}. */
+    /** An entry was written. Its key, value length and value start at position {@code place}. */
     record Written(long group, long index, long place) implements Change {}
 
     /** The entries {@code [from, to)} are gone. */
     record Cut(long group, long from, long to) implements Change {}
 
-    /** A record that is no entry was written. */
+    /** A metadata record was written. */
     record Other(long group, byte kind, byte[] value) implements Change {}
   }
 
   /**
-   * What a batch changes, in its order.
+   * Decodes a batch's changes, in order.
    *
-   * @param stored the batch, in its first {@code size} bytes
-   * @param place of its first byte
+   * @param stored contains the batch in its first {@code size} bytes
+   * @param place the log position of the batch's first byte
    */
   public static List<Change> changes(byte[] stored, int size, long place) {
     List<Change> changes = new ArrayList<>();
@@ -172,7 +171,7 @@ public final class LogRecords {
     }
   }
 
-  /** Adds a record that is no entry, in its stored form. */
+  /** Adds an already encoded metadata record. */
   public static void putRecord(RawBatch batch, long group, byte kind, byte[] value) {
     batch.put(Family.META, recordKey(group, kind), value);
   }
@@ -246,15 +245,15 @@ public final class LogRecords {
     return out.array();
   }
 
-  /** Adds the stamp of the store as a whole: a record that is nothing but its version. */
+  /** Adds the store's format record, which contains only a version. */
   static void putFormat(RawBatch batch, byte version) {
     putRecord(batch, STORE, FORMAT, version, new byte[0]);
   }
 
   /**
-   * What the stamp says; 0 if there is none.
+   * Returns the store's format version, or 0 if there is none.
    *
-   * @param newest the newest version that is known
+   * @param newest the newest supported version
    */
   static byte format(StoredLogs stored, String where, byte newest) {
     byte[] value = stored.record(STORE, FORMAT);
@@ -263,13 +262,13 @@ public final class LogRecords {
         : open(where, Family.META, recordKey(STORE, FORMAT), value, newest).get(0);
   }
 
-  /** Notes the newest record of the write-ahead log that is needed no more. */
+  /** Stores the sequence number of the newest write-ahead log record that is no longer needed. */
   public static void putNewestRecord(RawBatch batch, long sequence) {
     putRecord(
         batch, STORE, NEWEST_RECORD, ByteBuffer.allocate(Long.BYTES).putLong(sequence).array());
   }
 
-  /** What {@link #putNewestRecord} noted last; 0 if it never did. */
+  /** Returns the last value stored by {@link #putNewestRecord}, or 0. */
   public static long newestRecord(StoredLogs stored) {
     byte[] value = stored.record(STORE, NEWEST_RECORD);
     return value == null ? 0 : ByteBuffer.wrap(value).getLong();
@@ -294,7 +293,7 @@ public final class LogRecords {
     }
   }
 
-  /** The term of an entry, without making the entry. Its checksum is verified. */
+  /** Verifies an entry's checksum and returns its term, without decoding the payload. */
   static long term(String where, long group, long index, byte[] value) {
     byte[] key = entryKey(group, index);
     ByteBuffer in = open(where, Family.LOG, key, value, VERSION);
@@ -326,9 +325,9 @@ public final class LogRecords {
   }
 
   /**
-   * The last entry that is gone from the beginning of a log, known by its term alone.
+   * The index and term of the last compacted entry.
    *
-   * @param index 0 if nothing was ever dropped
+   * @param index 0 if the log was never compacted
    */
   record Start(long index, long term) {}
 
@@ -425,7 +424,7 @@ public final class LogRecords {
     return damaged(where, record + " in family '" + family.storedName() + "': " + what);
   }
 
-  /** The one wording for a log that is not what was written. */
+  /** Creates the standard exception for a corrupt log. */
   static StorageException damaged(String where, String what) {
     return new StorageException(
         StorageException.Kind.DAMAGED,

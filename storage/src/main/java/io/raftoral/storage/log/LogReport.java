@@ -6,14 +6,14 @@ import java.util.List;
 import java.util.function.LongConsumer;
 
 /**
- * What a log store holds of one group, for people.
+ * A summary of one group's stored log, for operators.
  *
  * @param hardState term, vote and commit index
- * @param snapshot the snapshot that replaced the log last, {@link SnapshotMetadata#EMPTY} if none did
- * @param firstIndex the first entry that is there
- * @param lastIndex the last entry, {@code firstIndex - 1} if there is none
- * @param lastTerm the term of the last entry, or of the one before the first
- * @param bytes what the entries take, uncompressed
+ * @param snapshot the last snapshot that replaced the log, or {@link SnapshotMetadata#EMPTY}
+ * @param firstIndex the first stored entry
+ * @param lastIndex the last entry, or {@code firstIndex - 1} if the log is empty
+ * @param lastTerm the term at {@code lastIndex}
+ * @param bytes the uncompressed size of the entries
  */
 public record LogReport(
     long group,
@@ -31,10 +31,10 @@ public record LogReport(
   }
 
   /**
-   * Reads and checks every record of a group, as opening it does.
+   * Reads and verifies every record of a group, as recovery does.
    *
-   * @param progress told the index of every entry read
-   * @throws io.raftoral.storage.StorageException if something is not what was written
+   * @param progress receives the index of each entry read
+   * @throws io.raftoral.storage.StorageException if a record is corrupt
    */
   public static LogReport read(StoredLogs stored, String where, long group, LongConsumer progress) {
     long[] bytes = new long[1];

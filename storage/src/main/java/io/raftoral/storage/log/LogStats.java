@@ -26,7 +26,7 @@ public record LogStats(
     Histogram batchCalls,
     Histogram syncMicros) {
 
-  /** Counts all that. The store's worker adds, any thread reads. */
+  /** The live counters. The store's worker updates them; any thread may read them. */
   static final class Counters {
     private final AtomicLong calls = new AtomicLong();
     private final AtomicLong batches = new AtomicLong();
@@ -69,7 +69,7 @@ public record LogStats(
       counts.setRelease(bucket, counts.getPlain(bucket) + 1);
     }
 
-    /** What was counted so far. */
+    /** Returns a snapshot of the counts. */
     public Histogram read() {
       long[] copy = new long[COUNT];
       Arrays.setAll(copy, counts::getAcquire);
@@ -90,15 +90,15 @@ public record LogStats(
       return new Histogram(more);
     }
 
-    /** All values together. */
+    /** Returns the number of recorded values. */
     public long total() {
       return Arrays.stream(counts).sum();
     }
 
     /**
-     * An upper bound of the value below which the given part of all values lies; at most twice the value itself.
+     * Returns an upper bound on a quantile, at most twice its true value.
      *
-     * @param part from 0 to 1
+     * @param part the quantile, from 0 to 1
      */
     public long quantile(double part) {
       long rank = (long) Math.ceil(part * total());

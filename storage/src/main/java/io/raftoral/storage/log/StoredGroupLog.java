@@ -15,13 +15,13 @@ import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One group's log as the core reads it: exactly what was acknowledged to the loop, whatever the
- * disk may already hold.
+ * The Raft core's view of one group's log. It contains exactly the writes acknowledged to the loop,
+ * even if the disk is further ahead.
  *
- * <p>Two ends move here. The <em>acknowledged</em> one (fields without a prefix) is what the core
- * sees. The <em>queued</em> one is where the log will end once everything that was handed to the
- * store is written; it says which stored entries a write replaces. Both are confined to the loop's
- * thread, like the whole class.
+ * <p>The class tracks two sets of bounds. The <em>acknowledged</em> bounds (fields without a
+ * prefix) are visible to the core. The <em>queued</em> bounds describe the log after all submitted
+ * writes, and determine which stored entries a new write replaces. Confined to the Raft loop's
+ * thread.
  */
 final class StoredGroupLog implements GroupLog {
   private final StoredLogs stored;
@@ -31,7 +31,7 @@ final class StoredGroupLog implements GroupLog {
   private HardState hardState;
   private SnapshotMetadata replacedBy;
 
-  /** The last entry that is gone from the beginning; 0 if nothing was ever dropped. */
+  /** The index of the last compacted entry, or 0. */
   private long start;
 
   private long last;
@@ -44,8 +44,8 @@ final class StoredGroupLog implements GroupLog {
   private final TreeMap<Long, Long> terms = new TreeMap<>();
 
   /**
-   * The newest entries, up to the last. Followers that keep up and the applier read from here and
-   * never touch the disk. When they exceed the bound, the oldest go.
+   * Cache of the newest entries, so that the applier and replication to up-to-date followers never
+   * read the disk. The oldest entries are evicted when it is full.
    */
   private final List<Entry> tail = new ArrayList<>();
 
@@ -57,16 +57,14 @@ final class StoredGroupLog implements GroupLog {
   private long queuedFounding;
 
   /**
-   * Reads and checks what is stored of a group: every record is what was written, the entries
-   * follow each other without a gap, terms do not decrease, and the hard state does not lag behind
-   * the entries it was written with.
+   * Loads and verifies a group's log: checksums match, entries are contiguous, terms do not
+   * decrease, and the hard state is not older than the entries.
    *
-   * <p>All entries are read for this. It takes about a second for a million of them, and a damaged
-   * record is better found before the node votes than when a follower asks for it.
+   * <p>This reads every entry, at about a million per second. It is better to detect corruption
+   * before the node votes than when a follower needs the entry.
    *
-   * @param maxTailBytes what the entries in memory may count together; the newest one is kept even
-   *     if it exceeds this alone
-   * @param seen told of every entry in its stored form, and of its index
+   * @param maxTailBytes the cache size; the newest entry is kept even if it is larger
+   * @param seen receives each encoded entry and its index
    */
   StoredGroupLog(
       StoredLogs stored,
@@ -169,8 +167,8 @@ final class StoredGroupLog implements GroupLog {
   /**
    * {@inheritDoc}
    *
-   * <p>The log knows only the configuration of the last snapshot that replaced it; where the state
-   * machine has applied more, it knows better.
+   * <p>This is the configuration of the last snapshot that replaced the log. The state machine's
+   * takes precedence if it has applied later entries.
    */
   @Override
   public ConfState confState() {
@@ -229,8 +227,7 @@ final class StoredGroupLog implements GroupLog {
   }
 
   /**
-   * What a reader is given: entries up to a number of bytes, and the first in any case, so that
-   * readers make progress.
+   * A size-limited read result. It always accepts the first entry, so that readers make progress.
    */
   private static final class Page {
     private final List<Entry> entries = new ArrayList<>();
@@ -241,7 +238,7 @@ final class StoredGroupLog implements GroupLog {
       this.bytesLeft = maxBytes;
     }
 
-    /** Returns whether there was room. */
+    /** Returns whether the entry fit. */
     boolean add(Entry entry) {
       full = !entries.isEmpty() && entry.sizeBytes() > bytesLeft;
       if (!full) {
@@ -331,7 +328,7 @@ final class StoredGroupLog implements GroupLog {
       tailBytes += entry.sizeBytes();
     }
     if (tailBytes > maxTailBytes) {
-      // A quarter more than need be, so that those that stay are not moved up for each entry.
+      // Evict an extra quarter, to avoid shifting the list on every append.
       long wanted = maxTailBytes - maxTailBytes / 4;
       int gone = 0;
       for (long left = tailBytes; left > wanted && gone < tail.size() - 1; gone++) {
@@ -341,7 +338,7 @@ final class StoredGroupLog implements GroupLog {
     }
   }
 
-  /** Another entry is the last one. */
+  /** Extends the log by one entry of the given term. */
   private void follow(long term) {
     if (termOf(last) != term) {
       terms.put(last + 1, term);
@@ -354,7 +351,7 @@ final class StoredGroupLog implements GroupLog {
     return last + 1 - tail.size();
   }
 
-  /** Drops the entries {@code [from, to)} of those in memory, counted from the first of them. */
+  /** Evicts the cache positions {@code [from, to)}, which are list offsets, not log indexes. */
   private void forget(int from, int to) {
     List<Entry> gone = tail.subList(from, to);
     for (Entry entry : gone) {
@@ -364,16 +361,16 @@ final class StoredGroupLog implements GroupLog {
   }
 
   /**
-   * A write and what it means for what is stored.
+   * A write and its effect on the stored log.
    *
-   * @param voidFrom the first of the entries {@code [voidFrom, voidTo)} that it makes void beyond
-   *     those that it overwrites
-   * @param newFounding whether its hard state names another founding than is stored
+   * @param voidFrom the start of the entries {@code [voidFrom, voidTo)} to delete, in addition to
+   *     those that the write overwrites
+   * @param newFounding whether the hard state's bootstrap ID differs from the stored one
    */
   record QueuedWrite(LogWrite write, long voidFrom, long voidTo, boolean newFounding) {}
 
   /**
-   * Takes note that {@code write} is on its way, and works out which stored entries it makes void.
+   * Advances the queued bounds for {@code write}, and computes which stored entries it invalidates.
    */
   QueuedWrite queue(LogWrite write) {
     long first = queuedFirst;
@@ -421,15 +418,13 @@ final class StoredGroupLog implements GroupLog {
     return new QueuedWrite(write, voidFrom, Math.max(voidFrom, voidTo), newFounding);
   }
 
-  /**
-   * The stored entries {@code [from, start]} are to go; the last of them is of {@code startTerm}.
-   */
+  /** A request to delete the entries {@code [from, start]}. The last has term {@code startTerm}. */
   record QueuedCompaction(long group, long from, long start, long startTerm)
       implements GroupCommitLog.Work {}
 
   /**
-   * Drops the entries up to {@code index} from what the core sees, and says what the store has to
-   * do for it, if anything.
+   * Hides the entries up to {@code index} from the core. Returns the deletion that the store must
+   * perform, or null.
    */
   @Nullable QueuedCompaction queueCompaction(long index) {
     if (index > last) {

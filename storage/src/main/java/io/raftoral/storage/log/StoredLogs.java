@@ -4,26 +4,27 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is stored of the logs of a node's groups, to be read from any thread. All methods throw {@link
- * io.raftoral.storage.StorageException}: {@code CLOSED} once the store is closed, otherwise saying what the disk said.
+ * Thread-safe read access to the stored logs of a node's groups. All methods throw {@link
+ * io.raftoral.storage.StorageException} on a disk error, or with {@code CLOSED} once the store is
+ * closed.
  */
 public interface StoredLogs {
   /** The groups of which anything is stored, ascending. */
   List<Long> groups();
 
   /**
-   * A record of a group that is no entry, in its stored form; null if there is none.
+   * Returns a group's encoded metadata record, or null.
    *
    * @param kind the last byte of its key, see {@code docs/storage.md}
    */
   byte @Nullable [] record(long group, byte kind);
 
-  /** Walks upwards over the entries {@code [from, to)} of a group; those that are missing are passed over. */
+  /** Visits a group's entries {@code [from, to)} in ascending order, skipping missing ones. */
   void entries(long group, long from, long to, EntryVisitor visitor);
 
-  /** Sees entries in their stored form. */
+  /** Receives encoded entries. */
   interface EntryVisitor {
-    /** The next entry; returns whether to go on. */
+    /** Visits an entry and returns whether to continue. */
     boolean entry(long index, byte[] value);
   }
 }

@@ -9,11 +9,11 @@ import java.util.List;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** Logs in a table, every record under its key. */
+/** A log backend that stores each record as a key-value pair in a table. */
 public class TableBackend implements LogBackend, StoredLogs {
   private final Table table;
 
-  /** Over a table, which is closed with this. */
+  /** Takes ownership of {@code table}. */
   public TableBackend(Table table) {
     this.table = table;
   }

@@ -12,20 +12,18 @@ import java.util.Deque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The disk of one store, in memory: what was written to it, how much of that would survive a power
- * cut, and the faults that a simulator wants. It outlives the stores that are opened on it, as a
- * disk outlives processes.
+ * A simulated disk for one store. It tracks which writes would survive a power loss, and injects
+ * faults. It outlives the stores opened on it, as a real disk outlives processes.
  *
- * <p>Each batch that a store writes is one write; writes become durable in order, by a sync or, as
- * on a real disk, whenever it pleases. {@link #crash} decides how many of the writes that were not
- * synced made it. A write that is cut off in its middle counts as not made: that is what the real
- * stores make of a torn record.
+ * <p>Each batch is one write. Writes become durable in order, either through a sync or
+ * spontaneously. {@link #crash} determines how many unsynced writes survive. A torn write counts as
+ * lost, which matches how the real stores treat it.
  *
- * <p>Only one store uses a disk at a time: opening another one, like a crash, is the death of the
- * one before, whose calls then throw {@code CLOSED}. Safe for use by several threads.
+ * <p>One store uses the disk at a time. After a crash, or once another store is opened, the
+ * previous store's calls throw {@code CLOSED}. Thread-safe.
  */
 public final class MemoryDisk {
-  /** Writes that may be lost. When there are more, the oldest become durable by themselves. */
+  /** The maximum number of unsynced writes. Beyond it, the oldest become durable without a sync. */
   public static final int MAX_UNSYNCED = 1 << 16;
 
   private @Nullable SortedTree durable;
@@ -40,10 +38,10 @@ public final class MemoryDisk {
   private record Image(@Nullable SortedTree tree) {}
 
   /**
-   * The machine loses power or the process is killed. The store on this disk is dead.
+   * Simulates a power loss or process kill, and closes the attached store.
    *
-   * @param keep how many of the writes that were not synced survive, counted from the oldest; more
-   *     than there are means all (a process that is killed loses none)
+   * @param keep how many of the oldest unsynced writes survive; may exceed their number (a process
+   *     kill loses none)
    */
   public synchronized void crash(int keep) {
     detach();
@@ -69,10 +67,9 @@ public final class MemoryDisk {
   }
 
   /**
-   * Makes durable what was written by a moment in the past: a sync takes time, and others write
-   * meanwhile.
+   * Completes a sync that started earlier. Writes made since then remain unsynced.
    *
-   * @param upTo how many {@linkplain #writes() writes} there were then
+   * @param upTo the number of {@linkplain #writes() writes} when the sync started
    */
   public synchronized void sync(long upTo) {
     if (syncFault != null) {
@@ -162,11 +159,10 @@ public final class MemoryDisk {
   private static final byte[] END = {(byte) 0xff};
 
   /**
-   * Opens the disk as the one who uses it from now on; the process that did before is dead.
+   * Opens the disk and closes the previous user's table.
    *
-   * <p>{@link MemoryStateStore} does that itself. For a log store, the simulator puts a table of
-   * its own in front of this one, to see each batch on its way, and the production {@code
-   * GroupCommitLog} on top.
+   * <p>{@link MemoryStateStore} calls this itself. For a log store, the simulator wraps the table
+   * to observe each batch, and runs the production {@code GroupCommitLog} on top.
    */
   public synchronized Table attach() {
     detach();
@@ -201,9 +197,8 @@ public final class MemoryDisk {
   }
 
   /**
-   * Where a family has no key: from {@code from} up to before {@code to}, or its end. Whoever looks
-   * for work goes through thousands of ranges, one after the other, and nearly all of them lie in a
-   * few gaps.
+   * A cached empty range {@code [from, to)}; a null {@code to} means the end of the family. Polling
+   * for work scans thousands of consecutive ranges, nearly all of which fall into a few gaps.
    */
   private record Gap(@Nullable SortedTree tree, Family family, byte[] from, byte @Nullable [] to) {
     boolean holds(@Nullable SortedTree image, Family asked, byte[] rangeFrom, byte[] rangeTo) {

@@ -14,20 +14,20 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A directory on a disk behind a kernel's page cache, in memory: what was written and not synced is gone after a {@linkplain
- * #cutPower() power cut}, or any part of it is. It outlives the processes that use it.
+ * A simulated directory with a page cache. A {@linkplain #cutPower() power loss} discards any
+ * subset of the unsynced writes. The directory outlives the processes that use it.
  *
- * <p>It forgets as Linux does. A sync that fails has written some pages, calls the others clean, and reports the error
- * once: the next one succeeds, and the file reads as if all were well until the power is cut. Pages that were new then are
- * never written, not even when they are written to again, as on ext4.
+ * <p>Sync failures follow Linux. A failed sync writes some pages, marks the rest clean, and reports
+ * the error once. The next sync succeeds, and reads look correct until power is lost. As on ext4,
+ * affected pages that were newly allocated never reach the disk, even if rewritten.
  *
- * <p>For one thread at a time.
+ * <p>Not thread-safe.
  */
 public final class MemoryFiles implements WalDirectory {
   private static final int SECTOR_BYTES = 512;
   private static final int PAGE_SECTORS = 8;
 
-  /** One write in so many meets a kernel that has just written back what the file held until then. */
+  /** On average, one write in this many is preceded by a background writeback of the file. */
   private static final int WRITES_PER_WRITE_BACK = 16;
 
   private final RandomGenerator random;
@@ -50,7 +50,7 @@ public final class MemoryFiles implements WalDirectory {
     this.random = random;
   }
 
-  /** The power is gone, and with it the process that used the directory. */
+  /** Simulates a power loss, which also ends the process. */
   public void cutPower() {
     endProcess();
     if (random.nextBoolean()) {
@@ -60,7 +60,7 @@ public final class MemoryFiles implements WalDirectory {
     names.values().forEach(Content::cutPower);
   }
 
-  /** The process that used the directory is gone; the machine goes on. Its files are of no use any more. */
+  /** Simulates a process exit without a reboot. The process's open files become invalid. */
   public void endProcess() {
     process++;
     failed = false;
@@ -70,7 +70,7 @@ public final class MemoryFiles implements WalDirectory {
     }
   }
 
-  /** The next write finds no space. */
+  /** Makes the next write fail with a disk-full error. */
   public void failNextWrite() {
     failNextWrite = true;
   }
@@ -80,7 +80,7 @@ public final class MemoryFiles implements WalDirectory {
     failNextSync = true;
   }
 
-  /** The next write and the next sync succeed, as far as this disk is concerned. */
+  /** Cancels pending write and sync faults. */
   public void repair() {
     failNextWrite = false;
     failNextSync = false;
@@ -156,7 +156,7 @@ public final class MemoryFiles implements WalDirectory {
     private byte[] cached = {};
     private byte[] stored = {};
 
-    /** Sectors that the kernel knows it has to write. */
+    /** Sectors awaiting writeback. */
     private final BitSet dirty = new BitSet();
 
     /** Pages that stay empty on the disk whatever is written to them. */
@@ -212,7 +212,7 @@ public final class MemoryFiles implements WalDirectory {
       dirty.clear();
     }
 
-    /** The kernel needs the memory of some pages that it calls clean, and reads them again from the disk. */
+    /** Evicts random clean pages, so that their content is reloaded from the disk. */
     void dropClean() {
       for (int sector = 0; sector * SECTOR_BYTES < cached.length; sector += PAGE_SECTORS) {
         int next = dirty.nextSetBit(sector);
@@ -238,7 +238,7 @@ public final class MemoryFiles implements WalDirectory {
     }
   }
 
-  /** A file as a process has it open. */
+  /** A process's handle to a file. */
   private final class Open implements Blocks {
     private final Content content;
     private final int owner = process;

@@ -4,11 +4,13 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An immutable ordered map of byte arrays: every change makes a new one that shares what it did not touch. So an image of
- * a disk costs nothing, and a crash is going back to an older one. Null stands for the empty tree.
+ * A persistent ordered map of byte arrays. Each update returns a new tree that shares the unchanged
+ * nodes, so a disk image is free, and a crash just reverts to an older tree. Null is the empty
+ * tree.
  *
- * <p>A treap (Aragon and Seidel, "Randomized search trees", 1989): ordered by keys from left to right, and by priorities from
- * the root down. Those are hashes of the keys, so its shape follows from its content alone, and is nearly always flat.
+ * <p>This is a treap (Aragon and Seidel, "Randomized search trees", 1989): a search tree by key and
+ * a heap by priority. Priorities are key hashes, so the shape depends only on the content, and is
+ * balanced with high probability.
  */
 final class SortedTree {
   private final byte[] key;
@@ -41,9 +43,9 @@ final class SortedTree {
     return (int) hash;
   }
 
-  /** Sees one key after the other. */
+  /** Receives the keys and values of a traversal. */
   interface Walker {
-    /** Returns whether to go on. */
+    /** Returns whether to continue. */
     boolean visit(byte[] key, byte[] value);
   }
 
@@ -69,7 +71,7 @@ final class SortedTree {
 
   private static SortedTree put(@Nullable SortedTree tree, byte[] key, byte[] value, int priority) {
     if (tree == null || priority > tree.priority) {
-      // The key is not below a node of a lower priority.
+      // The key cannot already be in a subtree whose root has a lower priority.
       return new SortedTree(key, value, priority, below(tree, key), atOrAbove(tree, key));
     }
     int order = Arrays.compareUnsigned(key, tree.key);
@@ -85,7 +87,7 @@ final class SortedTree {
     return get(tree, key) == null ? tree : removeRange(tree, key, Arrays.copyOf(key, key.length + 1));
   }
 
-  /** Without the keys in {@code [from, to)}. */
+  /** Returns the tree without the keys in {@code [from, to)}. */
   static @Nullable SortedTree removeRange(@Nullable SortedTree tree, byte[] from, byte[] to) {
     return Arrays.compareUnsigned(from, to) >= 0 ? tree : join(below(tree, from), atOrAbove(tree, to));
   }
@@ -130,7 +132,7 @@ final class SortedTree {
     return found;
   }
 
-  /** Visits the keys in {@code [from, to)} upwards. Returns whether the walker wanted to go on. */
+  /** Visits {@code [from, to)} in ascending order. Returns false if the walker stopped. */
   static boolean walk(@Nullable SortedTree tree, byte[] from, byte[] to, Walker walker) {
     if (tree == null) {
       return true;
@@ -142,7 +144,7 @@ final class SortedTree {
         && (!belowTo || walk(tree.right, from, to, walker));
   }
 
-  /** Visits the keys in {@code [from, to)} downwards. Returns whether the walker wanted to go on. */
+  /** Visits {@code [from, to)} in descending order. Returns false if the walker stopped. */
   static boolean walkBackwards(@Nullable SortedTree tree, byte[] from, byte[] to, Walker walker) {
     if (tree == null) {
       return true;

@@ -1,6 +1,6 @@
 /**
- * The disks of the simulator: tables and files in memory that lose, fail and flip what they are
- * told to, and a state store on them. No thread, no clock, no randomness.
+ * The simulator's disks: in-memory tables and files with injectable data loss, errors and bit
+ * flips, and a state store on top. They have no threads, clock or randomness of their own.
  */
 @ApiStatus.Internal
 @NullMarked

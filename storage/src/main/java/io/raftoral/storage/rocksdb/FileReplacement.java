@@ -15,12 +15,11 @@ import org.rocksdb.SstFileReader;
 import org.rocksdb.SstFileWriter;
 
 /**
- * New content for a range, written to table files beside the store as it comes, so that it needs
- * memory for no more than a block and the index of one file; then given to RocksDB, which takes the
- * files as they are.
+ * Streams a range's new content to SST files next to the store, which RocksDB then ingests
+ * unchanged. Memory use is limited to one block and one file's index.
  */
 final class FileReplacement implements StateStore.Replacement {
-  /** A file is closed when it has taken so many bytes of keys and values. */
+  /** A file is finished after this many bytes of keys and values. */
   static final long FILE_BYTES = 64L << 20;
 
   private final RocksTable rocks;
@@ -92,7 +91,7 @@ final class FileReplacement implements StateStore.Replacement {
     close();
   }
 
-  /** Makes the new content complete and durable; when this returns it counts. */
+  /** Finishes, verifies and durably commits the staged files. */
   IncomingRange complete() {
     requireOpen();
     finishFile();
@@ -107,7 +106,7 @@ final class FileReplacement implements StateStore.Replacement {
     }
   }
 
-  /** Nothing that changed since it was written may take the place of something that is sound. */
+  /** Verifies checksums, so that a corrupt file never replaces valid data. */
   private void verify(List<Path> written) throws RocksDBException {
     for (Path file : written) {
       try (SstFileReader reader = new SstFileReader(options)) {
@@ -118,7 +117,7 @@ final class FileReplacement implements StateStore.Replacement {
   }
 
   /**
-   * Does what the note in the range's directory says, and removes the directory. May be repeated at
+   * Installs a committed range and removes its staging directory. Safe to repeat after a crash at
    * any point.
    */
   static void installDecided(RocksTable rocks, String name, IncomingRange range) {

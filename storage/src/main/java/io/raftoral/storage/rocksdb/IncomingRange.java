@@ -16,19 +16,18 @@ import java.util.Locale;
 import java.util.stream.Stream;
 
 /**
- * The directory in which new content for a range of the state is gathered, as table files, and the
- * note that decides whether it counts.
+ * The staging directory for a state range's new SST files, with its commit marker.
  *
  * <pre>
  * DIR/state.incoming/0000000000000001/       named after the first key of the range, in hexadecimal
  *   000001.sst …                             the new content, ascending
- *   install                                  present from the moment on at which the new content counts
+ *   install                                  the commit marker
  * </pre>
  *
- * <p>The note lists the files. It is written in one step after all of them are durable. If it is
- * there when the store is opened, the installation was cut short and is done again from its
- * beginning, which changes nothing if it had been done; if it is not there, the directory is
- * rubbish. So a crash leaves the old content or the new.
+ * <p>The marker lists the files, and is written atomically once they are all durable. If it exists
+ * when the store opens, the installation was interrupted and is repeated; installation is
+ * idempotent. Without it, the directory is discarded. A crash therefore leaves either the old or
+ * the new content.
  */
 final class IncomingRange {
   private static final String MAGIC = "raftoral-install 1";
@@ -45,7 +44,7 @@ final class IncomingRange {
     this.to = to;
   }
 
-  /** Where the ranges of the state store in {@code state} are gathered. */
+  /** Returns the parent of the staging directories for the store in {@code state}. */
   static Path parent(Path state) {
     Path absolute = state.toAbsolutePath();
     return absolute.resolveSibling(absolute.getFileName() + ".incoming");
@@ -60,7 +59,9 @@ final class IncomingRange {
     return range;
   }
 
-  /** The ranges whose installation was cut short. Removes those that do not count. */
+  /**
+   * Returns the committed ranges whose installation was interrupted, and deletes uncommitted ones.
+   */
   static List<IncomingRange> toInstall(Path state) throws IOException {
     Path parent = parent(state);
     List<IncomingRange> ranges = new ArrayList<>();
@@ -129,7 +130,7 @@ final class IncomingRange {
     return list(directory).stream().filter(file -> file.toString().endsWith(SUFFIX)).toList();
   }
 
-  /** From now on the new content counts. All files must be durable. */
+  /** Writes the commit marker. All files must already be durable. */
   void decide() throws IOException {
     Directories.sync(directory);
     Directories.sync(parentOf(directory));
@@ -145,18 +146,17 @@ final class IncomingRange {
   }
 
   /**
-   * What RocksDB is given.
+   * The files for RocksDB to ingest.
    *
-   * @param files of the new content, ascending
-   * @param mayTake whether it may take them away; otherwise it copies them
+   * @param files the paths, in key order
+   * @param mayTake whether RocksDB may move the files instead of copying them
    */
   record Offer(List<String> files, boolean mayTake) {}
 
   /**
-   * Second names for the files, which RocksDB may take away while the first ones stay for as long
-   * as the installation may have to be done again. Where the file system gives none, RocksDB gets
-   * the first ones and makes copies: there may be no hard links at all, which systems say in half a
-   * dozen ways, or no more for these files.
+   * Creates hard links that RocksDB may move, keeping the originals in case the installation must
+   * be repeated. If linking fails, RocksDB copies the originals instead. The file system may have
+   * reached a link limit or lack hard links, which platforms report in many different ways.
    */
   Offer offer() throws IOException {
     Path links = directory.resolve("links");
@@ -175,7 +175,7 @@ final class IncomingRange {
     }
   }
 
-  /** Throws everything away, the note first. */
+  /** Deletes the staging directory, starting with the commit marker. */
   void delete() throws IOException {
     Path note = directory.resolve(NOTE);
     if (Files.exists(note)) {

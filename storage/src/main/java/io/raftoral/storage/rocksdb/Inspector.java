@@ -15,12 +15,12 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Looks into a node's data directory and changes nothing in it. The node may be running: what is
- * seen is then what was on disk when the directory was opened. But the node may also remove files
- * that have not been read yet, which then looks like damage; {@link #inspect} tells the two apart.
+ * Read-only access to a node's data directory. If the node is running, the inspector sees the data
+ * as of opening. A running node may delete files before they are read, which looks like corruption;
+ * {@link #inspect} distinguishes the two.
  *
- * <p>Every method throws {@link io.raftoral.storage.StorageException} where something is missing or
- * damaged.
+ * <p>Every method throws {@link io.raftoral.storage.StorageException} if data is missing or
+ * corrupt.
  */
 public final class Inspector implements AutoCloseable {
   private static final int MAX_ATTEMPTS = 5;
@@ -40,12 +40,12 @@ public final class Inspector implements AutoCloseable {
   /**
    * The log store.
    *
-   * @param files RocksDB's
-   * @param whole what they and the write-ahead log hold together
+   * @param files the RocksDB tables
+   * @param whole the combined content of the tables and the write-ahead log
    */
   private record Log(RocksTable files, StoredLogs whole) {}
 
-  /** Told how far a verification has come. */
+  /** Receives the progress of a verification. */
   @FunctionalInterface
   public interface Progress {
     /**
@@ -67,11 +67,10 @@ public final class Inspector implements AutoCloseable {
   }
 
   /**
-   * Opens a directory and has {@code look} look into it. Again, with the directory opened anew, if
-   * that found damage: where a running node has only removed a file, the next look finds something
-   * else or nothing.
+   * Opens a directory and applies {@code look} to it. On corruption, reopens the directory and
+   * retries: if a running node merely deleted a file, the same error does not recur.
    *
-   * @return what {@code look} returned
+   * @return the result of {@code look}
    */
   public static <T> T inspect(Path directory, Function<Inspector, T> look) {
     @Nullable String damage = null;
@@ -125,8 +124,8 @@ public final class Inspector implements AutoCloseable {
   }
 
   /**
-   * A running node writes its write-ahead log over when table files hold the same; then both are
-   * read again.
+   * Retries on corruption, because a running node reuses segments once their content is in SST
+   * files.
    */
   private static Log openLog(Path directory, String name) {
     for (int attempt = 1; ; attempt++) {

@@ -16,21 +16,21 @@ import java.nio.file.Path;
 import java.util.concurrent.Executors;
 
 /**
- * Opens what lies under a log store, and has a directory that a store of the other type wrote changed first.
+ * Opens a log store's backend, first migrating a directory that has the other layout.
  *
- * <p>The stamp in the database's table files says what counts. It changes when everything is in table files, so a change
- * that is cut short leaves the store as it was, and the next one that opens it begins again: what lies beside the database
- * counts for nothing under {@link LogFormat#PLAIN}, and is emptied.
+ * <p>The format version in the SST files determines the layout. It changes only once all data is in
+ * SST files, so an interrupted migration leaves the store unchanged and restarts at the next open.
+ * Under {@link LogFormat#PLAIN}, the segment files are ignored and emptied.
  */
 public final class LogBackends {
   private final Path directory;
   private final String name;
   private final LogStoreOptions options;
 
-  /** Whether there must be a store. */
+  /** Whether the store was created earlier, and therefore must exist. */
   private final boolean created;
 
-  /** False: calls durable what the disk was not asked about; for measuring alone. */
+  /** If false, writes are reported durable without a sync. Only for benchmarks. */
   private final boolean syncing;
 
   LogBackends(Path directory, String name, LogStoreOptions options, boolean created, boolean syncing) {
@@ -42,10 +42,10 @@ public final class LogBackends {
   }
 
   /**
-   * The backends of the log in {@code directory}.
+   * Returns the backend factory for the log in {@code directory}.
    *
-   * @param syncing false for a log that never waits for the disk
-   * @throws StorageException if there was a log once, and its files are not whole
+   * @param syncing false for a log that never syncs
+   * @throws StorageException if a log was created earlier and its files are incomplete
    */
   public static LogBackends in(Path directory, LogStoreOptions options, boolean syncing) {
     String name = "log store " + directory;
@@ -57,7 +57,10 @@ public final class LogBackends {
     return created;
   }
 
-  /** From now on a missing log is damage, and not a first start. */
+  /**
+   * Records that the log exists, so that its absence is later treated as corruption, not a first
+   * start.
+   */
   public void markCreated() {
     new RocksFiles(directory, name).markCreated();
   }
@@ -78,7 +81,7 @@ public final class LogBackends {
       TableBackend tables = new TableBackend(rocks);
       if (LogFormat.version(tables, name) == LogFormat.PLAIN) {
         emptySegments();
-        // Writes all that RocksDB has in memory to table files too.
+        // This also flushes RocksDB's memtables.
         LogFormat.stamp(tables, LogFormat.SEGMENTS);
       }
       NewestWal.forget(directory, name);
@@ -98,7 +101,8 @@ public final class LogBackends {
         takeOverSegments(tables);
         LogFormat.stamp(tables, LogFormat.PLAIN);
       }
-      // Release 0.1.0 looks for it before it looks at the stamp, and would speak of damage.
+      // Release 0.1.0 looks for segments before checking the version, and would report corruption
+      // without them.
       emptySegments();
       return new PlainBackend(rocks, newest, syncing);
     } catch (Throwable e) {
@@ -107,13 +111,16 @@ public final class LogBackends {
     }
   }
 
-  /** Logs in a RocksDB as it comes: batches go to its write-ahead log and its memory, and from there to table files. */
+  /**
+   * Stores logs in plain RocksDB: batches go to its write-ahead log and memtable, then to SST
+   * files.
+   */
   private static final class PlainBackend extends TableBackend {
     private final RocksTable rocks;
     private final NewestWal newest;
     private final boolean syncing;
 
-    /** Over a database that was opened with {@link RocksTuning#writingAhead}. */
+    /** The database must have been opened with {@link RocksTuning#writingAhead}. */
     PlainBackend(RocksTable rocks, NewestWal newest, boolean syncing) {
       super(rocks);
       this.rocks = rocks;
@@ -160,7 +167,7 @@ public final class LogBackends {
         created);
   }
 
-  /** Leaves an empty log beside a database that does without one. */
+  /** Creates an empty segment log next to a database that does not use one. */
   private void emptySegments() {
     try {
       WriteAheadLog.create(segmentsOf(directory, true), name, limits(), () -> {}).close();
@@ -177,7 +184,7 @@ public final class LogBackends {
     return RocksTable.open(directory, name, tuning, created ? RocksTable.Mode.EXISTING : RocksTable.Mode.CREATE);
   }
 
-  /** What a store holds that may be in use. Nothing is changed. */
+  /** Returns a read-only view of a store that may be in use. */
   static StoredLogs inspect(Path directory, String name, RocksTable files) {
     TableBackend tables = new TableBackend(files);
     return LogFormat.version(tables, name) == LogFormat.PLAIN

@@ -1,14 +1,15 @@
 package io.raftoral.storage.rocksdb;
 
 /**
- * What a log store may use. All sizes in bytes.
+ * A log store's resource limits, in bytes.
  *
- * @param writeBufferBytes size of one in-memory table, of which there are two at most; entries that do not fit into the
- *     write-ahead log go through them
- * @param maxWalBytes files of the write-ahead log together, about. A log of up to three quarters of this is written once;
- *     what is older goes to table files as well
- * @param tailCacheBytes newest entries of each group that are kept on the heap for followers and for applying
- * @param maxBatchBytes what is written with one sync at most (a single call's writes are never split)
+ * @param writeBufferBytes the size of each of at most two memtables, which receive the entries that
+ *     no longer fit in the write-ahead log
+ * @param maxWalBytes the approximate total size of the write-ahead log. A Raft log of up to three
+ *     quarters of this is written once; older entries are also written to SST files
+ * @param tailCacheBytes the size of each group's on-heap cache of recent entries, used for
+ *     replication and applying
+ * @param maxBatchBytes the most data written per sync (a single call's writes are never split)
  */
 public record LogStoreOptions(long writeBufferBytes, long maxWalBytes, long tailCacheBytes, int maxBatchBytes) {
 
@@ -16,12 +17,12 @@ public record LogStoreOptions(long writeBufferBytes, long maxWalBytes, long tail
   public static final LogStoreOptions DEFAULTS =
       new LogStoreOptions(16L << 20, 256L << 20, 16L << 20, 8 << 20);
 
-  /** Files of the write-ahead log, as long as they are neither too small nor too large for that. */
+  /** The target segment count, subject to the minimum and maximum segment size. */
   private static final int WAL_SEGMENTS = 16;
 
   private static final long MIN_WAL_SEGMENT_BYTES = 8 << 10;
 
-  /** A file is read as a whole. */
+  /** Limited because a segment is read into memory whole. */
   private static final long MAX_WAL_SEGMENT_BYTES = 1 << 30;
 
   /** Size of a file of the write-ahead log. */

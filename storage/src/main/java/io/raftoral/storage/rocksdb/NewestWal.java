@@ -12,15 +12,13 @@ import org.rocksdb.AbstractEventListener;
 import org.rocksdb.MemTableInfo;
 
 /**
- * Notices that the newest write-ahead log of a RocksDB is gone. RocksDB notes in its manifest which
- * logs are complete, and misses those; of the newest it knows nothing, and takes its absence for a
- * log that was just about to be made.
+ * Detects the loss of RocksDB's newest write-ahead log (WAL). RocksDB's manifest tracks only
+ * completed WALs. If the newest is missing, RocksDB assumes that it had not been created yet.
  *
- * <p>So its number is kept in a file beside the database, {@code DIR/log.newest}. RocksDB never
- * removes the newest log, and numbers only grow: if no log has that number or a greater one, one is
- * missing. The file is written when RocksDB has begun another log, which it does with each new
- * in-memory table, before anything is acknowledged that is in it: once for every few megabytes, not
- * for every sync.
+ * <p>This class records the newest WAL's number in {@code DIR/log.newest}. RocksDB never deletes
+ * that WAL and numbers only increase, so a WAL with at least that number must exist. RocksDB starts
+ * a WAL with each memtable, and the file is updated before any write in the new WAL is
+ * acknowledged: once every few megabytes, not on every sync.
  */
 final class NewestWal extends AbstractEventListener {
   static {
@@ -42,15 +40,13 @@ final class NewestWal extends AbstractEventListener {
     this.store = store;
   }
 
-  /** Another log may have been begun. Called by RocksDB within the write that begins it. */
+  /** Flags a possible WAL switch. RocksDB calls this during the write that causes the switch. */
   @Override
   public void onMemTableSealed(@Nullable MemTableInfo info) {
     switched = true;
   }
 
-  /**
-   * Notes the newest log if it is another one than before. After a sync, before it is acknowledged.
-   */
+  /** Records the newest WAL if it has changed. Call after a sync, before acknowledging it. */
   void synced() {
     if (!switched) {
       return;
@@ -68,7 +64,9 @@ final class NewestWal extends AbstractEventListener {
     }
   }
 
-  /** Checks that the log that was noted last, if any, is there. Before the database is opened. */
+  /**
+   * Checks that the last recorded WAL, if any, has not been lost. Call before opening the database.
+   */
   static void require(Path directory, String store) {
     Path note = note(directory);
     try {
@@ -92,7 +90,7 @@ final class NewestWal extends AbstractEventListener {
     }
   }
 
-  /** Removes the note: the database's write-ahead logs are empty from now on. */
+  /** Deletes the recorded number, once the database no longer writes to its WAL. */
   static void forget(Path directory, String store) {
     try {
       Files.deleteIfExists(note(directory));

@@ -6,15 +6,15 @@ import java.util.Locale;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.Status;
 
-/** Says in our words what RocksDB reports, and what to do about it. */
+/** Translates RocksDB errors into storage exceptions that include a remedy. */
 final class RocksErrors {
   private RocksErrors() {}
 
   /**
-   * An exception for the caller.
+   * Classifies and wraps a RocksDB error.
    *
-   * @param store what and where, as in {@code log store /data/log}
-   * @param doing what was tried, as in {@code cannot be opened}
+   * @param store the store's kind and path, as in {@code log store /data/log}
+   * @param doing the failed operation, as in {@code cannot be opened}
    */
   static StorageException translate(String store, String doing, RocksDBException e) {
     Kind kind = kind(e);

@@ -14,11 +14,12 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * What has to be known about a database's files before RocksDB may look at them: whether there
- * ought to be any. Left alone, RocksDB takes a directory that has lost its {@code CURRENT} file for
- * a new one and opens an empty database: a node would forget its votes without a word.
+ * Checks a database's files before RocksDB opens them. RocksDB treats a directory that has lost its
+ * {@code CURRENT} file as new and opens an empty database, so a node would silently forget its
+ * votes.
  *
- * <p>So a store leaves a marker beside its directory once it exists, as in {@code DIR/log.created}.
+ * <p>To detect this, each store creates a marker next to its directory, such as {@code
+ * DIR/log.created}.
  */
 final class RocksFiles {
   private static final int BLOCK_BYTES = 32 << 10;
@@ -26,7 +27,7 @@ final class RocksFiles {
   private static final int LENGTH_AT = 4;
   private static final int TYPE_AT = 6;
 
-  /** Records of logs that are written over. Lists of tables never are. */
+  /** Start of the record types for recycled logs, which are never valid in a manifest. */
   private static final int FIRST_RECYCLED_TYPE = 5;
 
   private static final int LAST_RECYCLED_TYPE = 8;
@@ -42,8 +43,7 @@ final class RocksFiles {
   }
 
   /**
-   * Whether the store was there once. If so, checks that the files without which it cannot be whole
-   * are there.
+   * Returns whether the store was created earlier. If so, checks that its essential files exist.
    */
   boolean created() {
     try {
@@ -58,10 +58,7 @@ final class RocksFiles {
     return true;
   }
 
-  /**
-   * Checks that the files without which the store cannot be whole are there, and that RocksDB can
-   * be left alone with them.
-   */
+  /** Checks that the essential files exist and are safe for RocksDB to open. */
   void requireComplete() {
     boolean unreadable;
     try {
@@ -81,8 +78,8 @@ final class RocksFiles {
   }
 
   /**
-   * Whether RocksDB would never come back from the file in which it lists its tables: it reads a
-   * record for ever that a flipped bit has made one of a recycled log.
+   * Returns whether the manifest would hang RocksDB, which loops forever if a bit flip gives a
+   * record a recycled-log type.
    *
    * <pre>
    * manifest := block of 32 KiB*
@@ -92,7 +89,7 @@ final class RocksFiles {
   private boolean manifestHoldsRecycledRecord() throws IOException {
     Path file = directory.resolve(Files.readString(directory.resolve("CURRENT")).strip());
     if (!Files.isRegularFile(file)) {
-      // What else may be wrong with it, RocksDB says.
+      // RocksDB reports other manifest problems itself.
       return false;
     }
     ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(file)).order(ByteOrder.LITTLE_ENDIAN);
@@ -112,8 +109,8 @@ final class RocksFiles {
   }
 
   /**
-   * Checks that {@code files}, of which the open database says that it consists of them, are there.
-   * RocksDB itself misses tables when it opens, but values that lie apart only when they are read.
+   * Checks that the open database's live {@code files} exist. RocksDB detects missing SST files on
+   * open, but missing blob files only when it reads them.
    */
   void requirePresent(List<String> files) {
     for (String file : files) {
@@ -124,7 +121,7 @@ final class RocksFiles {
     }
   }
 
-  /** The store exists from now on. */
+  /** Durably creates the marker file. */
   void markCreated() {
     try {
       if (Files.exists(marker)) {

@@ -9,24 +9,22 @@ import org.rocksdb.NativeLibraryLoader;
 import org.rocksdb.RocksDB;
 
 /**
- * Loads RocksDB's native library. Unless one is installed, RocksDB unpacks its own, 17 MB, into the
- * temporary directory and removes it when the process ends in good order; each one that is killed
- * leaves it there. So it is unpacked into a directory of its own, and removed as soon as it is
- * loaded: the system keeps what is in use. Where that cannot be, as on Windows, it goes when the
- * process ends.
+ * Loads RocksDB's native library. Unless one is installed, RocksDB extracts a 17 MB copy to the
+ * temporary directory and deletes it only on a clean exit, so every killed process leaks one. This
+ * class extracts it to a private directory and deletes it right after loading. Where a loaded
+ * library cannot be deleted, as on Windows, it is deleted on exit.
  */
 final class RocksLibrary {
   private RocksLibrary() {}
 
   /**
-   * Loads it, unless it is there. Comes before anything else of RocksDB, whose classes load it by
-   * themselves.
+   * Loads the library if necessary. Call before using any RocksDB class, which would load it
+   * implicitly.
    *
-   * @throws StorageException if that cannot be, as in a container that may write to its volumes
-   *     alone
+   * @throws StorageException if loading fails, as in a container with a read-only root file system
    */
   static synchronized void load() {
-    // Not if the user names a directory for it, or the application has loaded RocksDB already.
+    // Skip this if the user chose a directory, or the application has already loaded RocksDB.
     if (System.getenv("ROCKSDB_SHAREDLIB_DIR") == null && RocksDB.rocksdbVersion() == null) {
       loadAndRemove();
     }
@@ -47,7 +45,7 @@ final class RocksLibrary {
   private static void loadAndRemove() {
     try {
       Path directory = Files.createTempDirectory("raftoral-rocksdb");
-      // Before RocksDB does so for its file: the JVM begins with the last one.
+      // Register the directory before RocksDB registers its file: the JVM deletes in reverse order.
       directory.toFile().deleteOnExit();
       try {
         NativeLibraryLoader.getInstance().loadLibrary(directory.toString());
@@ -55,7 +53,7 @@ final class RocksLibrary {
         remove(directory);
       }
     } catch (IOException | UnsatisfiedLinkError e) {
-      // RocksDB tries in its own way next, and says what is wrong.
+      // RocksDB's default loader runs next, and reports the error.
       return;
     }
   }
@@ -67,7 +65,7 @@ final class RocksLibrary {
       }
       Files.delete(directory);
     } catch (IOException inUse) {
-      // It goes when the process ends.
+      // The file is deleted on exit instead.
       return;
     }
   }

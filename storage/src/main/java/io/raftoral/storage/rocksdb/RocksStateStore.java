@@ -9,26 +9,26 @@ import java.nio.file.Path;
 import java.util.function.UnaryOperator;
 
 /**
- * The applied state of a node in one RocksDB without a write-ahead log: the Raft log is one.
- * Batches are in memory until a table of them is full or {@link #flush()} writes it out.
+ * Stores a node's applied state in RocksDB. The write-ahead log is disabled, because the Raft log
+ * serves that purpose. Batches stay in memory until the memtable is full or {@link #flush()} is
+ * called.
  *
- * <p>Values lie in files of their own. A file goes by itself when nothing refers to it any more;
- * what a long run has written among others that are gone would hold it back for ever. RocksDB can
- * move such values to new files when it merges tables, but then it moves a part of all that is
- * there, needed or not, each time: 8 to 9 % of what a workflow's step takes of the processor. So it
- * is told to only while there is much garbage.
+ * <p>Values are stored in blob files, which are deleted once unreferenced. A few values of a
+ * long-lived run could keep a file alive forever. Blob garbage collection relocates such values,
+ * but rewrites a share of all values on every compaction, which costs 8 to 9% of a workflow step's
+ * CPU time. It is therefore enabled only while the garbage ratio is high.
  */
 public final class RocksStateStore extends TableStateStore {
   /**
-   * Size of one in-memory table, of which there are six at most: for a small service, at most 160
-   * MiB with all caches.
+   * The size of each of at most six memtables. Suits a small service: at most 160 MiB, including
+   * caches.
    */
   static final long WRITE_BUFFER_BYTES = 16L << 20;
 
-  /** Values are moved from when this part of their files is garbage. */
+  /** The garbage ratio above which blob garbage collection starts. */
   static final double MUCH_GARBAGE = 0.5;
 
-  /** They are moved until it is no more than this. */
+  /** The garbage ratio at which blob garbage collection stops. */
   private static final double LITTLE_GARBAGE = 0.25;
 
   private final RocksTable rocks;
@@ -53,15 +53,15 @@ public final class RocksStateStore extends TableStateStore {
     return open(directory, WRITE_BUFFER_BYTES);
   }
 
-  /** For tests, with another size of in-memory tables. */
+  /** Opens the store with a custom memtable size, for tests. */
   static RocksStateStore open(Path directory, long writeBufferBytes) {
     return open(directory, writeBufferBytes, UnaryOperator.identity());
   }
 
   /**
-   * For tests.
+   * Opens the store for tests.
    *
-   * @param disk may put something that fails between the store and the database
+   * @param disk wraps the table to inject faults
    */
   static RocksStateStore open(Path directory, long writeBufferBytes, UnaryOperator<Table> disk) {
     RocksLibrary.load();
@@ -105,8 +105,8 @@ public final class RocksStateStore extends TableStateStore {
   }
 
   /**
-   * Looks how much garbage there is. That writes to the disk at times, so a disk that fails shows
-   * here, too.
+   * Toggles blob garbage collection by garbage ratio. Toggling writes to disk, so it can report a
+   * disk failure.
    */
   private synchronized void collectGarbage() {
     long garbage = rocks.property(Family.STATE, "rocksdb.live-blob-file-garbage-size");
@@ -118,7 +118,7 @@ public final class RocksStateStore extends TableStateStore {
     }
   }
 
-  /** Whether values are moved so that the files of others can go. */
+  /** Whether blob garbage collection is enabled. */
   synchronized boolean isCollectingGarbage() {
     return collecting;
   }
@@ -132,7 +132,7 @@ public final class RocksStateStore extends TableStateStore {
     return rocks;
   }
 
-  /** What the state takes on disk and in memory that is not yet on disk, about, in bytes. */
+  /** Returns the state's approximate size, including unflushed memtables. */
   public long sizeBytes() {
     return rocks.property(Family.STATE, "rocksdb.total-sst-files-size")
         + rocks.property(Family.STATE, "rocksdb.total-blob-file-size")

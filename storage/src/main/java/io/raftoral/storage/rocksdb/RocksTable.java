@@ -34,12 +34,11 @@ import org.rocksdb.WriteBatch;
 import org.rocksdb.WriteOptions;
 
 /**
- * A RocksDB. Batches are in memory until {@link #sync()} writes them to table files, save those of
- * {@link #appendAhead}, which go to its write-ahead log as well.
+ * A table backed by RocksDB. Batches stay in memory until {@link #sync()} flushes them to SST
+ * files. Only {@link #appendAhead} also writes to RocksDB's write-ahead log.
  *
- * <p>Calling into RocksDB after it was closed brings down the JVM, so every call is made under a
- * shared lock which closing takes alone. Closing waits for calls that are under way; walks look up
- * now and then and end early.
+ * <p>Calling a closed RocksDB crashes the JVM, so every call holds a read lock, and closing takes
+ * the write lock. Closing waits for calls in progress; scans check for it and abort early.
  */
 final class RocksTable implements Table {
   private final String store;
@@ -99,11 +98,11 @@ final class RocksTable implements Table {
 
   /** How a database is opened. */
   enum Mode {
-    /** It is new, or its creation was cut short. */
+    /** The database is new, or its creation was interrupted. */
     CREATE,
     /** The database must exist. */
     EXISTING,
-    /** It must be there, may be in use by another process, and is not changed. */
+    /** The database must exist and is not modified. Another process may have it open. */
     READ_ONLY
   }
 
@@ -142,7 +141,7 @@ final class RocksTable implements Table {
         if (next == null) {
           return;
         }
-        // Often it is the neighbour, which costs a tenth of a search.
+        // The target is often the adjacent key, and next() costs a tenth of a seek.
         iterator.next();
         if (iterator.isValid() && Arrays.compareUnsigned(iterator.key(), next) < 0) {
           iterator.seek(next);
@@ -210,7 +209,7 @@ final class RocksTable implements Table {
     }
   }
 
-  /** A RocksDB snapshot; the store lets go of those that are still held when it closes. */
+  /** A RocksDB snapshot. Closing the store releases any that are still open. */
   private final class HeldView implements StateStore.View {
     private final Family family;
     private final Snapshot held;
@@ -252,9 +251,8 @@ final class RocksTable implements Table {
   }
 
   /**
-   * Replaces everything in {@code [from, to)} of the state by the content of table files, which
-   * RocksDB takes away. Done in steps, which readers do not see, but a crash does: the caller
-   * repeats it then.
+   * Replaces the state in {@code [from, to)} by ingesting SST files. This is atomic for readers but
+   * not across a crash, after which the caller must repeat it.
    */
   void replaceRange(byte[] from, byte[] to, IncomingRange.Offer offer) {
     if (lock.getReadHoldCount() > 0) {
@@ -265,9 +263,8 @@ final class RocksTable implements Table {
         new IngestExternalFileOptions().setMoveFiles(offer.mayTake()).setWriteGlobalSeqno(false)) {
       requireOpen();
       ColumnFamilyHandle state = handle(Family.STATE);
-      // Most files go as a whole, unless a view still needs them. What is left in others is covered
-      // by the deletion, and
-      // compacted away so that the new files, which lie above it, can go to the last level.
+      // Drop whole files unless a view still needs them. The range deletion covers the remaining
+      // keys, and compacting it away lets the new files be ingested at the bottom level.
       if (views.isEmpty()) {
         db.deleteFilesInRanges(state, List.of(from, to), false);
       }
@@ -316,9 +313,9 @@ final class RocksTable implements Table {
   }
 
   /**
-   * Writes what {@link #appendAhead} left in this process to the write-ahead log.
+   * Flushes the data buffered by {@link #appendAhead} to the write-ahead log.
    *
-   * @param sync whether to wait until that is durable
+   * @param sync whether to wait until it is durable
    */
   void flushAhead(boolean sync) {
     run("cannot be synced", () -> db.flushWal(sync));
@@ -343,17 +340,14 @@ final class RocksTable implements Table {
     }
   }
 
-  /**
-   * Hands {@code visitor} the names of the files that it consists of, none of which is removed
-   * meanwhile.
-   */
+  /** Passes the names of the live files to {@code visitor}, with file deletion suspended. */
   void visitFiles(Consumer<List<String>> visitor) {
     run(
         "cannot list its files",
         () -> {
           db.disableFileDeletions();
           try {
-            // They begin with a slash.
+            // Strip the leading slash.
             visitor.accept(
                 db.getLiveFiles(false).files.stream().map(file -> file.substring(1)).toList());
           } finally {
@@ -362,10 +356,7 @@ final class RocksTable implements Table {
         });
   }
 
-  /**
-   * Whether values that lie apart are moved out of the oldest files, whenever tables that refer to
-   * them are merged.
-   */
+  /** Sets whether compaction relocates values out of the oldest blob files. */
   void collectGarbage(Family family, boolean wanted) {
     MutableColumnFamilyOptions changed =
         MutableColumnFamilyOptions.builder().setEnableBlobGarbageCollection(wanted).build();
@@ -383,8 +374,8 @@ final class RocksTable implements Table {
   }
 
   private void writeTables(Collection<ColumnFamilyHandle> families) throws RocksDBException {
-    // Otherwise it waits, for ever if compaction cannot go on, until writing would not be slowed
-    // down by another file.
+    // Without allowWriteStall, the flush waits until another file would not stall writes: forever,
+    // if compaction is blocked.
     try (FlushOptions options = new FlushOptions().setWaitForFlush(true).setAllowWriteStall(true)) {
       db.flush(options, List.copyOf(families));
     }
@@ -420,15 +411,15 @@ final class RocksTable implements Table {
     return handle;
   }
 
-  /** Something to do with the database. */
+  /** A database operation. */
   private interface Work {
     void run() throws RocksDBException;
   }
 
   /**
-   * Does something with the database while it is open.
+   * Runs an operation while keeping the database open.
    *
-   * @param failed what to say if it fails, as in {@code cannot be written}
+   * @param failed the error text, as in {@code cannot be written}
    */
   private void run(String failed, Work work) {
     enter();

@@ -30,26 +30,23 @@ import org.rocksdb.Status;
 import org.rocksdb.WALRecoveryMode;
 import org.rocksdb.util.StdErrLogger;
 
-/**
- * How the two databases are set up, and the native objects that hold it. Every choice is explained
- * where it is made.
- */
+/** The RocksDB options for the log and state databases. Owns the native objects behind them. */
 final class RocksTuning implements AutoCloseable {
   static {
     RocksLibrary.load();
   }
 
-  /** RocksDB's own notes on what it does ({@code LOG} files): a few, and small. */
+  /** Keeps RocksDB's diagnostic {@code LOG} files small. */
   private static final long MAX_INFO_LOG_BYTES = 1 << 20;
 
   private static final int KEPT_INFO_LOGS = 3;
 
-  /** Threads of each database that write out and merge tables. */
+  /** Flush and compaction threads per database. */
   private static final int BACKGROUND_JOBS = 2;
 
   private static final long SMALL_WRITE_BUFFER_BYTES = 1 << 20;
 
-  /** In-memory tables, the one being filled included. When all are full, writing waits. */
+  /** The number of memtables, including the active one. Writes stall when all are full. */
   private static final int LOG_WRITE_BUFFERS = 2;
 
   private static final int STATE_WRITE_BUFFERS = 6;
@@ -69,13 +66,13 @@ final class RocksTuning implements AutoCloseable {
   private static final double BLOOM_BITS_PER_KEY = 10;
 
   /**
-   * Keys that have so many bytes in common, group and slot, are written near one another: all of a
-   * run, and its journal in ascending order. With a longer prefix RocksDB would remember a place
-   * for each run, at more cost than a short one saves.
+   * The key prefix (group and slot) for memtable insert hints. Keys with the same prefix are
+   * written close together: a run's records, and its journal in ascending order. A longer prefix
+   * would keep one hint per run, which costs more than the hints save.
    */
   private static final int ORDERED_PREFIX_BYTES = 10;
 
-  /** The file with which it is tried whether the page cache can be passed by. */
+  /** The temporary file used to test for direct I/O support. */
   static final String DIRECT_IO_PROBE = "direct-io.probe";
 
   /** Databases that are open in this process. */
@@ -88,30 +85,27 @@ final class RocksTuning implements AutoCloseable {
 
   private RocksTuning(DBOptions options) {
     this.options = options;
-    // All databases of a process share the threads that write tables out, and RocksDB starts one.
-    // Where a table waits for
-    // those of other stores or nodes, so do writes in the end.
+    // All databases in a process share the flush pool, which has one thread by default. A flush
+    // that queues behind other stores or nodes eventually stalls writes.
     Env.getDefault()
         .incBackgroundThreadsIfNeeded(
             Math.min(OPEN.incrementAndGet(), MAX_FLUSHING_THREADS), Priority.HIGH);
   }
 
-  /** For the log: written once in order, read at its end, dropped from its beginning. */
+  /** Options for the log: sequential writes, reads at the tail, and deletions at the head. */
   static RocksTuning forLog(LogStoreOptions wanted) {
     RocksTuning tuning = new RocksTuning(missingCompleteLogs());
     tuning.common();
-    // Tables of all families are written out together, so that they hold whole batches and tell
-    // where the write-ahead log
-    // has to be read from: ours (see SegmentBackend), or RocksDB's, of which none is then kept for
-    // a family that rests.
+    // Flush all column families together, so that SST files contain whole batches and define where
+    // replay starts in our write-ahead log (see SegmentBackend) or RocksDB's. An idle family then
+    // does not keep old RocksDB logs alive.
     tuning.options.setAtomicFlush(true);
-    // Whichever store wrote it: a record that is cut off at the end of RocksDB's own log was never
-    // acknowledged and is
-    // dropped. All else that is wrong there stops the node, where RocksDB by itself would drop what
-    // follows, votes included.
+    // In either layout, a truncated record at the end of RocksDB's log was never acknowledged, and
+    // is dropped. Any other corruption stops the node. By default, RocksDB would drop all later
+    // records, including votes.
     tuning.options.setWalRecoveryMode(WALRecoveryMode.TolerateCorruptedTailRecords);
     LRUCache cache = tuning.own(new LRUCache(LOG_BLOCK_CACHE_BYTES));
-    // Bloom filters are of no use: reads walk.
+    // No Bloom filters: all reads are range scans.
     BlockBasedTableConfig table =
         new BlockBasedTableConfig()
             .setBlockCache(cache)
@@ -125,8 +119,8 @@ final class RocksTuning implements AutoCloseable {
             .setWriteBufferSize(wanted.writeBufferBytes())
             .setMaxWriteBufferNumber(LOG_WRITE_BUFFERS)
             .setTableFormatConfig(table)
-            // Entries live for some tables only. Merging few of them writes everything once more
-            // that will be dropped soon.
+            // Entries are short-lived. Compacting early would rewrite data that is about to be
+            // deleted.
             .setLevel0FileNumCompactionTrigger(LOG_TABLES_BEFORE_MERGE)
             .setLevel0SlowdownWritesTrigger(4 * LOG_TABLES_BEFORE_MERGE)
             .setLevel0StopWritesTrigger(8 * LOG_TABLES_BEFORE_MERGE)
@@ -139,8 +133,8 @@ final class RocksTuning implements AutoCloseable {
   }
 
   /**
-   * RocksDB notes in its manifest which of its write-ahead logs are complete, and how long they
-   * are, and misses them when they are gone or cut. The Java API has no setter for it.
+   * Makes RocksDB track completed write-ahead logs and their sizes in its manifest, to detect
+   * missing or truncated ones. The Java API has no setter for this option.
    */
   private static DBOptions missingCompleteLogs() {
     Properties properties = new Properties();
@@ -152,25 +146,25 @@ final class RocksTuning implements AutoCloseable {
     return made;
   }
 
-  /** RocksDB's own write-ahead log is used, and {@code newest} told of it; closed with this. */
+  /**
+   * Configures RocksDB's own write-ahead log, and registers and takes ownership of {@code newest}.
+   */
   RocksTuning writingAhead(NewestWal newest, long maxWalBytes) {
     listeners.add(own(newest));
     options
         .setListeners(listeners)
         .setMaxTotalWalSize(maxWalBytes)
-        // A batch stays in this process until it is synced, which is nearly always at once: fewer
-        // system calls.
+        // Buffer each batch until its sync, which nearly always follows at once, to save system
+        // calls.
         .setManualWalFlush(true);
     return this;
   }
 
-  /** For the state: point reads and short walks, written in place. */
+  /** Options for the state: point reads, short scans and overwrites. */
   static RocksTuning forState(long writeBufferBytes) {
-    // The state may open at any prefix of what was written: the Raft log is applied again from
-    // there. So a write-ahead
-    // log of its own would only write everything twice. What is durable is in table files, and
-    // RocksDB misses each of
-    // those that is gone; of a write-ahead log it misses some.
+    // The state can recover from any prefix of its writes by replaying the Raft log, so a
+    // write-ahead log would only duplicate writes. Durable data is then all in SST files, whose
+    // loss RocksDB always detects, unlike the loss of a write-ahead log.
     RocksTuning tuning = new RocksTuning(new DBOptions());
     tuning.common();
     LRUCache cache = tuning.own(new LRUCache(STATE_BLOCK_CACHE_BYTES));
@@ -178,7 +172,7 @@ final class RocksTuning implements AutoCloseable {
         tuning
             .stateTable()
             .setBlockCache(cache)
-            // Otherwise indexes and filters would lie outside the bound.
+            // Count indexes and filters against the cache's memory limit.
             .setCacheIndexAndFilterBlocks(true)
             .setPinL0FilterAndIndexBlocksInCache(true);
     tuning.family(
@@ -189,16 +183,15 @@ final class RocksTuning implements AutoCloseable {
             .setMaxWriteBufferNumber(STATE_WRITE_BUFFERS)
             .setTableFormatConfig(table)
             .setCompressionPerLevel(compression())
-            // Their values lie apart, so tables are small when they are written out. Merging few of
-            // them with all that is
-            // there took a fifth of the processor after a minute of workflows.
+            // Flushed SST files are small, because values are in blob files. Compacting after only
+            // a few of them used 20% of the CPU after a minute of workflow load.
             .setLevel0FileNumCompactionTrigger(STATE_TABLES_BEFORE_MERGE)
             .setLevel0SlowdownWritesTrigger(4 * STATE_TABLES_BEFORE_MERGE)
             .setLevel0StopWritesTrigger(8 * STATE_TABLES_BEFORE_MERGE)
             // Reads pay for every range deletion that is still in memory.
             .setMemtableMaxRangeDeletions(MAX_RANGE_DELETIONS_IN_MEMORY));
-    // The first of these is empty: families are numbered in the order of their creation, and meta
-    // is number 2 everywhere.
+    // The log family stays empty. Families are numbered in creation order, and meta must be number
+    // 2 in both databases.
     BlockBasedTableConfig small =
         new BlockBasedTableConfig().setBlockCache(cache).setFormatVersion(5);
     tuning.family(Family.LOG, tuning.small(small));
@@ -207,9 +200,9 @@ final class RocksTuning implements AutoCloseable {
   }
 
   /**
-   * The memory table looks for the place of a key beside the last one with the same prefix, and not
-   * from its beginning: twice as fast, and without that it is a fifth of what a workflow's step
-   * costs. The Java API has no setter for it.
+   * Enables memtable insert hints: an insert searches from the last key with the same prefix. This
+   * doubles the speed of inserts, which otherwise make up 20% of a workflow step's cost. The Java
+   * API has no setter for this option.
    */
   private static ColumnFamilyOptions insertedWhereTheLastOneWas() {
     Properties properties = new Properties();
@@ -224,11 +217,11 @@ final class RocksTuning implements AutoCloseable {
   }
 
   /**
-   * Values lie in files of their own, to which the tables refer. So merging tables moves keys
-   * alone: of all that workflows wrote to the disk that was a quarter to a third, and of what they
-   * read nearly everything. What is written together mostly goes together, and a file goes with the
-   * last reference to it, or when {@link RocksStateStore} has it emptied. What is shorter than a
-   * reference is worth stays in the tables.
+   * Stores values in blob files, so that compaction rewrites only keys. Without this, compaction
+   * caused a quarter to a third of the workflows' disk writes and nearly all reads. Values written
+   * together are usually deleted together. A blob file is deleted with its last reference, or after
+   * {@link RocksStateStore} enables garbage collection. Values too small to justify a reference
+   * stay inline.
    */
   private static ColumnFamilyOptions valuesApart(ColumnFamilyOptions options) {
     return options
@@ -244,9 +237,8 @@ final class RocksTuning implements AutoCloseable {
     return new BlockBasedTableConfig()
         .setBlockSize(STATE_BLOCK_BYTES)
         .setFilterPolicy(own(new BloomFilter(BLOOM_BITS_PER_KEY)))
-        // A large table's filter in one piece has more than a MiB: no part of the cache takes it,
-        // and each look for a key
-        // that is not there reads it again.
+        // A large file's unpartitioned filter exceeds 1 MiB and fits in no cache shard, so every
+        // lookup of an absent key would reread it.
         .setPartitionFilters(true)
         .setIndexType(IndexType.kTwoLevelIndexSearch)
         .setPinTopLevelIndexAndFilter(true)
@@ -257,10 +249,10 @@ final class RocksTuning implements AutoCloseable {
     listeners.add(own(new GiveUp()));
     options
         .setMaxBackgroundJobs(BACKGROUND_JOBS)
-        // What was not written to table files is written again, from one log or the other.
+        // Unflushed data is recovered from the write-ahead log or the Raft log.
         .setAvoidFlushDuringShutdown(true)
-        // A disk that fails stops the node. Left alone, RocksDB tries again by itself, and lets
-        // writes wait meanwhile.
+        // A disk failure must stop the node. By default, RocksDB retries and blocks writes
+        // meanwhile.
         .setListeners(listeners)
         .setMaxBgErrorResumeCount(0)
         // One thread writes at a time.
@@ -277,7 +269,7 @@ final class RocksTuning implements AutoCloseable {
         .setStatsPersistPeriodSec(0);
   }
 
-  /** Says that errors in the background are final. */
+  /** Disables automatic recovery from background errors. */
   private static final class GiveUp extends AbstractEventListener {
     GiveUp() {
       super(EnabledEventCallback.ON_ERROR_RECOVERY_BEGIN);
@@ -299,8 +291,8 @@ final class RocksTuning implements AutoCloseable {
   }
 
   /**
-   * Young levels are rewritten or dropped soon, and compressing them costs a core that the node
-   * needs.
+   * Leaves the top levels uncompressed: they are soon rewritten or deleted, and compressing them
+   * would occupy a core.
    */
   private static List<CompressionType> compression() {
     return List.of(
@@ -325,8 +317,8 @@ final class RocksTuning implements AutoCloseable {
   }
 
   /**
-   * For table files that are written outside of the database and then taken over by it. They last:
-   * compressed.
+   * Options for SST files that are written externally and ingested. They are long-lived, so they
+   * are compressed.
    */
   Options forIncomingFiles() {
     return new Options()
@@ -336,18 +328,16 @@ final class RocksTuning implements AutoCloseable {
   }
 
   /**
-   * Table files are written past the page cache, where that is possible: copying them there costs
-   * more of the processor than all else about them, and what the kernel writes back at its own time
-   * is in the way of the log's syncs.
+   * Uses direct I/O for flushes and compactions where supported. Copying to the page cache
+   * dominates their CPU cost, and background writeback delays the log's syncs.
    */
   void writeDirectly(Path directory) {
     options.setUseDirectIoForFlushAndCompaction(directIoIsPossible(directory));
   }
 
   /**
-   * Whether a file system lets RocksDB write and read past the page cache. Some do not, such as
-   * those in memory, and some say so only when something is written or read. So it is tried with a
-   * file in {@code directory}, which is gone afterwards.
+   * Tests for direct I/O support with a temporary file in {@code directory}. Some file systems,
+   * such as in-memory ones, lack it, and some report that only on a read or write.
    */
   static boolean directIoIsPossible(Path directory) {
     Path file = directory.resolve(DIRECT_IO_PROBE);
@@ -364,12 +354,12 @@ final class RocksTuning implements AutoCloseable {
     } catch (RocksDBException refused) {
       return false;
     } finally {
-      // A small file of this name does no harm, and the next attempt writes it again.
+      // A leftover probe file is harmless, and the next probe overwrites it.
       file.toFile().delete();
     }
   }
 
-  /** RocksDB writes no notes into the directory. */
+  /** Stops RocksDB from writing diagnostic logs into the directory. */
   RocksTuning quiet() {
     options.setLogger(own(new StdErrLogger(InfoLogLevel.FATAL_LEVEL)));
     return this;

@@ -16,26 +16,27 @@ import java.util.TreeMap;
 import java.util.concurrent.ExecutorService;
 
 /**
- * Logs in the files of a {@link WriteAheadLog}, and in tables what outlives the files. Batches go to the write-ahead log
- * alone, and their entries are read from it. When its files run out, those entries in the oldest of them that are still wanted
- * are moved to the tables. Mostly there are none, because Raft has compacted its log past them: so nearly every entry is
- * written once.
+ * A log backend that stores entries in a {@link WriteAheadLog} (WAL) and spills long-lived ones to
+ * tables. Batches are written only to the WAL, and entries are read from it. When free segments run
+ * low, live entries in the oldest segments move to the tables. Raft has usually compacted them
+ * already, so nearly every entry is written once.
  *
- * <p><strong>What is where.</strong> {@link SegmentIndex} knows. A change counts when it is durable in the write-ahead log, and
- * not before: a database writes its memory to files when it likes, and must never remember what the log has forgotten.
+ * <p><strong>Visibility.</strong> {@link SegmentIndex} locates each record. A change takes effect
+ * only once it is durable in the WAL: the database may flush at any time, and must never persist a
+ * change that the WAL could lose.
  *
- * <p><strong>After a crash</strong> the tables have what the write-ahead log held up to the record that {@link
- * LogRecords#newestRecord} tells, and possibly later changes. From there the log is read again; what that repeats, it repeats
- * in order and to the end, so all ends up as it was.
+ * <p><strong>Recovery.</strong> The tables contain all changes up to {@link
+ * LogRecords#newestRecord}, and possibly later ones. The WAL is replayed from that record to its
+ * end, in order, so repeated changes produce the same final state.
  */
 public final class SegmentBackend implements LogBackend {
-  /** When the log is read after a crash, so many changes are taken over at a time. */
+  /** The number of changes indexed per batch during recovery. */
   private static final int CHANGES_AT_ONCE = 10_000;
 
-  /** Entries are moved in portions of about this size; nothing else reads or writes meanwhile. */
+  /** The approximate chunk size for moving entries. Each chunk blocks other reads and writes. */
   private static final int MOVED_BYTES = 256 << 10;
 
-  /** After so many portions the tables are synced, before the database has to hold writers back. */
+  /** The tables are synced after this many chunks, before the database would stall writes. */
   private static final int PORTIONS_BEFORE_SYNC = 32;
 
   private final String store;
@@ -46,10 +47,10 @@ public final class SegmentBackend implements LogBackend {
   /** Moves entries from the files to the tables. */
   private final ExecutorService mover;
 
-  /** So many files are kept ready for what comes. */
+  /** The number of segments kept free for new writes. */
   private final int spareFiles;
 
-  /** What was written and is not durable, so far as this knows. The writer's own. */
+  /** Changes that are written but not known to be durable. Confined to the writer. */
   private final List<LogRecords.Change> unsynced = new ArrayList<>();
 
   private SegmentBackend(
@@ -66,7 +67,7 @@ public final class SegmentBackend implements LogBackend {
     this.spareFiles = Math.max(1, limits.maxSegments() / 4);
     this.index = new SegmentIndex(store, tables, (place, into) -> files().read(place, into));
     long newest = LogRecords.newestRecord(tables);
-    // Also when the marker of the store is gone: nothing that is there is ever thrown away.
+    // Open an existing log even if the store's marker is missing, so that data is never discarded.
     if (created || newest > 0 || WriteAheadLog.exists(directory)) {
       this.files =
           WriteAheadLog.open(
@@ -94,12 +95,13 @@ public final class SegmentBackend implements LogBackend {
   }
 
   /**
-   * Opens what is in {@code directory}.
+   * Opens the log in {@code directory}.
    *
-   * @param tables need not keep anything before they are told to sync; closed with this, or if it cannot be opened
-   * @param mover moves entries from the log to the tables, a task at a time. A write that needs a file of the log waits for
-   *     it; so an executor without threads of its own has to run a task at once if one is waiting already
-   * @param created whether there must be a log
+   * @param tables need not be durable until synced; closed with this backend, or if opening fails
+   * @param mover moves entries to the tables, one task at a time. A write that needs a free segment
+   *     waits for it, so an executor without threads must run a task immediately if one is already
+   *     queued
+   * @param created whether the log must already exist
    */
   public static SegmentBackend open(
       WalDirectory directory,
@@ -123,7 +125,7 @@ public final class SegmentBackend implements LogBackend {
     }
   }
 
-  /** Reads what {@code directory} and the tables hold together, which may be in use, and changes nothing. */
+  /** Returns a read-only view of the segments and tables of a store that may be in use. */
   public static StoredLogs inspect(WalDirectory directory, String store, TableBackend tables) {
     TreeMap<Long, byte[]> records = new TreeMap<>();
     SegmentIndex index =
@@ -191,7 +193,7 @@ public final class SegmentBackend implements LogBackend {
     }
   }
 
-  /** A file of the log is full, and durable; the next one comes. */
+  /** Called when a segment is full and durable, before the next one starts. */
   private void fileEnded() {
     index.take(unsynced);
     keepSpareFiles();
@@ -202,8 +204,8 @@ public final class SegmentBackend implements LogBackend {
       mover.execute(
           () -> {
             try {
-              // Half of the spare ones more, so that this is not done for each. The newest that is full is never among them:
-              // what it holds may not be in the index yet.
+              // Free an extra half of the spare count, to avoid running for every segment. This
+              // never includes the newest full segment, whose content may not be indexed yet.
               int wanted = spareFiles - files.spareFiles();
               if (wanted > 0) {
                 free(wanted + spareFiles / 2);
@@ -215,7 +217,10 @@ public final class SegmentBackend implements LogBackend {
     }
   }
 
-  /** Moves what is still wanted of the oldest files that are full to the tables, so that they may be written over. */
+  /**
+   * Moves the live entries of the oldest full segments to the tables, so that the segments can be
+   * reused.
+   */
   private void free(int count) throws IOException {
     WriteAheadLog.Oldest oldest = files.oldest(count);
     if (oldest == null) {
@@ -244,11 +249,11 @@ public final class SegmentBackend implements LogBackend {
   }
 
   /**
-   * Writes some entries to the tables, from {@code from} on, as long as they lie before {@code endPlace}, and all else that the
-   * tables have to learn of the group. The lock is held all the while: an entry that is cut off afterwards is cut off there
-   * too.
+   * Copies a chunk of entries, starting at index {@code from} and located before {@code endPlace},
+   * to the tables, along with the group's pending deletions and metadata. Holds the lock
+   * throughout, so that a later truncation also reaches the tables.
    *
-   * @return where to go on, {@link Long#MAX_VALUE} if nothing is left
+   * @return the index to continue from, or {@link Long#MAX_VALUE} when done
    */
   private long move(SegmentIndex.Group group, long from, long endPlace) throws IOException {
     RawBatch moved = new RawBatch();
@@ -274,8 +279,8 @@ public final class SegmentBackend implements LogBackend {
   }
 
   /**
-   * Moves all that the log holds to the tables, which stay open, and closes this. To be called before anything is written to
-   * it, when all files of the log are full.
+   * Moves the whole log to the tables and closes this backend, leaving the tables open. Call before
+   * the first write, while all segments count as full.
    */
   public void dissolve() {
     try {
@@ -292,7 +297,7 @@ public final class SegmentBackend implements LogBackend {
     return files.sizeBytes() + tables.sizeBytes();
   }
 
-  /** The log is read again when the store is opened, as after a crash. */
+  /** Closes the backend. The next open replays the log, as after a crash. */
   @Override
   public void close() {
     try {

@@ -16,10 +16,7 @@ import java.util.TreeMap;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Finds and reads every record, wherever it is: in the write-ahead log, in the tables, or in memory
- * on its way there.
- */
+/** Locates and reads records in the write-ahead log, in the tables, or pending in memory. */
 final class SegmentIndex implements StoredLogs {
   private static final int AHEAD_BYTES = 64 << 10;
   private static final int KEY_BYTES = 2 * Long.BYTES;
@@ -29,8 +26,8 @@ final class SegmentIndex implements StoredLogs {
   private final TableBackend tables;
 
   /**
-   * Held while entries are looked up and read, so that their files are not written over meanwhile.
-   * Fair: the mover of entries takes it again and again, and writers must get it in between.
+   * Held during lookups and reads, so that their segments are not reused concurrently. Fair,
+   * because the mover reacquires it in a loop and must not starve writers.
    */
   final ReentrantLock lock = new ReentrantLock(true);
 
@@ -38,23 +35,23 @@ final class SegmentIndex implements StoredLogs {
 
   private final Source log;
 
-  /** What was read of the log last. Entries that follow each other mostly lie beside each other. */
+  /** Read-ahead buffer. Consecutive entries are usually adjacent in the log. */
   private final ByteBuffer ahead = ByteBuffer.allocateDirect(AHEAD_BYTES).limit(0);
 
   /** Where in the log the first byte of {@code ahead} is. */
   private long aheadPlace;
 
-  /** Reads that are under way end. */
+  /** Also aborts reads in progress. */
   private volatile boolean closed;
 
-  /** What the write-ahead log holds. */
+  /** Read access to the write-ahead log. */
   @FunctionalInterface
   interface Source {
-    /** Reads from a place on, until {@code into} is full or no more lies there. */
+    /** Reads from position {@code place} until {@code into} is full or the data ends. */
     void read(long place, ByteBuffer into) throws IOException;
   }
 
-  /** Of a store whose write-ahead log is empty. */
+  /** Indexes the tables' content, starting with an empty write-ahead log. */
   SegmentIndex(String store, TableBackend tables, Source log) {
     this.store = store;
     this.tables = tables;
@@ -77,7 +74,7 @@ final class SegmentIndex implements StoredLogs {
     return groups.computeIfAbsent(group, Group::new);
   }
 
-  /** All groups, and the store itself, in their order. */
+  /** Returns all groups in ID order, including the store's pseudo-group. */
   List<Group> all() {
     lock.lock();
     try {
@@ -87,11 +84,11 @@ final class SegmentIndex implements StoredLogs {
     }
   }
 
-  /** Changes that are durable in the write-ahead log count from now on. Forgets them. */
+  /** Indexes changes that are durable in the write-ahead log, and clears the list. */
   void take(List<Change> durable) {
     lock.lock();
     try {
-      // What was read ahead is no longer what the file holds.
+      // The read-ahead buffer is now stale.
       ahead.position(0).limit(0);
       for (Change change : durable) {
         switch (change) {
@@ -165,10 +162,7 @@ final class SegmentIndex implements StoredLogs {
     }
   }
 
-  /**
-   * Reads an entry from the write-ahead log. Its own checksum tells whether it is what was written.
-   * With the lock.
-   */
+  /** Reads an entry from the write-ahead log without verifying its checksum. Requires the lock. */
   byte[] read(Group group, long index) throws IOException {
     seek(group.place(index), KEY_BYTES + MAX_VARINT_BYTES);
     boolean found =
@@ -193,10 +187,7 @@ final class SegmentIndex implements StoredLogs {
     return value;
   }
 
-  /**
-   * Goes to a place, and sees to it that so many bytes from there on are at hand, if the file has
-   * them.
-   */
+  /** Seeks to {@code place} and buffers at least {@code bytes} bytes, if the file has that many. */
   private void seek(long place, int bytes) throws IOException {
     long offset = place - aheadPlace;
     if (offset < 0 || offset + bytes > ahead.limit()) {
@@ -239,17 +230,17 @@ final class SegmentIndex implements StoredLogs {
     }
   }
 
-  /** From now on there are no reads; does not wait for those who do. */
+  /** Rejects further reads, without waiting for those in progress. */
   void close() {
     closed = true;
   }
 
   /**
-   * Where the records of one group are. The newest entries are in the write-ahead log, 8 to 32
-   * bytes of memory for each; those before them are in the tables. What the tables hold from the
-   * first entry of the write-ahead log on is void.
+   * The locations of one group's records. The newest entries are in the write-ahead log, and cost 8
+   * to 32 bytes of memory each. Older entries are in the tables. Table entries at or after the
+   * write-ahead log's first index are ignored.
    *
-   * <p>What changes in the tables is noted here until entries are moved there. With the lock.
+   * <p>Changes to the tables are buffered here until entries are next moved. Guarded by the lock.
    */
   static final class Group {
     /** There is no such entry. */
@@ -259,29 +250,26 @@ final class SegmentIndex implements StoredLogs {
 
     final long number;
 
-    /** The places of the entries {@code [first, end)}; other slots are {@link #NOWHERE}. */
+    /** The log positions of the entries {@code [first, end)}; other slots are {@link #NOWHERE}. */
     private long[] ring = new long[MIN_SLOTS];
 
     /**
-     * The first entry that is read from the write-ahead log, and the one after the last; beyond all
-     * others if there is none.
+     * The entries {@code [first, end)} are in the write-ahead log. Both are {@code Long.MAX_VALUE}
+     * if there are none.
      */
     long first = Long.MAX_VALUE;
 
     long end = Long.MAX_VALUE;
 
-    /** What the tables hold, and entries that were cut off but not yet deleted there. */
+    /** Start of the index range in the tables, which may include entries pending deletion. */
     private long storedFrom;
 
     private long storedTo;
 
-    /**
-     * Entries that are gone, and that the tables still hold: what was compacted, and what was
-     * overwritten.
-     */
+    /** Compacted or overwritten ranges that have not yet been deleted from the tables. */
     private final List<Cut> cuts = new ArrayList<>();
 
-    /** Records that are no entries, and that the tables do not have. */
+    /** Metadata records that have not yet been written to the tables. */
     private final Map<Byte, byte[]> records = new TreeMap<>();
 
     private record Cut(long from, long to) {}
@@ -336,7 +324,10 @@ final class SegmentIndex implements StoredLogs {
       }
     }
 
-    /** A log is cut at its two ends, so there are hardly ever more than two. */
+    /**
+     * Merges overlapping ranges. A log is truncated only at its ends, so there are rarely more than
+     * two.
+     */
     private void addCut(long from, long to) {
       Cut all = new Cut(from, to);
       for (Cut before : List.copyOf(cuts)) {
@@ -348,7 +339,7 @@ final class SegmentIndex implements StoredLogs {
       cuts.add(all);
     }
 
-    /** Whether an entry that the tables hold is gone. */
+    /** Whether an entry in the tables is pending deletion. */
     private boolean isCut(long index) {
       for (Cut cut : cuts) {
         if (index >= cut.from && index < cut.to) {
@@ -358,7 +349,7 @@ final class SegmentIndex implements StoredLogs {
       return false;
     }
 
-    /** Adds to a batch what the tables have to learn, entries aside. */
+    /** Moves the pending deletions and metadata records into a batch. */
     void settle(RawBatch tables) {
       cuts.forEach(cut -> LogRecords.cut(tables, number, cut.from, cut.to));
       cuts.clear();
@@ -366,14 +357,14 @@ final class SegmentIndex implements StoredLogs {
       records.clear();
     }
 
-    /** The tables have the entry now, or had it when the store was opened. */
+    /** Records that the tables contain the entry. */
     void stored(long index) {
       boolean none = storedFrom == storedTo;
       storedFrom = none ? index : Math.min(storedFrom, index);
       storedTo = none ? index + 1 : Math.max(storedTo, index + 1);
     }
 
-    /** Entries whose places are below {@code place} are read from the tables from now on. */
+    /** Switches the entries located before {@code place} to being read from the tables. */
     void leave(long place) {
       for (; first < end && place(first) < place; first++) {
         ring[slot(first)] = NOWHERE;

@@ -5,11 +5,13 @@ import io.raftoral.storage.StateStore.Visitor;
 import io.raftoral.storage.table.RawBatch.Family;
 import org.jspecify.annotations.Nullable;
 
-/** A table before another one, for those who want to have a say in some of its methods: all calls go on to the other. */
+/**
+ * A table that delegates to another. Subclasses override the methods that they want to intercept.
+ */
 public abstract class ForwardingTable implements Table {
   private final Table next;
 
-  /** Before {@code next}, which is closed with this table. */
+  /** Takes ownership of the delegate {@code next}. */
   protected ForwardingTable(Table next) {
     this.next = next;
   }

@@ -8,8 +8,8 @@ import java.util.Arrays;
 import java.util.zip.CRC32C;
 
 /**
- * A batch of changes, laid out as RocksDB lays out its own write batches and its write-ahead log: one array that crosses
- * into native code in a single call, instead of a call and two copies a key. Encoders write keys and values in place.
+ * A batch of changes in RocksDB's own write batch format. It is passed to native code as one array
+ * in one call, instead of one call and two copies per key. Encoders write keys and values in place.
  *
  * <pre>
  * batch  := sequence:8 (zero here)  count:4 (little endian)  change*
@@ -19,8 +19,8 @@ import java.util.zip.CRC32C;
  * key, value, from, to := length (varint) bytes             family := varint
  * </pre>
  *
- * <p>The layout has not changed since LevelDB and is what RocksDB itself finds in its log files after a crash; {@code
- * RawBatchTest} holds it against the batches that RocksDB makes. Not safe for use by several threads.
+ * <p>The format is unchanged since LevelDB, and RocksDB also uses it in its write-ahead log. {@code
+ * RawBatchTest} compares it with batches built by RocksDB. Not thread-safe.
  */
 public final class RawBatch {
   private static final VarHandle BIG_ENDIAN_LONG =
@@ -82,7 +82,7 @@ public final class RawBatch {
       return storedName;
     }
 
-    /** The one with a number. */
+    /** Returns the family with the given number. */
     public static Family ofNumber(int number) {
       for (Family family : values()) {
         if (family.number == number) {
@@ -181,7 +181,7 @@ public final class RawBatch {
     size += data.length;
   }
 
-  /** Has {@code length} bytes of a value written. */
+  /** Lets {@code value} write {@code length} bytes in place. */
   public void write(int length, ValueWriter value) {
     ensure(length);
     value.write(bytes, size);
@@ -213,15 +213,15 @@ public final class RawBatch {
   }
 
   /**
-   * The batch in its stored form, without a copy: the first {@link #sizeBytes()} bytes count, for as long as the batch is
-   * not changed.
+   * Returns the backing array. Its first {@link #sizeBytes()} bytes are valid until the batch
+   * changes.
    */
   public byte[] stored() {
     LITTLE_ENDIAN_INT.set(bytes, COUNT_OFFSET, count);
     return bytes;
   }
 
-  /** Reads the batch back, for as long as it is not changed. */
+  /** Returns a cursor that is valid until the batch changes. */
   public Cursor changes() {
     return new Cursor(stored(), size);
   }
@@ -232,11 +232,11 @@ public final class RawBatch {
     PUT,
     /** Removes a key. */
     DELETE,
-    /** Removes all keys from the first, up to and without the second. */
+    /** Removes the range from the first key (inclusive) to the second (exclusive). */
     DELETE_RANGE
   }
 
-  /** Walks over the changes of a batch in its stored form, and tells where they lie in it. Copies nothing. */
+  /** Iterates over an encoded batch's changes and their offsets, without copying. */
   public static final class Cursor {
     private final byte[] bytes;
     private final int end;
@@ -250,7 +250,9 @@ public final class RawBatch {
     private int secondAt;
     private int secondLength;
 
-    /** Before the first change of the batch in the first {@code size} bytes. */
+    /**
+     * Creates a cursor before the first change. The batch occupies the first {@code size} bytes.
+     */
     public Cursor(byte[] stored, int size) {
       this.bytes = stored;
       this.end = size;
@@ -295,7 +297,7 @@ public final class RawBatch {
       return kind;
     }
 
-    /** Where it does it. */
+    /** The column family of the change. */
     public Family family() {
       return family;
     }

@@ -7,28 +7,25 @@ import io.raftoral.storage.table.RawBatch.Family;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Ordered keys and values in several families. Batches are atomic and seen at once. A crash leaves
- * a prefix of those appended that contains all from before the last {@link #sync()}.
+ * An ordered key-value store with column families. Batches are atomic and immediately visible. A
+ * crash preserves a prefix of the batches, including all appended before the last {@link #sync()}.
  *
- * <p>All methods may be called from any thread; {@link #append} from one at a time. All throw
- * {@link io.raftoral.storage.StorageException}: {@code CLOSED} after {@link #close()}, otherwise
- * saying what the disk said.
+ * <p>Thread-safe, except that calls to {@link #append} must not overlap. All methods throw {@link
+ * io.raftoral.storage.StorageException} on a disk error, or with {@code CLOSED} after {@link
+ * #close()}.
  */
 public interface Table extends AutoCloseable {
 
   /** The value of {@code key}, or null. */
   byte @Nullable [] get(Family family, byte[] key);
 
-  /** Walks upwards over {@code [from, to)} as it is at this moment. */
+  /** Scans a snapshot of {@code [from, to)} in ascending order. */
   void scan(Family family, byte[] from, byte[] to, Visitor visitor);
 
-  /** Walks downwards over {@code [from, to)} as it is at this moment. */
+  /** Scans a snapshot of {@code [from, to)} in descending order. */
   void scanBackwards(Family family, byte[] from, byte[] to, Visitor visitor);
 
-  /**
-   * Walks upwards over some keys in {@code [from, to)} as they are at this moment; see {@link
-   * StateStore#leap}.
-   */
+  /** Performs an ascending skip scan of {@code [from, to)}; see {@link StateStore#leap}. */
   default void leap(Family family, byte[] from, byte[] to, Leaper visitor) {
     for (byte[] next = from; next != null; ) {
       byte[] @Nullable [] further = new byte[1][];
@@ -44,7 +41,7 @@ public interface Table extends AutoCloseable {
     }
   }
 
-  /** Holds a family still as it is now. */
+  /** Returns a point-in-time view of a family. */
   StateStore.View view(Family family);
 
   /** See {@link StateStore#skipGap}. */
@@ -58,12 +55,12 @@ public interface Table extends AutoCloseable {
   /** Makes durable what was appended. Blocks. */
   void sync();
 
-  /** What a family takes on the disk, about, in bytes; 0 if it is not known. */
+  /** Returns a family's approximate size on disk, or 0 if unknown. */
   default long sizeBytes(Family family) {
     return 0;
   }
 
-  /** Waits for those who are inside, then closes. Nothing is synced. May be called twice. */
+  /** Waits for calls in progress, then closes without syncing. Idempotent. */
   @Override
   void close();
 }

@@ -9,15 +9,14 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A state store over a table. What extends it says where the table is.
+ * A state store backed by a table, which subclasses supply.
  *
- * <p>A record is the applier's value, then a CRC-32C, 4 bytes big-endian, of key and value. It
- * covers the way through this program's memory and RocksDB's, and a record that turns up under
- * another key. The version of the store is such a record of the family {@code meta}, under the key
- * {@code "format"}.
+ * <p>A record is the applier's value followed by a big-endian CRC-32C (4 bytes) of key and value.
+ * It detects corruption in JVM or RocksDB memory, and records stored under the wrong key. The
+ * format version is such a record, under the key {@code "format"} in the {@code meta} family.
  *
- * <p>After a write or a flush has failed, every later one fails with the same cause: what is on
- * disk is then unknown, and a flush that succeeds afterwards would claim durability for it.
+ * <p>After a write or flush fails, all later ones fail with the same cause. The disk's content is
+ * then unknown, and a successful flush would wrongly report it as durable.
  */
 public class TableStateStore implements StateStore {
   private static final byte VERSION = 1;
@@ -25,9 +24,8 @@ public class TableStateStore implements StateStore {
 
   private final Table table;
   private final String name;
-  // Batches of different groups come from different threads; the table wants them one at a time.
-  // Syncs are not held up
-  // by batches, nor batches by syncs.
+  // Serializes the batches of different groups, which come from different threads. Syncs and
+  // batches do not block each other.
   private final ReentrantLock writing = new ReentrantLock();
   private volatile @Nullable RuntimeException failure;
   private volatile boolean closed;
@@ -42,7 +40,7 @@ public class TableStateStore implements StateStore {
     this.name = name;
   }
 
-  /** Stamps a new store. Durable when this returns. */
+  /** Durably writes a new store's format version. */
   public static void stamp(Table table) {
     RawBatch batch = new RawBatch();
     batch.put(Family.META, FORMAT, RawBatch.sealed(FORMAT, new byte[] {VERSION}));
@@ -50,7 +48,7 @@ public class TableStateStore implements StateStore {
     table.sync();
   }
 
-  /** Refuses a store of a newer version, or one that has lost its stamp. */
+  /** Rejects a store whose format version is newer or missing. */
   public static void check(Table table, String store) {
     byte[] stored = table.get(Family.META, FORMAT);
     if (stored == null) {
@@ -155,15 +153,13 @@ public class TableStateStore implements StateStore {
     };
   }
 
-  /** In memory; on RocksDB the state is replaced by whole files, see its own store. */
+  /** Stages the replacement in memory. The RocksDB store overrides this to use files. */
   @Override
   public Replacement replace(byte[] from, byte[] to) {
     return new BatchReplacement(this, from, to);
   }
 
-  /**
-   * Runs a change of the whole store which is not a batch; if it fails, so does every later write.
-   */
+  /** Runs a store-wide change while blocking batches. If it fails, so does every later write. */
   public void exclusively(Runnable change) {
     writing.lock();
     try {
@@ -179,8 +175,8 @@ public class TableStateStore implements StateStore {
   }
 
   /**
-   * Waits for calls that are under way (walks are ended with an exception), makes everything
-   * durable and closes. Throws what {@link #flush()} throws, after closing.
+   * Flushes and closes, waiting for calls in progress; scans abort with an exception. If {@link
+   * #flush()} fails, its exception is thrown after closing.
    */
   @Override
   public void close() {
@@ -195,8 +191,8 @@ public class TableStateStore implements StateStore {
   }
 
   /**
-   * As if the process had been killed: nothing is flushed, later calls throw {@code
-   * StorageException.Kind.CLOSED}. What the table is kept in may be opened again at once.
+   * Simulates a process kill by closing without a flush. Later calls throw {@code
+   * StorageException.Kind.CLOSED}. The underlying storage can be reopened immediately.
    */
   public void abandon() {
     closed = true;

@@ -7,8 +7,8 @@ import java.util.Arrays;
 import java.util.zip.CRC32C;
 
 /**
- * One file of the log. It grows by steps of zeros ahead of its records the first time, and is written over from its beginning
- * from then on. All numbers in it are big-endian.
+ * One file of the write-ahead log. On first use it is preallocated with zeros, in steps ahead of
+ * its records. On reuse it is overwritten from the start. All numbers are big-endian.
  *
  * <pre>
  * segment := magic:8 number:8 first:8 crc32c:4 zeros…          4096 bytes, a page that it shares with no record
@@ -16,21 +16,21 @@ import java.util.zip.CRC32C;
  * record  := crc32c:4 length:4 sequence:8 durable:8 payload    filled up with zeros to a multiple of 8
  * </pre>
  *
- * <p>The checksum of a record covers the number of its segment, which is not stored with it, and all that follows the
- * checksum. So what a file still holds from its last use never looks like a record.
+ * <p>A record's checksum covers the rest of the record and the segment number, which the record
+ * does not store. Stale data from the file's previous use therefore never passes as a record.
  *
- * <p>{@code durable} is the newest record that was known to be durable when this one was written. It tells a record that
- * was never acknowledged from one that was damaged: if a record is unreadable and any later one knows it to have been
- * durable, something is wrong with the disk; if none does, it is where a crash cut the log off.
+ * <p>{@code durable} is the newest sequence known to be durable when the record was written. It
+ * distinguishes corruption from a torn write. An unreadable record is corrupt if a later record
+ * reports it as durable; otherwise it marks where a crash ended the log.
  *
- * <p>A record without payload is a <em>seal</em>: it only says {@code durable}, for the sake of the record before it, when
- * nothing else will say it for a while. It has the sequence of the record that follows, and does not count as one.
+ * <p>A record without a payload is a <em>seal</em>. It is written when the log goes idle, only to
+ * report the preceding record as durable. It carries the next sequence number without consuming it.
  */
 final class Segment implements AutoCloseable {
-  /** What stands in front of a segment's records. */
+  /** The size of the segment header. */
   static final int HEADER_BYTES = 4096;
 
-  /** Of a record, before its payload. */
+  /** The size of a record's header. */
   static final int PREFIX_BYTES = 24;
 
   private static final int ALIGNMENT = 8;
@@ -53,9 +53,9 @@ final class Segment implements AutoCloseable {
   private long last;
 
   /**
-   * Over a file of the log.
+   * Wraps an open log file.
    *
-   * @param stepBytes how far it grows at a time
+   * @param stepBytes the preallocation increment
    */
   Segment(Blocks blocks, int stepBytes) throws IOException {
     this.blocks = blocks;
@@ -64,8 +64,8 @@ final class Segment implements AutoCloseable {
   }
 
   /**
-   * Starts over as the {@code number}-th segment, durably: were the number lost in a crash and used again, records from
-   * before would look like new ones.
+   * Resets the file as segment {@code number} and syncs the header. If a crash lost the number and
+   * it were reused, stale records would pass as new ones.
    */
   void begin(long number, long first) throws IOException {
     this.number = number;
@@ -81,7 +81,7 @@ final class Segment implements AutoCloseable {
     force();
   }
 
-  /** It was written before the log was opened, as the {@code number}-th segment, up to the record {@code last}. */
+  /** Initializes a recovered segment, whose last record is {@code last}. */
   void found(long number, long last) {
     this.number = number;
     this.last = last;
@@ -97,7 +97,7 @@ final class Segment implements AutoCloseable {
     return last;
   }
 
-  /** What it holds, in bytes. */
+  /** The offset of the end of the written data. */
   long position() {
     return position;
   }
@@ -117,19 +117,19 @@ final class Segment implements AutoCloseable {
   void append(long sequence, ByteBuffer record) throws IOException {
     long at = position;
     int bytes = record.remaining();
-    // Room for a seal after it, so that sealing never makes a file grow.
+    // Reserve space for a seal, so that sealing never grows the file.
     allocate(at + bytes + PREFIX_BYTES);
     write(record, at);
     position = at + bytes;
     last = sequence;
   }
 
-  /** Whether a record with so many bytes makes the file no longer. */
+  /** Whether a record with this payload size fits in the preallocated space. */
   boolean hasRoom(long payloadBytes) {
     return position + payloadBytes + 2 * PREFIX_BYTES + ALIGNMENT <= allocatedBytes;
   }
 
-  /** Appends a seal, for which there is room. */
+  /** Appends a seal in the space reserved for it. */
   void seal(ByteBuffer seal) throws IOException {
     long at = position;
     int bytes = seal.remaining();
@@ -169,7 +169,7 @@ final class Segment implements AutoCloseable {
     blocks.close();
   }
 
-  /** What a record takes in the file. */
+  /** Returns a record's size on disk, including header and padding. */
   static int paddedBytes(int payloadBytes) {
     return (PREFIX_BYTES + payloadBytes + ALIGNMENT - 1) / ALIGNMENT * ALIGNMENT;
   }
@@ -194,15 +194,16 @@ final class Segment implements AutoCloseable {
   }
 
   /**
-   * The records with which a segment begins.
+   * The prefix of valid records in a segment.
    *
-   * @param bytes where they end
-   * @param next the number of the record that would follow
-   * @param durable the newest record that one of them, or the existence of the segment, knows to be durable
+   * @param bytes the offset at which the prefix ends
+   * @param next the next sequence number
+   * @param durable the newest sequence that these records, or the segment's existence, prove
+   *     durable
    */
   record Extent(int bytes, long next, long durable) {}
 
-  /** What is in a file of the log that is read back. */
+  /** The content of a segment file, read into memory. */
   static final class Content {
     private final byte[] bytes;
     private final ByteBuffer view;
@@ -266,7 +267,7 @@ final class Segment implements AutoCloseable {
       return (int) crc.getValue() == view.getInt(at);
     }
 
-    /** How far the records go that belong before the record {@code end}. */
+    /** Returns the prefix of valid records with sequence numbers below {@code end}. */
     Extent extent(long end) {
       long sequence = first();
       long durable = sequence - 1;
@@ -279,10 +280,10 @@ final class Segment implements AutoCloseable {
       return new Extent(at, sequence, durable);
     }
 
-    /** Whether anything from {@code at} on knows the record {@code sequence} to have been durable. */
+    /** Whether any record at or after offset {@code at} reports {@code sequence} as durable. */
     boolean knowsDurable(long sequence, int at) {
       for (int next = at; next <= bytes.length - PREFIX_BYTES; next += ALIGNMENT) {
-        // The checksum last: nearly everything is ruled out by the numbers.
+        // Verify the checksum last: the cheaper comparisons rule out nearly every offset.
         long durable = durable(next);
         if (durable >= sequence && sequence(next) > durable && sequence(next) - sequence < bytes.length && isRecord(next)) {
           return true;

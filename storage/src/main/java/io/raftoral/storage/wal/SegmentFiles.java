@@ -13,33 +13,30 @@ import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * The directory of the log: {@code segment-0}, {@code segment-1} …, and {@code segments}, which
- * says how many there are. Files are added when the log needs more of them, and never taken away.
- * So if one is missing, that is noticed whatever was in it, also the newest, which nothing else
- * refers to.
+ * The write-ahead log's files: {@code segment-0}, {@code segment-1} and so on, and {@code
+ * segments}, which stores their count. Files are added on demand and never removed, so any missing
+ * file is detected, even the newest, which nothing else references.
  *
- * <p>After a crash they give back every record that was acknowledged, in order, and possibly some
- * of those that were not.
+ * <p>Recovery returns every acknowledged record, in order, and possibly some unacknowledged ones.
  *
- * <p><strong>Records in doubt.</strong> What can be read need not be on the disk. When Linux fails
- * to write a page, it reports that to the files that were open then, and calls the page clean: a
- * process that opens the file afterwards reads what was never written, and syncs without an error,
- * until the next power cut (<a
- * href="https://www.usenix.org/conference/atc20/presentation/rebello">Rebello et al., "Can
- * Applications Recover from fsync Failures?"</a>). So of the newest segment only those records
- * count as durable of which a later one says so. If there are others, the segment is written once
- * more before any of them is reported.
+ * <p><strong>In-doubt records.</strong> Readable data is not necessarily on disk. When writeback
+ * fails, Linux reports the error to the descriptors open at the time and marks the page clean. A
+ * process that opens the file later reads the unwritten data and syncs successfully, yet a power
+ * loss discards it (<a href="https://www.usenix.org/conference/atc20/presentation/rebello">Rebello
+ * et al., "Can Applications Recover from fsync Failures?"</a>). A record in the newest segment
+ * therefore counts as durable only if a later record says so. If any are in doubt, recovery
+ * rewrites the segment before returning them.
  *
- * <p>It is written to another file, which takes the old one's place: so nothing rests on what a
- * file system makes of a second write to a block whose first one has failed. The file is synced
- * through the descriptor that wrote it, and not only then renamed. All this costs the writing of
- * one segment at most, and nothing after a proper end, which leaves a seal.
+ * <p>The rewrite goes to a new file, so it does not depend on how the file system handles a second
+ * write to a failed block. The file is synced through the descriptor that wrote it, and only then
+ * renamed over the old one. This writes at most one segment, and nothing after a clean shutdown,
+ * which leaves a seal.
  */
 final class SegmentFiles {
   private static final String NOTE = "segments";
   private static final String MAGIC = "raftoral-wal 1\ncount ";
 
-  /** What a file is called until it is whole and takes its place. */
+  /** The suffix of a temporary file until it is complete and renamed. */
   private static final String UNFINISHED = ".new";
 
   private static final int MAX_NOTE_BYTES = 1 << 10;
@@ -53,10 +50,10 @@ final class SegmentFiles {
     this.store = store;
   }
 
-  /** A file: which segment it is, and its first record. */
+  /** A discovered file, with its segment number and first sequence number. */
   record Found(String file, long number, long first) {}
 
-  /** For a log that is made now. Remains of an attempt that was cut short are removed. */
+  /** Initializes a new log, removing the leftovers of any interrupted attempt. */
   void create() throws IOException {
     directory.create();
     note(0);
@@ -75,23 +72,24 @@ final class SegmentFiles {
     return directory.open(found.file());
   }
 
-  /** Makes the file after the first {@code index}. */
+  /** Creates the file with the given zero-based index. */
   Blocks add(int index) throws IOException {
     return directory.create(file(index));
   }
 
-  /** From now on there must be {@code count} files. */
+  /** Durably records that {@code count} segment files must exist. */
   void note(int count) throws IOException {
     replace(NOTE, ByteBuffer.wrap(ChecksummedText.sealed(MAGIC + count + "\n")));
   }
 
-  /** Puts a file that is whole and durable in the place of another, or of none. */
+  /** Creates or replaces a file atomically and durably. */
   private void replace(String file, ByteBuffer... content) throws IOException {
     try (Blocks blocks = directory.create(file + UNFINISHED)) {
       long at = 0;
       for (ByteBuffer bytes : content) {
         for (int end = bytes.limit(); bytes.position() < end; ) {
-          // In portions: Java copies what it writes, and keeps the copy's memory for the thread.
+          // Write in chunks: the JDK copies the data to a direct buffer, which it then caches per
+          // thread.
           at += blocks.write(bytes.limit(Math.min(end, bytes.position() + MAX_PORTION_BYTES)), at);
         }
       }
@@ -101,10 +99,9 @@ final class SegmentFiles {
   }
 
   /**
-   * Makes what a segment holds durable, in another file that takes the place of this one, and
-   * leaves word of that.
+   * Makes a segment's records durable by replacing its file with a synced, sealed copy.
    *
-   * @param extent its records; the last segment ends with them
+   * @param extent the records to keep, which end the log
    */
   private void writeAgain(Found found, Segment.Content content, Segment.Extent extent)
       throws IOException {
@@ -114,7 +111,7 @@ final class SegmentFiles {
     replace(found.file(), content.prefix(extent.bytes()), seal.flip());
   }
 
-  /** How many files there are, each of which was looked for. */
+  /** Returns the recorded file count, after checking that each file exists. */
   private int count() throws IOException {
     if (!exists()) {
       throw missing(NOTE);
@@ -150,12 +147,11 @@ final class SegmentFiles {
   }
 
   /**
-   * Hands out the records after {@code after}.
+   * Passes the records after {@code after} to the visitor.
    *
-   * @param segments all that were found, in their order
-   * @param settling whether records in doubt are made durable before they are handed out; otherwise
-   *     nothing is changed
-   * @return the newest record that was found or is not needed
+   * @param segments all segments, in order
+   * @param settling whether to make in-doubt records durable first; if false, nothing is modified
+   * @return the last sequence replayed, or {@code after} if there was none
    */
   long replay(List<Found> segments, long after, WriteAheadLog.Visitor visitor, boolean settling)
       throws IOException {
@@ -194,7 +190,7 @@ final class SegmentFiles {
     return last;
   }
 
-  /** A segment with another after it: it was durable to its end when that was begun. */
+  /** Validates a segment that has a successor. It was fully synced before the successor started. */
   private Segment.Extent complete(Found segment, Segment.Content content, long last, Found next) {
     if (next.number() != segment.number() + 1) {
       throw damaged(
@@ -211,14 +207,14 @@ final class SegmentFiles {
     return extent;
   }
 
-  /** The newest segment ends wherever it was cut off. */
+  /** Validates the newest segment, which may end in a torn write. */
   private Segment.Extent newest(Found segment, Segment.Content content, long last, boolean settling)
       throws IOException {
     Segment.Extent extent = content.extent(Long.MAX_VALUE);
     if (content.knowsDurable(Math.max(last + 1, extent.next()), extent.bytes())) {
       throw unreadable(segment, extent);
     }
-    // Without any record not even the head of the segment is known to be durable.
+    // Without any record, not even the segment header is known to be durable.
     boolean inDoubt =
         extent.next() - 1 > extent.durable() || extent.bytes() == Segment.HEADER_BYTES;
     if (settling && inDoubt) {

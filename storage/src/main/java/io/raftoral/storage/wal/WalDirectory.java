@@ -12,7 +12,10 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.stream.Stream;
 
-/** Where a log keeps its files: the seam at which tests and the simulator take power and disks away. */
+/**
+ * The write-ahead log's file access. Tests and the simulator inject power loss and disk faults
+ * here.
+ */
 public interface WalDirectory {
   /** Where it is, for messages. */
   Path path();
@@ -26,15 +29,16 @@ public interface WalDirectory {
   /** Reads a file from its beginning, up to {@code maxBytes}. */
   byte[] read(String file, int maxBytes) throws IOException;
 
-  /** Opens a file that is there, to write it over. */
+  /** Opens an existing file for overwriting. */
   Blocks open(String file) throws IOException;
 
   /**
-   * Makes an empty file. If there is one of the same name, its blocks are given back and not used again: see {@link SegmentFiles}.
+   * Creates an empty file. An existing file's blocks are freed, not overwritten: see {@link
+   * SegmentFiles}.
    */
   Blocks create(String file) throws IOException;
 
-  /** Gives a file another's name and place, in one step, and makes all names durable. */
+  /** Atomically renames a file, replacing the target, and syncs the directory. */
   void rename(String from, String to) throws IOException;
 
   /** A file that is written in place. */
@@ -47,7 +51,7 @@ public interface WalDirectory {
     /** Reads some bytes, at least one if there are any; returns how many, or -1 at the end. */
     int read(ByteBuffer into, long at) throws IOException;
 
-    /** Makes durable what was written, and the size. */
+    /** Syncs the file's data and size. */
     void force() throws IOException;
 
     @Override
@@ -60,9 +64,9 @@ public interface WalDirectory {
   }
 
   /**
-   * A directory of the file system.
+   * Returns a directory on the real file system.
    *
-   * @param syncing false: calls files durable that the disk was not asked about
+   * @param syncing if false, file syncs are skipped
    */
   static WalDirectory of(Path directory, boolean syncing) {
     return new WalDirectory() {
@@ -128,7 +132,7 @@ public interface WalDirectory {
 
           @Override
           public void force() throws IOException {
-            // Without metadata: a size that has changed is synced all the same, because reading needs it.
+            // Skip metadata. A changed size is still synced, because it is needed to read the data.
             if (syncing) {
               channel.force(false);
             }

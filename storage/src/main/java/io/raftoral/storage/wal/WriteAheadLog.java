@@ -10,31 +10,28 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records that are durable once {@link #sync()} returns, kept until the caller has them elsewhere
- * and releases them.
+ * A write-ahead log. Records are durable once {@link #sync()} returns, and are retained until the
+ * caller has stored them elsewhere and releases them.
  *
- * <p><strong>Why not RocksDB's.</strong> A file that grows has a new size after each sync. On a
- * journaling file system the sync must then commit the journal, and with it waits for whatever else
- * was written meanwhile, such as tables of many megabytes. These files are written over in place: a
- * sync writes their pages and nothing else. (Aeron and etcd prepare the files of their logs for the
- * same reason.) And a record can tell whether it was lost or damaged, see {@link Segment}.
+ * <p><strong>Why not RocksDB's log.</strong> Syncing a growing file must persist its new size. On a
+ * journaling file system, that commits the journal and waits for unrelated writes, such as large
+ * SST files. This log overwrites its files in place, so a sync writes only their data pages. (Aeron
+ * and etcd preallocate log files for the same reason.) Its format also distinguishes torn writes
+ * from corruption; see {@link Segment}.
  *
- * <p>{@link #append}, {@link #sync} and {@link #seal} belong to one thread; {@link #release} and
- * {@link #fail} may be called from any.
+ * <p>{@link #append}, {@link #sync} and {@link #seal} are confined to one thread; {@link #release}
+ * and {@link #fail} are thread-safe.
  */
 public final class WriteAheadLog implements AutoCloseable {
   /** A record buffer that grew beyond this is not kept. */
   private static final int MAX_KEPT_BYTES = 4 << 20;
 
-  /**
-   * How far a file grows at a time: few enough bytes for one sync, enough for many syncs until the
-   * next step.
-   */
+  /** The preallocation increment: small enough for one sync, large enough to last for many. */
   private static final int MAX_STEP_BYTES = 1 << 20;
 
   private static final int MIN_SEGMENT_BYTES = 2 * Segment.HEADER_BYTES;
 
-  /** A place is the number of a segment, and so many bits for the byte in it. */
+  /** A log position ("place") is a segment number followed by a byte offset of this many bits. */
   private static final int PLACE_BITS = 32;
 
   private final SegmentFiles files;
@@ -43,8 +40,8 @@ public final class WriteAheadLog implements AutoCloseable {
   private final CRC32C crc = new CRC32C();
   private ByteBuffer buffer = ByteBuffer.allocateDirect(64 << 10);
 
-  // Guarded by this. The current segment and the count are changed only by the thread that appends,
-  // which reads them without.
+  // Guarded by this. Only the appending thread changes current and count, so it reads them without
+  // the lock.
   private final Deque<Segment> free = new ArrayDeque<>();
   private final Deque<Segment> ended = new ArrayDeque<>();
   private @Nullable RuntimeException failure;
@@ -56,29 +53,29 @@ public final class WriteAheadLog implements AutoCloseable {
   private long durable;
 
   /**
-   * An operation was begun and has not succeeded: what it has left in the file or in the page cache
-   * is unknown.
+   * An operation started but has not succeeded, so the state of the file and page cache is unknown.
    */
   private boolean unfinished;
 
-  /** The newest record that a seal speaks for. */
+  /** The newest sequence that a seal reports as durable. */
   private long sealed;
 
-  /** Sees records in their order. */
+  /** Receives records in order. */
   public interface Visitor {
     /**
-     * The next one.
+     * Visits a record.
      *
-     * @param place where its payload is, for {@link WriteAheadLog#read(long, ByteBuffer)}
+     * @param place the payload's position, for {@link WriteAheadLog#read(long, ByteBuffer)}
      */
     void record(long sequence, long place, byte[] payload);
   }
 
   /**
-   * How much disk it takes.
+   * Limits on disk usage.
    *
-   * @param segmentBytes size of a file, at least 8 KiB; one record more may go in
-   * @param maxSegments files at most, at least 2; when all are needed, {@link #append} waits
+   * @param segmentBytes the file size, at least 8 KiB; may be exceeded by one record
+   * @param maxSegments the maximum file count, at least 2; {@link #append} blocks while all are in
+   *     use
    */
   public record Limits(long segmentBytes, int maxSegments) {
     /** Checks both ranges. */
@@ -100,12 +97,12 @@ public final class WriteAheadLog implements AutoCloseable {
   }
 
   /**
-   * A new log.
+   * Creates a new log.
    *
-   * @param directory made, and emptied if something is in it
-   * @param store names the log's owner in messages
-   * @param segmentEnded told when another file is begun, so that the records before can be stored
-   *     elsewhere; inside {@link #append}
+   * @param directory created, or emptied if it exists
+   * @param store the name of the log's owner in messages
+   * @param segmentEnded called from {@link #append} when a segment is full, so that earlier records
+   *     can be stored elsewhere
    */
   public static WriteAheadLog create(
       WalDirectory directory, String store, Limits limits, Runnable segmentEnded)
@@ -116,12 +113,12 @@ public final class WriteAheadLog implements AutoCloseable {
   }
 
   /**
-   * Opens a log that was there before, and hands out what is in it. The records stay until they are
-   * {@link #release released}.
+   * Opens and replays an existing log. Records are retained until they are {@link #release
+   * released}.
    *
-   * @param after the newest record that is stored elsewhere; {@code visitor} sees those after it
-   * @throws io.raftoral.storage.StorageException if a record that was acknowledged is missing or
-   *     damaged
+   * @param after the newest record that is stored elsewhere; {@code visitor} receives the later
+   *     ones
+   * @throws io.raftoral.storage.StorageException if an acknowledged record is missing or corrupt
    */
   public static WriteAheadLog open(
       WalDirectory directory,
@@ -144,7 +141,7 @@ public final class WriteAheadLog implements AutoCloseable {
     }
   }
 
-  /** What was found is written no further. */
+  /** Registers the recovered segments as full, so that the next append starts a new one. */
   private void takeOver(List<SegmentFiles.Found> segments, long lastRecord) throws IOException {
     for (SegmentFiles.Found found : segments) {
       Segment segment = new Segment(files.open(found), stepBytes());
@@ -164,9 +161,9 @@ public final class WriteAheadLog implements AutoCloseable {
   }
 
   /**
-   * Reads a log, which may be in use, and changes nothing.
+   * Replays a log without modifying it. The log may be in use.
    *
-   * @param after the newest record that is not wanted
+   * @param after the last sequence to skip
    */
   public static void read(WalDirectory directory, String store, long after, Visitor visitor)
       throws IOException {
@@ -175,10 +172,10 @@ public final class WriteAheadLog implements AutoCloseable {
   }
 
   /**
-   * Writes a record. It is durable after the next {@link #sync()}.
+   * Appends a record. It is durable after the next {@link #sync()}.
    *
-   * @param length the first bytes of {@code payload} that count; positive
-   * @return where its payload is; the byte after it has the next higher place
+   * @param length how many bytes of {@code payload} to write; positive
+   * @return the position of the payload's first byte; its other bytes have consecutive positions
    */
   public long append(byte[] payload, int length) throws IOException {
     begin();
@@ -195,24 +192,23 @@ public final class WriteAheadLog implements AutoCloseable {
   }
 
   /**
-   * Whether a payload of so many bytes fits into what the current file has on the disk. For the
-   * thread that appends.
+   * Whether a payload fits in the current file's preallocated space. Only for the appending thread.
    */
   public boolean hasRoom(long bytes) {
     Segment segment = current;
     return segment != null && segment.position() < limits.segmentBytes() && segment.hasRoom(bytes);
   }
 
-  /** The place of the first byte of a record's payload. */
+  /** Returns the log position of a record's payload. */
   static long place(long segment, long recordAt) {
     return segment << PLACE_BITS | recordAt + Segment.PREFIX_BYTES;
   }
 
   /**
-   * Reads from a place on, until {@code into} is full or the file ends; records after the first may
-   * follow. Any thread.
+   * Reads until {@code into} is full or the file ends, possibly across several records.
+   * Thread-safe.
    *
-   * @param place in a record that was not released
+   * @param place a position in an unreleased record
    */
   public void read(long place, ByteBuffer into) throws IOException {
     holder(place >>> PLACE_BITS).read(into, place & (1L << PLACE_BITS) - 1);
@@ -238,16 +234,16 @@ public final class WriteAheadLog implements AutoCloseable {
   }
 
   /**
-   * The oldest records, as many as have to be released for the sake of some files. Any thread.
+   * The prefix of the log that must be released to free some segments.
    *
-   * @param last the last of them
-   * @param endPlace all of them have lower places, and all others have not
+   * @param last the last sequence in the prefix
+   * @param endPlace the exclusive end position of the prefix
    */
   public record Oldest(long last, long endPlace) {}
 
   /**
-   * The records in the oldest {@code files} that are full, or in all that are if there are fewer;
-   * null if none is.
+   * Returns the records in up to {@code files} of the oldest full segments, or null if none is
+   * full.
    */
   public synchronized @Nullable Oldest oldest(int files) {
     Segment newest = null;
@@ -272,8 +268,7 @@ public final class WriteAheadLog implements AutoCloseable {
   }
 
   /**
-   * After a failure nothing may succeed: the pages that it was about may be lost, and look as if
-   * they were written.
+   * Rejects every operation after a failure: the affected pages may be lost, yet appear written.
    */
   private void begin() throws IOException {
     if (unfinished) {
@@ -283,8 +278,8 @@ public final class WriteAheadLog implements AutoCloseable {
   }
 
   /**
-   * Nothing follows for a while: leaves word that the last record is durable, so that it is missed
-   * if it should be damaged. Costs no sync. Once for each last record; more often does nothing.
+   * Marks the last record as durable, so that recovery can detect its corruption. Call when the log
+   * goes idle. Does not sync, and does nothing if the record is already sealed.
    */
   public void seal() throws IOException {
     begin();
@@ -296,7 +291,7 @@ public final class WriteAheadLog implements AutoCloseable {
     unfinished = false;
   }
 
-  /** Records up to {@code sequence} are durable elsewhere. */
+  /** Frees the segments whose records, up to {@code sequence}, are durable elsewhere. */
   public synchronized void release(long sequence) {
     while (!ended.isEmpty() && ended.getFirst().last() <= sequence) {
       free.add(ended.removeFirst());
@@ -304,7 +299,7 @@ public final class WriteAheadLog implements AutoCloseable {
     notifyAll();
   }
 
-  /** Thrown to callers that wait for a file to be released, now or later. */
+  /** Fails all current and future appends that wait for a free segment. */
   public synchronized void fail(Throwable cause) {
     if (failure == null) {
       failure =
@@ -316,7 +311,7 @@ public final class WriteAheadLog implements AutoCloseable {
     notifyAll();
   }
 
-  /** What the records that were not released take, in bytes. Any thread. */
+  /** Returns the size of the unreleased records. Thread-safe. */
   public synchronized long sizeBytes() {
     long bytes = current == null ? 0 : current.position();
     for (Segment segment : ended) {
@@ -360,7 +355,8 @@ public final class WriteAheadLog implements AutoCloseable {
     if (next != null) {
       next.begin(++number, first);
     } else {
-      // Noted when its head is durable: a file that is among those noted has one, or is damaged.
+      // Count the file only once its header is durable, so that a counted file without one is
+      // corrupt.
       next = new Segment(files.add(count), stepBytes());
       next.begin(++number, first);
       files.note(count + 1);
@@ -374,7 +370,7 @@ public final class WriteAheadLog implements AutoCloseable {
     return next;
   }
 
-  /** A file that may be written over, once there is one; null if another may be made. */
+  /** Returns a reusable segment, waiting if necessary, or null if a new file may be created. */
   private synchronized @Nullable Segment free() {
     boolean interrupted = false;
     while (free.isEmpty() && count >= limits.maxSegments() && failure == null) {
@@ -397,7 +393,7 @@ public final class WriteAheadLog implements AutoCloseable {
     return (int) Math.min(limits.segmentBytes(), MAX_STEP_BYTES);
   }
 
-  /** Nothing is synced. Not while another call is under way. */
+  /** Closes without syncing. Must not run concurrently with other calls. */
   @Override
   public synchronized void close() throws IOException {
     List<Segment> all = new ArrayList<>(free);

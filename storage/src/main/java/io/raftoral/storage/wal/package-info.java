@@ -1,7 +1,6 @@
 /**
- * A write-ahead log of our own: files of a fixed size that are written over again and again, so
- * that a sync has data to write and nothing else. Knows bytes, not what they mean; may depend on
- * {@code storage} alone.
+ * A write-ahead log of fixed-size, reused files, so that a sync writes no file metadata. Payloads
+ * are opaque bytes. May depend only on {@code storage}.
  */
 @ApiStatus.Internal
 @NullMarked

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 class LogRecordsTest {
   private static final long GROUP = 7;
 
-  /** A change in words; an entry with what lies at its place. */
+  /** Describes a change. For an entry, includes the key found at its position. */
   private static String describe(Change change, byte[] stored, long place) {
     return switch (change) {
       case Change.Written entry -> {

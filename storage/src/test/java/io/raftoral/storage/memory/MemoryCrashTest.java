@@ -35,7 +35,7 @@ class MemoryCrashTest {
     assertThat(lost).isGreaterThan(100);
   }
 
-  /** One disk, with one store after the other. */
+  /** A sequence of stores on one disk. */
   private static final class Run {
     private final long seed;
     private final Random random;
@@ -102,7 +102,7 @@ class MemoryCrashTest {
                   @Override
                   public void written() {
                     written.add(write.write());
-                    // Without a sync, an answer promises nothing beyond a crash.
+                    // An unsynced write may be lost in a crash, even if it was acknowledged.
                     if (write.write().sync()) {
                       acknowledged[0] = number;
                     }

@@ -11,22 +11,20 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * The production log store over a {@link MemoryDisk}. It has no thread: what the disk has to do is handed to an executor,
- * a step at a time.
+ * The production log store on a {@link MemoryDisk}. Instead of using a thread, it submits each step
+ * to an executor.
  *
- * <ol>
- *   <li>A task that writes one batch of everything that waits to the disk. From here on a crash may keep it or lose it.
- *   <li>If one of the calls asked for it, a task that syncs, and answers the calls of the batch, all before it returns.
- * </ol>
+ * <p>The first task appends all queued writes as one batch, which a crash may then keep or lose. If
+ * any call requested a sync, a second task syncs and completes the batch's calls.
  *
- * <p>There is never more than one task outstanding, and the next one is handed over by the one before. So an executor
- * that runs tasks when it likes makes a disk of any slowness; one that drops its task makes a disk that hangs; a {@link
- * MemoryDisk#crash} between two tasks is a crash at that point of the disk's work; {@link MemoryDisk#failWrites} and
- * {@link MemoryDisk#failSyncs} make the next task fail. An executor that runs tasks at once ({@code Runnable::run}) makes
- * an ideal disk, whose answers come before {@code write} returns. Given the same calls and tasks, the same happens.
+ * <p>At most one task is outstanding, and each submits the next. Delaying tasks simulates a slow
+ * disk, and dropping one simulates a hung disk. {@link MemoryDisk#crash} between two tasks crashes
+ * at that step; {@link MemoryDisk#failWrites} and {@link MemoryDisk#failSyncs} fail the next task.
+ * With {@code Runnable::run}, calls complete before {@code write} returns. The behavior is
+ * deterministic.
  */
 final class MemoryLogStore implements LogStore, AutoCloseable {
-  /** As in production, where it is an option. */
+  /** The production default. */
   private static final int MAX_BATCH_BYTES = 8 << 20;
 
   private static final long TAIL_CACHE_BYTES = 1 << 20;
@@ -42,11 +40,12 @@ final class MemoryLogStore implements LogStore, AutoCloseable {
   }
 
   /**
-   * With bounds so small, perhaps, that they matter.
+   * Creates a store with custom limits.
    *
-   * @param worker runs the tasks of the disk, in the order in which it gets them
-   * @param maxBatchBytes bound of what is written together
-   * @param tailCacheBytes entries kept in memory for each group; others are read from the disk, at once
+   * @param worker runs the disk's tasks in submission order
+   * @param maxBatchBytes the batch size limit
+   * @param tailCacheBytes the size of each group's entry cache; other entries are read
+   *     synchronously from the disk
    */
   public MemoryLogStore(MemoryDisk disk, Executor worker, int maxBatchBytes, long tailCacheBytes) {
     this.backend = new TableBackend(disk.attach());
@@ -70,7 +69,8 @@ final class MemoryLogStore implements LogStore, AutoCloseable {
   }
 
   /**
-   * Refuses new writes, does what waits here and now, then closes. Not to be called while a task runs.
+   * Rejects new writes, completes the queued ones inline, then closes. Must not be called while a
+   * task runs.
    */
   @Override
   public void close() {

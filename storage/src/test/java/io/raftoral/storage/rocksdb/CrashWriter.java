@@ -35,7 +35,7 @@ final class CrashWriter {
 
   private CrashWriter() {}
 
-  /** Directory, seed, operations done before, state batches written before, type of the log store. */
+  /** Arguments: directory, seed, previous log operations, previous state batches and log layout. */
   public static void main(String[] args) throws InterruptedException {
     PrintStream out = System.out;
     long seed = Long.parseLong(args[1]);

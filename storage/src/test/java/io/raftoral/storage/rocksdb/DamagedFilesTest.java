@@ -36,8 +36,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Real RocksDB files with flipped bits, cut ends and missing files: each is noticed, or what was
- * acknowledged is read as it was. Nothing is silently wrong.
+ * Flips bits in, truncates and deletes real RocksDB files. Either the corruption is detected, or
+ * all acknowledged data is read back intact.
  *
  * <p>{@code -Draftoral.storage.flips=N} sets how many bits are flipped per file.
  */
@@ -132,7 +132,7 @@ class DamagedFilesTest {
     return all;
   }
 
-  /** The file of a copy that belongs to {@code file} of the store in {@code whole}. */
+  /** Maps {@code file} of the store in {@code whole} to its path in the copy. */
   private static Path in(Path copy, Path whole, Path file) {
     return file.startsWith(whole)
         ? copy.resolve(whole.relativize(file))
@@ -177,7 +177,7 @@ class DamagedFilesTest {
     assertThat(outcomes).containsKeys(writeAheadFile(type) + " DAMAGED", "sst DAMAGED");
   }
 
-  /** The {@link #kindOf} the files to which the store writes first. */
+  /** Returns the {@link #kindOf kind} of the layout's write-ahead log files. */
   private static String writeAheadFile(LogLayout type) {
     return switch (type) {
       case SEGMENTS -> "segment";
@@ -207,8 +207,7 @@ class DamagedFilesTest {
     store.write(List.of(append(GROUP, 4, log.lastIndex() + 1, log.lastIndex() + 20)), answer);
     answer.await();
     store.abandon();
-    // As if the power had failed before the sync ended: of what changed, only the first bytes came
-    // to the disk.
+    // Simulate a power loss during the sync: only a prefix of the changed bytes reached the disk.
     int cuts = 0;
     for (Path file : writtenFirst(torn, type)) {
       byte[] after = Files.readAllBytes(file);
@@ -233,8 +232,8 @@ class DamagedFilesTest {
   }
 
   /**
-   * A file that is written over in place: new up to {@code end}, and old from there on, save its
-   * head.
+   * Simulates a torn overwrite: the header and the bytes before {@code end} are new, and the rest
+   * is old.
    */
   private static byte[] replaced(byte[] old, byte[] after, int end) {
     byte[] left = after.clone();
@@ -328,7 +327,7 @@ class DamagedFilesTest {
   @Test
   void aStateThatHasLostValuesDoesNotOpen() throws IOException {
     Path whole = writeState(new ArrayList<>());
-    // A merge that was cut short may have left others, which are not needed.
+    // An interrupted compaction may have left unreferenced blob files.
     List<String> needed = new ArrayList<>();
     RocksStateStore store = RocksStateStore.open(copy(whole), STATE_BUFFER_BYTES);
     store.table().visitFiles(needed::addAll);
@@ -387,7 +386,7 @@ class DamagedFilesTest {
             .findFirst()
             .orElseThrow();
     byte[] bytes = Files.readAllBytes(manifest);
-    // The kind of the first record: a whole one becomes a whole one of a recycled log.
+    // Change the first record's type from "full" to "recyclable full".
     bytes[6] ^= 4;
     Files.write(manifest, bytes);
 

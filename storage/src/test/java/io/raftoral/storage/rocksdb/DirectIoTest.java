@@ -17,14 +17,14 @@ class DirectIoTest {
 
   @Test
   void leavesNothingBehindWhereverItIsTried() {
-    // Whether it is possible is the file system's business; that a store opens either way is what the other tests see.
+    // The result depends on the file system. Other tests check that a store opens either way.
     boolean first = RocksTuning.directIoIsPossible(directory);
 
     assertThat(RocksTuning.directIoIsPossible(directory)).isEqualTo(first);
     assertThat(directory).isEmptyDirectory();
   }
 
-  /** Says whether it is possible. */
+  /** A subprocess that prints whether direct I/O is supported. */
   static final class Attempt {
     private Attempt() {}
 
@@ -34,7 +34,7 @@ class DirectIoTest {
     }
   }
 
-  /** The system lets a process open files to which it may not write a single byte. */
+  /** With a file size limit of zero, a process can open files but not write to them. */
   @Test
   @EnabledOnOs(OS.LINUX)
   void isNotPossibleWhereOnlyOpeningGoesWell() throws IOException, InterruptedException {

@@ -38,8 +38,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * What the log store on RocksDB promises beyond the contract: real syncs, shared ones, and none
- * after a failure.
+ * Guarantees of the disk log store beyond the contract: real syncs, group commit, and no
+ * acknowledgement after a failure.
  */
 class DiskLogStoreTest {
   @TempDir private Path temporary;
@@ -370,7 +370,7 @@ class DiskLogStoreTest {
     }
   }
 
-  /** The logs as a reader sees them that changes nothing. */
+  /** Reads the logs through the read-only inspection path. */
   private List<LogReport> inspect(List<LogModel> models) {
     Path directory = temporary.resolve("log");
     RocksTuning tuning = RocksTuning.forLog(LogStoreOptions.DEFAULTS).quiet();
@@ -390,8 +390,8 @@ class DiskLogStoreTest {
   }
 
   /**
-   * Nothing is in memory, and the write-ahead log is so small that most entries are moved to tables
-   * once; now and then a store of the other type takes all of them over.
+   * The cache is disabled, and the write-ahead log is so small that most entries move to the
+   * tables. The store is sometimes migrated to the other layout.
    */
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3})
@@ -411,7 +411,8 @@ class DiskLogStoreTest {
         assertSame(seen.get(i), logs.get(i));
       }
       for (int step = random.nextInt(200); step >= 0; step--) {
-        // The last group is written rarely, so its entries are always in the way.
+        // The last group is rarely written, so its entries must always be moved before a segment is
+        // reused.
         int chosen = random.nextInt(100) < 2 ? 2 : random.nextInt(2);
         LogModel model = models.get(chosen);
         GroupLog log = logs.get(chosen);

@@ -35,9 +35,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * What the real RocksDB and our stores on it do when the operating system refuses to write: the next files that the
- * database is going to create are links to devices of Linux that take nothing. So the errors are the kernel's, no rights
- * are needed, and no disk has to be filled. Once the devices are gone, all that was acknowledged is there.
+ * Tests the real stores against kernel write errors. The database's next files are symlinked to
+ * Linux devices that fail, which needs neither privileges nor a full disk. After the links are
+ * removed, all acknowledged data must be present.
  */
 @EnabledOnOs(OS.LINUX)
 class FailingFilesOnLinuxTest {
@@ -48,7 +48,7 @@ class FailingFilesOnLinuxTest {
   enum Refusal {
     /** Every write fails with "no space left on device". */
     FULL("/dev/full", Kind.FULL),
-    /** Every write fails with an input/output error: nothing is mapped at the beginning of a process. */
+    /** Every write fails with an I/O error, because a process's lowest addresses are unmapped. */
     ERROR_ON_WRITE("/proc/self/mem", Kind.IO),
     /** Writes go well, and every sync fails. */
     ERROR_ON_SYNC("/dev/null", Kind.IO);
@@ -94,7 +94,7 @@ class FailingFilesOnLinuxTest {
     }
   }
 
-  /** There is space again: what was begun is there, and empty. */
+  /** Removes the fault, leaving empty files in place of the linked logs. */
   private static void heal(List<Path> planted) throws IOException {
     for (Path file : planted) {
       Files.deleteIfExists(file);
@@ -104,7 +104,7 @@ class FailingFilesOnLinuxTest {
     }
   }
 
-  /** Where a database writes through the page cache: these devices can be written no other way. */
+  /** Makes the direct I/O probe fail, because these devices support only buffered writes. */
   private static Path buffered(Path directory) throws IOException {
     Files.createDirectories(directory);
     Files.createSymbolicLink(directory.resolve(RocksTuning.DIRECT_IO_PROBE), Path.of("/dev/null"));

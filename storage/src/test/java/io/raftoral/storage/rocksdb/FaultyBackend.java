@@ -8,7 +8,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
-/** Files of a log that fail or hang when told to; everything else goes to those below. */
+/** A delegating log backend with injectable failures and hangs. */
 final class FaultyBackend implements LogBackend {
   final AtomicInteger failingAppends = new AtomicInteger();
   final AtomicInteger failingSyncs = new AtomicInteger();

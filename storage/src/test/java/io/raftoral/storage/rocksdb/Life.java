@@ -21,15 +21,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * One directory, and all the processes that write to it, one after the other, until each comes to a
- * sudden end.
- */
+/** Runs and crashes a sequence of writer processes on one directory, verifying it after each. */
 final class Life {
-  /** Of processes that end whatever they are doing. */
+  /** The maximum lifetime of a process that is killed at a random time. */
   private static final int MAX_LIFE_MS = 300;
 
-  /** Of the others. */
+  /** The other processes are killed after at most this many acknowledgements. */
   private static final int MAX_ACKNOWLEDGEMENTS = 200;
 
   private final Victims victims;
@@ -55,9 +52,9 @@ final class Life {
   }
 
   /**
-   * In an empty directory.
+   * Starts with an empty directory.
    *
-   * @param types of log stores, of which each process and each check draws one
+   * @param types the layouts from which each process and each check picks one at random
    */
   Life(Victims victims, Path directory, long seed, List<LogLayout> types, Ending ending) {
     this.victims = victims;
@@ -112,7 +109,7 @@ final class Life {
     Process process =
         victims.start(CrashWriter.class, directory, seed, operations, batches, type());
     try (BufferedReader lines = lines(process)) {
-      // Every fourth dies whatever it is doing, be it opening what the one before left.
+      // One process in four is killed at a random time, possibly during recovery.
       boolean anywhere =
           random.nextInt(4) == 0
               && !process.waitFor(random.nextInt(MAX_LIFE_MS), TimeUnit.MILLISECONDS);
@@ -123,7 +120,7 @@ final class Life {
         note(line);
       }
       ending.end(process);
-      // What it had said before it died is still in the pipe; a last line may be cut off.
+      // Drain the output left in the pipe. The last line may be truncated.
       for (String line = lines.readLine(); line != null; line = lines.readLine()) {
         note(line);
       }
@@ -200,7 +197,7 @@ final class Life {
   }
 
   static void kill(Process process) throws InterruptedException {
-    // Through the handle, which leaves the pipe open: what the process had said is still in it.
+    // Killing through the handle leaves the pipe open, so that buffered output can still be read.
     process.toHandle().destroyForcibly();
     assertThat(process.waitFor(60, TimeUnit.SECONDS)).isTrue();
   }

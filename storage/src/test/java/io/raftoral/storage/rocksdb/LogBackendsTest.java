@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** A directory that was written by one type of log store and is opened by the other. */
+/** Migration of a directory between the two log layouts. */
 class LogBackendsTest {
   private static final LogStoreOptions OPTIONS = LogStoreOptions.DEFAULTS.withTailCacheBytes(0);
 

@@ -30,7 +30,7 @@ import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Which thread writes an entry that comes alone. */
+/** Tests which thread performs a single small write. */
 class LoneWriteTest {
   private static final long LEADER = 2;
 
@@ -44,7 +44,7 @@ class LoneWriteTest {
   /** The threads that have sent acknowledgements of entries. */
   private final Queue<Thread> acknowledging = new ConcurrentLinkedQueue<>();
 
-  /** What a node's parts are used for. */
+  /** A test body that uses the node's driver and group. */
   @FunctionalInterface
   private interface Use {
     void of(RaftDriver driver, Group group) throws Exception;
@@ -81,7 +81,8 @@ class LoneWriteTest {
         List.of(1L, LEADER, 3L),
         (driver, group) -> {
           long[] index = {0};
-          // The loop's own thread may have the turn, for a tick; and the first entry begins a file.
+          // Retry: the loop's own thread may be processing a tick, and the first entry starts a new
+          // file.
           await(
               () -> {
                 long next = ++index[0];

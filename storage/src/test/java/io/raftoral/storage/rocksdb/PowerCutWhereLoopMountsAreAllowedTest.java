@@ -13,10 +13,10 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Cuts the power while a real process writes: its directory is on a {@link LoopDisk}, which loses what was not synced.
- * Where there can be none this is skipped, and {@link DamagedFilesTest} cuts the files instead.
+ * Simulates power loss under a real writer process, on a {@link LoopDisk} that loses unsynced data.
+ * Skipped where loop mounts are unavailable; {@link DamagedFilesTest} truncates files instead.
  *
- * <p>{@code -Draftoral.storage.powerCuts=N} sets how often.
+ * <p>{@code -Draftoral.storage.powerCuts=N} sets the number of power losses.
  */
 @EnabledOnOs(OS.LINUX)
 @Order(2)

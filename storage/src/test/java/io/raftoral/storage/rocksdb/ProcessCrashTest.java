@@ -33,11 +33,16 @@ class ProcessCrashTest {
   private static final int KILLS = Integer.getInteger("raftoral.storage.kills", 15);
   private static final long SEED = Long.getLong("raftoral.storage.seed", 1);
 
-  /** What the processes that share a directory keep its log in, directory after directory; of several, each draws one. */
+  /**
+   * The layouts for successive directories. If there are several, each process picks one at random.
+   */
   private static final List<List<LogLayout>> TYPES =
       List.of(List.of(LogLayout.SEGMENTS), List.of(LogLayout.ROCKSDB), List.of(LogLayout.values()));
 
-  /** After so many kills a directory is given up for an empty one: what it holds is computed anew for each. */
+  /**
+   * Limits the kills per directory, because the expected content is recomputed from the start after
+   * each.
+   */
   private static final int KILLS_PER_DIRECTORY = Math.clamp(KILLS / TYPES.size(), 1, 20);
 
   /** Each has a directory of its own; while one starts a process, the other checks. */

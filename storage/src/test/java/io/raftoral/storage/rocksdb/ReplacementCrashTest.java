@@ -18,7 +18,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/** The replacement of a range, cut short at each of its steps: the store opens with the old content or with the new. */
+/**
+ * Crashes a range replacement at each step. The store must open with either the old or the new
+ * content.
+ */
 @Isolated("changes the default locale")
 class ReplacementCrashTest {
   private static final byte[] FROM = {1};

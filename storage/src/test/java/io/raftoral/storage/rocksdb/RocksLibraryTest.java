@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 class RocksLibraryTest {
   @TempDir private Path directory;
 
-  /** Opens both stores, says so, and waits for its end. */
+  /** A subprocess that opens both stores, prints a line, and waits to be killed. */
   static final class Node {
     private Node() {}
 

@@ -13,7 +13,7 @@ class ValueFilesTest {
   private static final int VALUE_BYTES = 1_000;
   private static final int ROUND = 500;
 
-  /** Of so many values one is never deleted. */
+  /** One value in this many is never deleted. */
   private static final int KEPT = 20;
 
   private final Random random = new Random(3);

@@ -10,8 +10,8 @@ import org.rocksdb.RocksDB;
 import org.rocksdb.util.Environment;
 
 /**
- * Starts processes that are going to be killed, as fast as can be: RocksDB's native library is unpacked once, and not by
- * each of them, which takes longer than all that they do.
+ * Starts subprocesses for crash tests. RocksDB's native library is extracted once and shared,
+ * because extracting it would dominate each process's running time.
  */
 final class Victims {
   private final Path libraries;

@@ -13,21 +13,18 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * A file system of its own, in a file, whose power can be cut: the kernel is told to abandon it at
- * once. Whatever was not synced is lost, as its own tests do it (the ioctl {@code
- * EXT4_IOC_SHUTDOWN} without flushing the journal), and the next mount recovers what a disk would
- * have. Only root may do that; elsewhere, and where the kernel does not let it, the test that asks
- * for one is skipped.
+ * A loop-mounted ext4 file system that can simulate a power loss. As in the kernel's own tests, the
+ * {@code EXT4_IOC_SHUTDOWN} ioctl stops it without flushing the journal. Unsynced data is lost, and
+ * the next mount runs recovery. Tests are skipped without root or kernel support.
  *
- * <p>To cut the power: {@link #freeze} the writers, {@link #shutDown}, kill them, {@link
+ * <p>To simulate a power loss: {@link #freeze} the writers, {@link #shutDown}, kill them, {@link
  * #mountAgain}.
  */
 public final class LoopDisk implements AutoCloseable {
   private static final long BYTES = 256L << 20;
 
   /**
-   * Does to a mounted file system what its own tests do, since Java has no ioctl: file, request,
-   * "no flush of the log".
+   * Issues the shutdown ioctl with the no-log-flush flag. Uses Python, because Java has no ioctl.
    */
   private static final String SHUTDOWN =
       "import fcntl,os,struct,sys; fcntl.ioctl(os.open(sys.argv[1], os.O_RDONLY), 0x8004587D, struct.pack('I', 2))";
@@ -40,7 +37,9 @@ public final class LoopDisk implements AutoCloseable {
     this.mount = mount;
   }
 
-  /** An empty disk in {@code file}, to be seen at {@code mount}. Neither exists yet. */
+  /**
+   * Creates an empty disk in {@code file} and mounts it at {@code mount}. Neither may exist yet.
+   */
   public static LoopDisk create(Path file, Path mount) throws IOException, InterruptedException {
     assumeTrue("root".equals(System.getProperty("user.name")), "only root mounts file systems");
     try (RandomAccessFile empty = new RandomAccessFile(file.toFile(), "rw")) {
@@ -65,14 +64,14 @@ public final class LoopDisk implements AutoCloseable {
     }
   }
 
-  /** Where it is seen. */
+  /** Returns the mount point. */
   public Path path() {
     return mount;
   }
 
   /**
-   * Stops all threads of a process. A sync that is under way when a file system is shut down may
-   * succeed although its data is lost, which no disk would do: so none is.
+   * Stops all threads of a process, so that no sync is in flight during the shutdown. Such a sync
+   * could succeed although its data is lost, which a real disk would not do.
    */
   public static void freeze(long pid) throws IOException, InterruptedException {
     assertThat(run("kill", "-STOP", Long.toString(pid))).isTrue();
@@ -92,7 +91,7 @@ public final class LoopDisk implements AutoCloseable {
     return true;
   }
 
-  /** From now on nothing reaches the disk, and what was not synced never has. */
+  /** Discards unsynced data and rejects further writes. */
   public void shutDown() throws IOException, InterruptedException {
     assertThat(run("python3", "-c", SHUTDOWN, mount.toString())).isTrue();
   }
@@ -103,7 +102,7 @@ public final class LoopDisk implements AutoCloseable {
     assertThat(run("mount", "-o", "loop", file.toString(), mount.toString())).isTrue();
   }
 
-  /** A process that was killed may need a moment to let go of it. */
+  /** Unmounts with retries, because a killed process may take a moment to release its files. */
   @Override
   public void close() {
     await("unmounted " + mount).until(() -> run("umount", mount.toString()));

@@ -32,8 +32,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The machine's own file system with a quirk of another one. Paths of it lead to the same files, and a program that asks
- * for their names, as RocksDB does, gets the real ones.
+ * Wraps the default file system so that tests can imitate another's quirks. Its paths refer to the
+ * real files and convert to the real path strings, which RocksDB uses.
  */
 public abstract class OddFileSystem extends FileSystemProvider {
   private final FileSystem files = new Files();

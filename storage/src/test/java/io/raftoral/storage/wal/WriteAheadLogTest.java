@@ -116,7 +116,7 @@ class WriteAheadLogTest {
       damaged[at] ^= 0x10;
       Files.write(file, damaged);
       try {
-        // What fills a record up to its end is not part of it.
+        // Padding is not covered by the checksum.
         assertThat(read(directory, 0)).as("byte " + at).containsExactly("first", "second", "third");
         assertThat(whole[at]).isZero();
       } catch (StorageException e) {
@@ -142,9 +142,9 @@ class WriteAheadLogTest {
   }
 
   /**
-   * Many lives of one log, each ended at a random moment by a power cut, the death of the process or a disk that fails;
-   * then the next one begins with what the page cache holds. Whatever was synced, or found when the log was opened, is
-   * always there. What else is there is what was written last, in order.
+   * Repeatedly reopens a log after a random power loss, process crash or disk failure, with
+   * whatever the page cache still holds. Every record that was synced or previously recovered must
+   * survive. Any further records must be a prefix of those written afterwards.
    */
   @Test
   void whatWasSyncedOrFoundOnceIsNeverLostWhateverEndsALife() throws IOException {
@@ -175,10 +175,10 @@ class WriteAheadLogTest {
     private final List<String> appended = new ArrayList<>();
     private String name = "";
 
-    /** So many of them were acknowledged. */
+    /** The number of acknowledged records. */
     private int promised;
 
-    /** So many of them are not needed any more. */
+    /** The number of released records. */
     private int stored;
 
     private @Nullable WriteAheadLog log;

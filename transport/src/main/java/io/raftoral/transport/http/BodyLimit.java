@@ -13,24 +13,27 @@ import io.netty.handler.codec.http.LastHttpContent;
 import io.netty.util.ReferenceCountUtil;
 
 /**
- * Lets so much of each body through. Most clients send all of theirs before they listen: one that is cut off in the midst of it
- * would hear of a broken connection, and never why. So the rest is read and thrown away, for as long as a request may take.
+ * Limits the size of request bodies. Most clients send the whole body before they read, so closing
+ * early would give them a connection error instead of the reason. The excess is therefore read and
+ * discarded, until the request timeout.
  */
 final class BodyLimit extends ChannelInboundHandlerAdapter {
-  /** Trails a request that had more. */
+  /** The trailer that marks an oversized request. */
   private static final String MARK = "raftoral-too-large";
 
   private final int maxBytes;
   private long bytes;
 
-  /** Whether the present request is over for those behind this, and what still comes of it is nobody's. */
+  /**
+   * Whether downstream handlers have seen the end of this request, so that the rest is discarded.
+   */
   private boolean told;
 
   BodyLimit(int maxBytes) {
     this.maxBytes = maxBytes;
   }
 
-  /** Whether a request had more than it may have. */
+  /** Whether the request's body exceeded the limit. */
   static boolean isExceeded(FullHttpRequest request) {
     return request.trailingHeaders().contains(MARK);
   }
@@ -47,7 +50,7 @@ final class BodyLimit extends ChannelInboundHandlerAdapter {
       bytes = 0;
       told = false;
       if (HttpUtil.is100ContinueExpected(request) && HttpUtil.getContentLength(request, 0L) > maxBytes) {
-        // It asks before it sends, and will not.
+        // The client is waiting for 100 Continue, so it will not send the body.
         request.headers().remove(HttpHeaderNames.EXPECT);
         request.headers().set(HttpHeaderNames.CONNECTION, "close");
         told = true;

@@ -6,9 +6,9 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * An answer.
+ * An HTTP response.
  *
- * @param headers by name, without those that say how the body is sent
+ * @param headers the headers by name, excluding those for body framing
  */
 public record HttpAnswer(int status, Map<String, String> headers, Body body) {
 
@@ -16,16 +16,17 @@ public record HttpAnswer(int status, Map<String, String> headers, Body body) {
   public sealed interface Body {}
 
   /**
-   * A body that is there as a whole.
+   * A fully buffered body.
    *
-   * @param bytes not to be changed
+   * @param bytes must not be modified
    */
   public record Whole(byte[] bytes) implements Body {}
 
   /**
-   * A body that is made while it is sent.
+   * A streamed body.
    *
-   * @param writer writes all of it; if it throws, the connection is cut, so that the client does not take the part for the whole
+   * @param writer writes the whole body; if it throws, the connection is aborted, so that the
+   *     client can detect the truncation
    */
   public record Streamed(Writer writer) implements Body {}
 
@@ -36,14 +37,14 @@ public record HttpAnswer(int status, Map<String, String> headers, Body body) {
     void write(Sink sink) throws IOException;
   }
 
-  /** Takes a body piece by piece. */
+  /** Accepts a body in chunks. */
   @FunctionalInterface
   public interface Sink {
     /**
-     * Sends bytes. Waits until the client has taken most of what was sent before, so nothing piles up for a slow one.
+     * Sends bytes. Blocks until the client has read most earlier data, which bounds buffering.
      *
-     * @param bytes not to be changed afterwards
-     * @throws IOException if the client is gone, or has taken nothing for too long
+     * @param bytes must not be modified afterwards
+     * @throws IOException if the client has disconnected or stalled for too long
      */
     void write(byte[] bytes) throws IOException;
   }
@@ -55,7 +56,7 @@ public record HttpAnswer(int status, Map<String, String> headers, Body body) {
     headers = Collections.unmodifiableMap(copy);
   }
 
-  /** The same answer with these headers too, unless it has them already. */
+  /** Returns a copy with additional headers. Existing headers take precedence. */
   public HttpAnswer withHeaders(Map<String, String> more) {
     Map<String, String> all = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
     all.putAll(more);

@@ -43,10 +43,7 @@ import javax.net.ssl.SSLPeerUnverifiedException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
-/**
- * One connection of a client: takes a request, has it answered on a thread of its own, and only
- * then reads the next one.
- */
+/** An HTTP connection. Handles each request on its own virtual thread before reading the next. */
 final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> {
   private static final Logger LOG = QueuedLog.of(HttpConnection.class);
 
@@ -70,8 +67,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
     this.tooMany = tooMany;
   }
 
-  // ------------------------------------------------------------------------------------------ on
-  // the loop
+  // The methods from here up to answer() run on the event loop.
 
   @Override
   public void channelActive(ChannelHandlerContext ctx) {
@@ -80,13 +76,14 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
     } else if (ctx.pipeline().get(SslHandler.class) == null) {
       refuse(ctx, HttpResponseStatus.SERVICE_UNAVAILABLE, "too many connections; try again later");
     } else {
-      // Words would need a handshake first, and that a place.
+      // Sending an error would require a TLS handshake, which would occupy a connection slot.
       var ignored = ctx.close();
     }
   }
 
   /**
-   * Waits for a request, but not for ever: a connection that sends one byte a minute costs a place.
+   * Waits for the next request, with a timeout so that a trickling client cannot hold a connection
+   * slot.
    */
   private void next(ChannelHandlerContext ctx) {
     patience =
@@ -101,7 +98,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
     ctx.read();
   }
 
-  /** A request may come in pieces, and each takes a reading. */
+  /** Keeps reading until the request is complete. */
   @Override
   public void channelReadComplete(ChannelHandlerContext ctx) {
     if (waits) {
@@ -203,13 +200,12 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
 
   @Override
   public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
-    // A client that went away, or no TLS at all: its own affair.
+    // The client disconnected or sent invalid TLS, which is not a server error.
     LOG.debug("A connection from {} ends", ctx.channel().remoteAddress(), cause);
     var ignored = ctx.close();
   }
 
-  // --------------------------------------------------------------------------------- on the
-  // answer's thread
+  // The methods below run on the request's virtual thread.
 
   private void answer(
       ChannelHandlerContext ctx, HttpRequest request, ChannelSink sink, boolean chunks) {
@@ -278,9 +274,9 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
   }
 
   /**
-   * A client of HTTP/1.0, as nginx is one by default, takes everything up to the end of the
-   * connection for the whole answer. Until it is that, the connection does not end but is reset,
-   * also by the kernel if this process dies: half of a list must not look like all of it.
+   * Sets whether closing resets the connection. HTTP/1.0 clients, including nginx by default, treat
+   * a normal close as the end of the response. Until the response is complete, any close must be a
+   * reset, even if this process dies, so that a truncated list does not look complete.
    */
   private static void endOnlyWhenWhole(Channel channel, boolean resets) {
     try {
@@ -290,7 +286,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
     }
   }
 
-  /** Ends a connection in the middle of an answer; TLS would say first that this was all. */
+  /** Aborts a response. Bypasses TLS, whose close_notify would signal a complete response. */
   private static void cut(ChannelHandlerContext ctx) {
     ChannelHandlerContext outermost = ctx.pipeline().firstContext();
     var ignored = outermost == null ? ctx.close() : outermost.close();
@@ -344,7 +340,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
       }
     }
 
-    /** There may be room, or the channel is closed. */
+    /** Wakes the writer after the channel's writability changes or the channel closes. */
     void changed() {
       lock.lock();
       try {

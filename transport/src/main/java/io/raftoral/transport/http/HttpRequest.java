@@ -7,15 +7,15 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request that has arrived as a whole.
+ * A fully received HTTP request.
  *
- * @param path as it was sent, percent-encoded, without the query; begins with {@code /}
- * @param query as it was sent, without the question mark; empty if there is none
- * @param headers by name, whose case does not matter
- * @param body not to be changed
+ * @param path the raw, percent-encoded path without the query; begins with {@code /}
+ * @param query the raw query without the question mark, or empty
+ * @param headers the headers by case-insensitive name
+ * @param body must not be modified
  * @param from the client's address
- * @param certificate that the client has shown, and an authority that is trusted has signed; null if there is none
- * @param isTooLarge whether the client has sent more than a body may have: the rest of it is missing
+ * @param certificate the client's certificate, signed by a trusted CA, or null
+ * @param isTooLarge whether the body exceeded the size limit and was truncated
  */
 public record HttpRequest(
     String method,
@@ -27,7 +27,7 @@ public record HttpRequest(
     @Nullable X509Certificate certificate,
     boolean isTooLarge) {
 
-  /** A request whose body is there. */
+  /** Creates a request with a complete body. */
   public HttpRequest(
       String method,
       String path,

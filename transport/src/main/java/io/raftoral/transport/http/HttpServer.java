@@ -38,9 +38,9 @@ import javax.net.ssl.SSLEngine;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves HTTP/1.1 on a port, one request after the other on each connection. One thread moves the
- * bytes of all connections; what answers them runs on virtual threads, so neither a slow client nor
- * a slow answer holds up other clients.
+ * An HTTP/1.1 server that handles each connection's requests sequentially. One thread does all I/O,
+ * and handlers run on virtual threads, so neither a slow client nor a slow handler blocks other
+ * clients.
  */
 public final class HttpServer implements AutoCloseable {
   /** The largest body of a request that is handed on. */
@@ -48,7 +48,7 @@ public final class HttpServer implements AutoCloseable {
 
   private static final int BACKLOG = 64;
 
-  /** How much of an answer may wait for a slow client; its writer waits with the rest. */
+  /** Limits the response bytes buffered for a slow client. Beyond this, the writer blocks. */
   private static final WriteBufferWaterMark UNSENT = new WriteBufferWaterMark(32 << 10, 64 << 10);
 
   private static final int CLOSE_MS = 1_000;
@@ -73,14 +73,15 @@ public final class HttpServer implements AutoCloseable {
   }
 
   /**
-   * What a client may take of a server.
+   * The server's resource limits.
    *
-   * @param maxConnections at once; one more is told to come back later
-   * @param maxLineBytes of the first line, with path and query
-   * @param maxHeaderBytes of all headers together
-   * @param maxBodyBytes of a request
-   * @param requestTime how long a connection may take until its next request has arrived as a whole
-   * @param stallTime how long a client may take nothing of an answer
+   * @param maxConnections the limit on concurrent connections; further clients are told to retry
+   *     later
+   * @param maxLineBytes the size limit of the request line, including path and query
+   * @param maxHeaderBytes the total size limit of the headers
+   * @param maxBodyBytes the size limit of a request body
+   * @param requestTime the timeout for receiving a connection's next complete request
+   * @param stallTime how long a client may stop reading a response
    */
   record Limits(
       int maxConnections,
@@ -105,11 +106,11 @@ public final class HttpServer implements AutoCloseable {
   private final Channel listener;
 
   /**
-   * Listens.
+   * Starts the server.
    *
-   * @param name of the server's threads
-   * @param port 0 for any that is free
-   * @param tls makes the engine of a new connection, for the accepting side; null for plaintext
+   * @param name the name of the server's threads
+   * @param port the port, or 0 for any free one
+   * @param tls supplies a server-mode engine for each connection; null for plaintext
    * @throws TransportException if the port is in use or cannot be bound
    */
   public HttpServer(
@@ -183,7 +184,7 @@ public final class HttpServer implements AutoCloseable {
     return ((InetSocketAddress) listener.localAddress()).getPort();
   }
 
-  /** Cuts all connections. What is being answered is interrupted. */
+  /** Closes all connections and interrupts running handlers. */
   @Override
   public void close() {
     listener.close().awaitUninterruptibly(CLOSE_MS);
@@ -195,10 +196,7 @@ public final class HttpServer implements AutoCloseable {
     loop.shutdownGracefully(0, CLOSE_MS, TimeUnit.MILLISECONDS).awaitUninterruptibly(CLOSE_MS);
   }
 
-  /**
-   * Tells a browser that speaks plaintext to a port with TLS what to do, in plaintext, which is
-   * what it understands.
-   */
+  /** Responds to plaintext HTTP on a TLS port with a plaintext error that a browser can display. */
   private static final class PlaintextGuard extends ChannelInboundHandlerAdapter {
     /** The content type with which every TLS connection begins (RFC 8446, 5.1). */
     private static final byte HANDSHAKE_RECORD = 0x16;

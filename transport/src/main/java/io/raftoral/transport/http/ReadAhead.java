@@ -6,14 +6,15 @@ import io.netty.util.ReferenceCountUtil;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Notices that a client has gone while its request is answered. Only who reads from a connection learns that, so this one does
- * meanwhile. What comes is the beginning of the next request, which is kept until somebody wants that. On the connection's loop.
+ * Detects a client disconnect while a request is being handled, which requires reading from the
+ * socket. Any data read belongs to the next request, and is buffered until that is needed. Runs on
+ * the connection's event loop.
  */
 final class ReadAhead extends ChannelDuplexHandler {
   private boolean ahead;
   private @Nullable Object kept;
 
-  /** Reads on though nobody wants a request yet. */
+  /** Starts a read before the next request is needed. */
   static void begin(ChannelHandlerContext anywhere) {
     ReadAhead own = anywhere.pipeline().get(ReadAhead.class);
     if (own.kept == null) {
@@ -22,7 +23,7 @@ final class ReadAhead extends ChannelDuplexHandler {
     }
   }
 
-  /** Somebody wants a request. */
+  /** Serves a downstream read, from the buffered data if there is any. */
   @Override
   public void read(ChannelHandlerContext ctx) {
     ahead = false;

@@ -1,7 +1,6 @@
 /**
- * HTTP/1.1 for people and programs that speak no protocol of ours: requests, answers and streams as
- * plain values, so that no other package needs to know Netty. Depends on nothing else of the
- * transport but its exceptions.
+ * An HTTP/1.1 server for browsers and other HTTP clients. Requests, responses and streams are plain
+ * values, so that callers do not depend on Netty. Uses only the exceptions of the parent package.
  */
 @ApiStatus.Internal
 @NullMarked

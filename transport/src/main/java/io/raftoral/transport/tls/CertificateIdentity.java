@@ -9,9 +9,9 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The owner of a certificate: a node of a cluster, or a client of one. Stands in the certificate as a subject alternative
- * name of type URI, {@code urn:raftoral:CLUSTER:node:NAME} or {@code urn:raftoral:CLUSTER:client:NAME}. Host names and
- * common names play no part: a node may move, and a name server is not to be trusted.
+ * The node or client that a certificate identifies. It is encoded as a URI subject alternative
+ * name: {@code urn:raftoral:CLUSTER:node:NAME} or {@code urn:raftoral:CLUSTER:client:NAME}. Host
+ * names and common names are ignored, because nodes can move and DNS is not trusted.
  *
  * @param cluster the cluster's name
  * @param role node or client
@@ -19,11 +19,11 @@ import org.jspecify.annotations.Nullable;
  */
 public record CertificateIdentity(String cluster, Role role, String name) {
 
-  /** What a certificate entitles to. */
+  /** What a certificate authorizes. */
   public enum Role {
-    /** To be a member of the cluster, to answer requests, and to make them. */
+    /** May be a cluster member, and serve and send requests. */
     NODE,
-    /** To make requests. */
+    /** May send requests. */
     CLIENT;
 
     String word() {
@@ -33,14 +33,14 @@ public record CertificateIdentity(String cluster, Role role, String name) {
 
   private static final String PREFIX = "urn:raftoral:";
 
-  /** Names have no colon, so there is one way to read it. */
+  /** Names cannot contain colons, so parsing is unambiguous. */
   private static final Pattern FORM =
       Pattern.compile(PREFIX + "([A-Za-z0-9._-]{1,128}):(node|client):([A-Za-z0-9._-]{1,128})");
 
   /** The number of the URI among the kinds of alternative names (RFC 5280, 4.2.1.6). */
   private static final int URI = 6;
 
-  /** Checks that it can be written as a URI that is read back alike. */
+  /** Checks that the identity survives a round trip through its URI form. */
   public CertificateIdentity {
     if (!FORM.matcher(PREFIX + cluster + ":" + role.word() + ":" + name).matches()) {
       throw new IllegalArgumentException(
@@ -104,7 +104,7 @@ public record CertificateIdentity(String cluster, Role role, String name) {
             .toList();
   }
 
-  /** How it stands in a certificate. */
+  /** Returns the URI that represents this identity in a certificate. */
   public String uri() {
     return PREFIX + cluster + ":" + role.word() + ":" + name;
   }

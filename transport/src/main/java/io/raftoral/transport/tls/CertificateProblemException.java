@@ -4,12 +4,12 @@ package io.raftoral.transport.tls;
 public final class CertificateProblemException extends Exception {
   private static final long serialVersionUID = 1L;
 
-  /** A problem that was found in what was read. */
+  /** Creates an exception without a cause. */
   public CertificateProblemException(String message) {
     super(message);
   }
 
-  /** A problem that something else reported. */
+  /** Creates an exception with a cause. */
   public CertificateProblemException(String message, Throwable cause) {
     super(message, cause);
   }

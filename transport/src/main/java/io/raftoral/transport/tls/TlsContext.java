@@ -17,16 +17,15 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Makes the engines of new connections from what there is now, in files or elsewhere. Content that
- * cannot be used, such as half of a renewal, changes nothing: what was read before stays in force,
- * and the log says so once. Connections that stand are not touched by a change. Safe for use by
- * several threads.
+ * Creates TLS engines from reloadable credentials. If a reload finds invalid content, such as a
+ * half-finished renewal, the previous credentials stay in use and the problem is logged once.
+ * Reloading does not affect established connections. Thread-safe.
  */
 public final class TlsContext {
   private static final Logger LOG = QueuedLog.of(TlsContext.class);
   private static final String PROTOCOL = "TLSv1.3";
 
-  /** How often {@link #refresh} looks at the files at most. */
+  /** The minimum interval between reloads by {@link #refresh}. */
   private static final long REFRESH_INTERVAL_MS = 1_000;
 
   private final Source source;
@@ -38,7 +37,7 @@ public final class TlsContext {
   /** Where certificates come from. */
   @FunctionalInterface
   private interface Source {
-    /** What there is now; {@code before} itself if nothing has changed. */
+    /** Returns the current credentials, or the {@code before} instance if they are unchanged. */
     TlsCredentials read(@Nullable TlsCredentials before) throws CertificateProblemException;
   }
 
@@ -57,10 +56,10 @@ public final class TlsContext {
   }
 
   /**
-   * Reads the files of a server for browsers and other clients of HTTP, whose certificate names its
-   * host, as any authority issues it; the authority in the files is that of clients.
+   * Loads an HTTPS server's files. Its certificate is an ordinary host certificate from any CA; the
+   * CA file is used to verify clients.
    *
-   * @throws CertificateProblemException if they cannot be used
+   * @throws CertificateProblemException if the files cannot be used
    */
   public static TlsContext ofHost(TlsFiles files) throws CertificateProblemException {
     return new TlsContext(before -> TlsCredentials.of(files.read(), true, before));
@@ -76,10 +75,10 @@ public final class TlsContext {
   }
 
   /**
-   * Takes contexts as they are. Whose certificate they show is seen by the other side alone.
+   * Uses externally managed contexts. Only the remote side can check their certificate's identity.
    *
-   * @param contexts asked again and again; gives another one when certificates were renewed
-   * @throws CertificateProblemException if there is none
+   * @param contexts polled repeatedly; returns a new instance after a certificate renewal
+   * @throws CertificateProblemException if no context is available
    */
   @SuppressWarnings("ReferenceEquality") // another context stands for other certificates
   public static TlsContext of(Callable<SSLContext> contexts) throws CertificateProblemException {
@@ -96,7 +95,7 @@ public final class TlsContext {
         });
   }
 
-  /** Who this is; does not change. Null if the certificate is not known here. */
+  /** Returns this side's identity, which never changes, or null if it is unknown. */
   public @Nullable CertificateIdentity identity() {
     return current.identity();
   }
@@ -109,17 +108,20 @@ public final class TlsContext {
     return current.hosts();
   }
 
-  /** Since when the certificate in force that ends first is valid, in milliseconds since 1970. */
+  /**
+   * Returns the start of validity of the chain's earliest-expiring certificate, in epoch
+   * milliseconds.
+   */
   public long beginsAtMs() {
     return current.beginsAtMs();
   }
 
-  /** When the certificate in force ends, or one that vouches for it, in milliseconds since 1970. */
+  /** Returns the earliest expiry in the current certificate chain, in epoch milliseconds. */
   public long expiresAtMs() {
     return current.expiresAtMs();
   }
 
-  /** For the accepting side: wants a certificate of the other. */
+  /** Creates a server engine that requires a client certificate. */
   public SSLEngine serverEngine() {
     SSLEngine engine = engine();
     engine.setUseClientMode(false);
@@ -128,8 +130,8 @@ public final class TlsContext {
   }
 
   /**
-   * For a server of HTTP: a client's certificate is welcome but not needed. Changed files are in
-   * force a second later.
+   * Creates an HTTPS server engine with optional client certificates. File changes take effect a
+   * second later.
    */
   public SSLEngine httpsEngine() {
     refreshLater();
@@ -140,8 +142,7 @@ public final class TlsContext {
   }
 
   /**
-   * For the connecting side. Sessions are not resumed, so that both show their certificates each
-   * time.
+   * Creates a client engine. Sessions are not resumed, so both sides always present certificates.
    */
   public SSLEngine clientEngine() {
     SSLEngine engine = engine();
@@ -156,10 +157,11 @@ public final class TlsContext {
   }
 
   /**
-   * Reads everything again. Blocks for as long as that takes.
+   * Reloads the credentials. Blocks.
    *
-   * @return whether something else is in force now
-   * @throws CertificateProblemException if what they hold cannot be used; nothing has changed then
+   * @return whether they changed
+   * @throws CertificateProblemException if the new credentials are invalid; the old ones stay in
+   *     use
    */
   @SuppressWarnings("ReferenceEquality") // a source gives the same ones back if nothing has changed
   public boolean reload() throws CertificateProblemException {
@@ -194,8 +196,8 @@ public final class TlsContext {
   }
 
   /**
-   * Like {@link #reload}, but once a second at most, and a problem goes to the log, when it is a
-   * new one.
+   * Like {@link #reload}, but runs at most once per second, and logs each new problem instead of
+   * throwing.
    */
   public void refresh() {
     long nowNs = System.nanoTime();
@@ -226,10 +228,10 @@ public final class TlsContext {
   }
 
   /**
-   * Who is at the other end of an engine whose handshake is done.
+   * Returns the remote identity after a completed handshake.
    *
-   * @throws CertificateProblemException if its certificate names no node or client, or has ended
-   *     since it was shown
+   * @throws CertificateProblemException if the certificate names no node or client, or has expired
+   *     since it was presented
    */
   public static CertificateIdentity peer(SSLEngine engine) throws CertificateProblemException {
     try {

@@ -35,19 +35,18 @@ import javax.net.ssl.X509ExtendedKeyManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the files or stores held when they were read, checked: the key belongs to the certificate,
- * the certificate says whose it is, and an authority that is trusted here vouches for it now.
- * Immutable.
+ * An immutable, validated snapshot of TLS credentials. The key matches the certificate. A node or
+ * client certificate also has an identity and a currently valid chain to a trusted CA.
  *
- * @param identity the node or client that the certificate names; null if it is another's, or not
- *     known
- * @param hosts the names and addresses for which browsers accept the certificate, in lower case;
- *     empty if it is a node's or client's
- * @param beginsAtMs since when the certificate is valid that ends first, of the own one and those
- *     that vouch for it, in milliseconds since 1970
- * @param expiresAtMs when that one ends
- * @param context makes engines
- * @param digest of the content: tells whether it has changed
+ * @param identity the node or client that the certificate names; null for a host certificate, or if
+ *     unknown
+ * @param hosts the lowercased names and addresses for which browsers accept the certificate; empty
+ *     for a node or client
+ * @param beginsAtMs the start of validity of the chain's earliest-expiring certificate, in epoch
+ *     milliseconds
+ * @param expiresAtMs the expiry of that certificate
+ * @param context creates the engines
+ * @param digest a hash of the content, used to detect changes
  */
 record TlsCredentials(
     @Nullable CertificateIdentity identity,
@@ -61,14 +60,14 @@ record TlsCredentials(
    */
   private static final int SESSION_SECONDS = 60;
 
-  /** Numbers of the kinds of alternative names that hosts have (RFC 5280, 4.2.1.6). */
+  /** The subject alternative name types for DNS names and IP addresses (RFC 5280, 4.2.1.6). */
   private static final Set<Integer> HOST_KINDS = Set.of(2, 7);
 
   /**
-   * What was read, and what to call it in messages.
+   * Unvalidated credentials, with names for error messages.
    *
-   * @param authorities that are trusted
-   * @param chain one's own certificate, then those that vouch for it
+   * @param authorities the trusted CAs
+   * @param chain this side's certificate, followed by its issuers
    */
   record Parts(
       String authoritiesName,
@@ -88,7 +87,7 @@ record TlsCredentials(
           }
         }
         byte @Nullable [] encoded = key.getEncoded();
-        // Of a key that stays in its hardware the certificate tells.
+        // A hardware key has no encoding, but its certificate identifies it.
         return HexFormat.of().formatHex(encoded == null ? sha.digest() : sha.digest(encoded));
       } catch (GeneralSecurityException e) {
         throw new CertificateProblemException(chainName + " cannot be used: " + e.getMessage(), e);
@@ -97,11 +96,11 @@ record TlsCredentials(
   }
 
   /**
-   * Checks that the parts fit together.
+   * Validates the parts and builds the credentials.
    *
-   * @param ofHost whether the certificate is to name a host, as any authority issues it, in place
-   *     of a node or client
-   * @param before returned itself if nothing has changed
+   * @param ofHost whether to expect an ordinary host certificate instead of a node or client
+   *     certificate
+   * @param before returned as is if the content is unchanged
    */
   static TlsCredentials of(Parts parts, boolean ofHost, @Nullable TlsCredentials before)
       throws CertificateProblemException {
@@ -237,9 +236,8 @@ record TlsCredentials(
   }
 
   /**
-   * Shows the one certificate that there is to every peer. The JDK's own manager shows none to a
-   * side that would not trust it, and then that side can only say that it saw none, instead of what
-   * is wrong with it.
+   * Always presents the configured certificate. The JDK's key manager withholds it from a peer that
+   * would not trust it, so the peer could only report a missing certificate, not the real problem.
    */
   private static final class OwnKey extends X509ExtendedKeyManager {
     private static final String ALIAS = "own";
@@ -252,10 +250,7 @@ record TlsCredentials(
       this.key = key;
     }
 
-    /**
-     * The types of TLS 1.3 are names of signature schemes or of algorithms; a key is asked for by
-     * its algorithm.
-     */
+    /** Matches the key by algorithm. TLS 1.3 key types can name signature schemes or algorithms. */
     private @Nullable String aliasFor(String... keyTypes) {
       return Arrays.asList(keyTypes).contains(key.getAlgorithm()) ? ALIAS : null;
     }

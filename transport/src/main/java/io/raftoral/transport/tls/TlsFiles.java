@@ -21,16 +21,16 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Where the certificates of a node or client are: PEM files (RFC 7468), read when first needed and
- * again when their content has changed.
+ * The PEM files (RFC 7468) of a node or client. They are read on first use and reloaded when they
+ * change.
  *
- * @param authority the certificates of the authorities that may vouch for others, one or more:
- *     while an authority is being replaced, the old one and the new one
- * @param certificate one's own certificate, then those of intermediate authorities if there are any
- * @param key the private key for it, PKCS#8, not encrypted
+ * @param authority one or more trusted CA certificates; during a CA rotation, both the old and the
+ *     new one
+ * @param certificate this side's certificate, followed by any intermediate CAs
+ * @param key the unencrypted PKCS#8 private key
  */
 public record TlsFiles(Path authority, Path certificate, Path key) {
-  /** Larger than any bundle of certificates that is meant. */
+  /** Larger than any plausible certificate bundle. */
   private static final int MAX_FILE_BYTES = 1 << 20;
 
   private static final String CERTIFICATE = "CERTIFICATE";
@@ -40,8 +40,8 @@ public record TlsFiles(Path authority, Path certificate, Path key) {
       Pattern.compile("-----BEGIN ([A-Z0-9 ]{1,64})-----([^-]*)-----END ([A-Z0-9 ]{1,64})-----");
 
   /**
-   * Kinds of keys that TLS 1.3 can sign with; the encoding says which it is, but no factory takes
-   * them all.
+   * The TLS 1.3 signing key algorithms. Each is tried in turn, because no key factory handles them
+   * all.
    */
   private static final List<String> ALGORITHMS = List.of("EC", "RSA", "EdDSA");
 
@@ -57,7 +57,7 @@ public record TlsFiles(Path authority, Path certificate, Path key) {
         directory.resolve(name + ".key"));
   }
 
-  /** What the files hold now. */
+  /** Reads the files' current content. */
   TlsCredentials.Parts read() throws CertificateProblemException {
     return new TlsCredentials.Parts(
         authority.toString(),
@@ -116,7 +116,7 @@ public record TlsFiles(Path authority, Path certificate, Path key) {
       try {
         return KeyFactory.getInstance(algorithm).generatePrivate(encoded);
       } catch (InvalidKeySpecException e) {
-        // Of another kind; the next factory may know it.
+        // The key uses another algorithm; try the next factory.
       } catch (GeneralSecurityException e) {
         throw new CertificateProblemException("this Java has no " + algorithm + " keys", e);
       }
@@ -126,7 +126,7 @@ public record TlsFiles(Path authority, Path certificate, Path key) {
   }
 
   private static List<Block> blocks(Path file) throws CertificateProblemException {
-    // All of it is ASCII, with zeros in between if it was saved as UTF-16, as PowerShell does.
+    // PEM is ASCII. Stripping NUL bytes also handles UTF-16 files, which PowerShell writes.
     Matcher matcher =
         BLOCK.matcher(new String(bytes(file), StandardCharsets.ISO_8859_1).replace("\0", ""));
     List<Block> blocks = new ArrayList<>();

@@ -13,18 +13,17 @@ import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 
 /**
- * This side's key and certificate, and the authorities that it trusts, in Java's key stores. These
- * are asked for again and again, so that renewed ones are noticed.
+ * TLS credentials in Java key stores. The suppliers are polled to pick up renewals.
  *
- * @param keys has the key with its certificate
- * @param alias of the key; null for the first one
- * @param password of the key
- * @param trusted has the certificates of the authorities
+ * @param keys supplies the store with the private key and its certificate
+ * @param alias the key's alias, or null for the first key
+ * @param password the key's password
+ * @param trusted supplies the store with the trusted CA certificates
  */
 public record TlsKeyStores(
     Callable<KeyStore> keys, @Nullable String alias, String password, Callable<KeyStore> trusted) {
 
-  /** What they hold now. */
+  /** Reads the stores' current content. */
   TlsCredentials.Parts read() throws CertificateProblemException {
     try {
       KeyStore own = keys.call();
@@ -37,7 +36,7 @@ public record TlsKeyStores(
       List<X509Certificate> authorities = authorities(trusted.call());
       List<X509Certificate> chain = x509(List.of(own.getCertificateChain(name)));
       if (authorities.isEmpty() && chain.size() > 1) {
-        // Stores that OpenSSL has made have the authority in the chain alone.
+        // Stores created by OpenSSL contain the CA only as part of the chain.
         authorities = List.of(chain.getLast());
       }
       if (authorities.isEmpty()) {

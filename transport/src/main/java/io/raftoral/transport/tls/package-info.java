@@ -1,9 +1,9 @@
 /**
- * Identities, proven by certificates: the identity in a certificate, certificates and keys from PEM
- * files and key stores, and TLS 1.3 engines that are made from them and notice when they change.
+ * Certificate identities, credentials from PEM files and key stores, and TLS 1.3 engines with
+ * certificate reloading.
  *
- * <p>Nothing here knows of connections or frames. The package above asks it for engines, and checks
- * the identity of the other side against what it says of itself.
+ * <p>This package is independent of connections and frames. The parent package obtains engines from
+ * it, and checks the remote certificate against the identity claimed in the handshake.
  */
 @ApiStatus.Internal
 @NullMarked

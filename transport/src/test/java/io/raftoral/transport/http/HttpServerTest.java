@@ -186,7 +186,7 @@ class HttpServerTest {
         quick.send("GET /quick HTTP/1.1\r\nHost: x\r\n\r\n");
         assertThat(quick.until("fine")).startsWith("HTTP/1.1 200");
       }
-      // What the kernel takes, and a little more: then the client has read nothing for too long.
+      // The writer fills the socket buffers, then blocks until the stall timeout.
       cut.await();
       assertThat(written.get()).isLessThan(50_000_000);
     }
@@ -215,10 +215,7 @@ class HttpServerTest {
     }
   }
 
-  /**
-   * Interrupted when its client is gone; a stream that has nothing to say notices nothing by
-   * itself.
-   */
+  /** An idle stream, which learns of a client disconnect only by being interrupted. */
   private static HttpAnswer silent(CountDownLatch begun, CountDownLatch gone) {
     return new HttpAnswer(
         200,
@@ -263,9 +260,7 @@ class HttpServerTest {
     assertThat(begun.getCount()).isOne();
   }
 
-  /**
-   * nginx asks like this unless it is told otherwise, and passes on as a whole what ends as one.
-   */
+  /** By default, nginx uses HTTP/1.0, and forwards a normally closed response as complete. */
   @Test
   void halfOfAnAnswerDoesNotLookWholeToWhoKnowsNoChunks() throws IOException {
     serve(

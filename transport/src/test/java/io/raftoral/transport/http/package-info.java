@@ -1,4 +1,4 @@
-/** The server, asked as well-behaved and other clients ask it. */
+/** Tests of the HTTP server with well-behaved and misbehaving clients. */
 @NullMarked
 package io.raftoral.transport.http;
 

@@ -15,11 +15,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * A TCP proxy on loopback that does to a connection what networks do. Put one in front of each link
- * that a test wants to hurt: nodes are told the proxy's address in place of the target's.
+ * A loopback TCP proxy that injects network faults. To use it on a link, give the node the proxy's
+ * address instead of the target's.
  *
- * <p>Faults apply from the next chunk on, to old connections and to new ones; all methods may be
- * called at any time on any thread.
+ * <p>Faults apply from the next chunk, to both existing and new connections. Thread-safe.
  */
 public final class FaultProxy implements AutoCloseable {
   private static final int CHUNK_BYTES = 16 * 1024;
@@ -66,7 +65,7 @@ public final class FaultProxy implements AutoCloseable {
     return inFrontOf(port, seed, InetAddress.getLoopbackAddress());
   }
 
-  /** Likewise, listening at {@code address}, which is another one of loopback. */
+  /** Starts a proxy that listens on another loopback address. */
   public static FaultProxy inFrontOf(int port, long seed, InetAddress address) {
     try {
       return new FaultProxy(
@@ -81,12 +80,12 @@ public final class FaultProxy implements AutoCloseable {
     return listener.getLocalPort();
   }
 
-  /** Faults of what goes from the connecting side to the target. */
+  /** Sets the faults from the client to the target. */
   public void forward(Faults faults) {
     forward = faults;
   }
 
-  /** Faults of what comes back. */
+  /** Sets the faults from the target to the client. */
   public void backward(Faults faults) {
     backward = faults;
   }

@@ -15,12 +15,12 @@ public record Faults(int delayMs, int jitterMs, long bytesPerSecond, boolean swa
   /** Nothing passes, without an error: with both directions so, the connection is half open. */
   public static final Faults SWALLOW = new Faults(0, 0, 0, true);
 
-  /** Everything comes later. */
+  /** Adds latency. */
   public static Faults delay(int delayMs, int jitterMs) {
     return new Faults(delayMs, jitterMs, 0, false);
   }
 
-  /** A slow line. */
+  /** Limits the bandwidth. */
   public static Faults rate(long bytesPerSecond) {
     return new Faults(0, 0, bytesPerSecond, false);
   }

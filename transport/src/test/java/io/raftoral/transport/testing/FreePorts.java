@@ -9,9 +9,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 
 /**
- * Ports on loopback for nodes that have to know each other's address before they start, and that come back to it after they
- * were killed. A port that the system chose could meanwhile be chosen for somebody else; these are below its range, and no two
- * callers in a process get the same.
+ * Loopback ports for nodes that need their addresses before starting, and reuse them after a
+ * restart. They are below the ephemeral range, so the system does not assign them to another socket
+ * meanwhile. No two callers in a process get the same port.
  */
 public final class FreePorts {
   /** Linux chooses from 32768 on, other systems from 49152 on. */
@@ -19,17 +19,17 @@ public final class FreePorts {
 
   private static final int FIRST = 20_000;
 
-  /** Processes that test at the same time begin in different places. */
+  /** Starts at a random offset, so that concurrent test processes rarely collide. */
   private static final AtomicInteger TAKEN = new AtomicInteger(ThreadLocalRandom.current().nextInt(END - FIRST));
 
   private FreePorts() {}
 
-  /** So many different ones. */
+  /** Returns {@code count} distinct free ports. */
   public static List<Integer> find(int count) {
     return IntStream.range(0, count).mapToObj(i -> next()).toList();
   }
 
-  /** One that nobody listens on. */
+  /** Returns a free port. */
   public static int next() {
     for (int tries = FIRST; tries < END; tries++) {
       int port = FIRST + Math.floorMod(TAKEN.getAndIncrement(), END - FIRST);

@@ -15,7 +15,7 @@ public final class TestAuthority {
   private final Path directory;
   private final X509Bundle own;
 
-  /** A new one, for a hundred years. */
+  /** Creates a CA that is valid for 100 years. */
   public TestAuthority(Path directory) throws Exception {
     this.directory = Files.createDirectories(directory);
     own =

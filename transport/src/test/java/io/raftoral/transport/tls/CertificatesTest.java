@@ -15,7 +15,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Whose certificates are, and what is refused when they are read. */
+/** Tests certificate identities and the validation of credentials on load. */
 class CertificatesTest {
   private static final Duration YEAR = Duration.ofDays(365);
   private static final CertificateIdentity NODE = CertificateIdentity.node("test", "n1");

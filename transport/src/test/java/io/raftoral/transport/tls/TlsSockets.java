@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.net.Socket;
 import javax.net.ssl.SSLSocket;
 
-/** Sockets with a certificate, for tests that say what no honest node or client says. */
+/** Authenticated TLS sockets for tests that send invalid protocol messages. */
 public final class TlsSockets {
   private TlsSockets() {}
 
